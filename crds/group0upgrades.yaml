@@ -130,7 +130,7 @@ spec:
                       The container in which the node runs. For the dialect Group0, the operator sets two environment
                       variables in this container: GROUP0_CONSISTENT_CLUSTER_MANAGEMENT and
                       GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD. In a ScyllaDB pod without this container, the
-                      container named scylla is used.
+                      operator finds the server by its name, its image, its CQL port or its volume.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -1219,6 +1219,34 @@ spec:
                 maxLength: 32
                 nullable: true
                 type: string
+              protection:
+                description: "With spec.rollout: what is guarded, and each gap with its cure."
+                items:
+                  description: One thing that spec.rollout guards, or one gap in that.
+                  properties:
+                    cure:
+                      description: How to close the gap.
+                      maxLength: 1024
+                      nullable: true
+                      type: string
+                    guarded:
+                      description: False for a gap. A subject can have several.
+                      type: boolean
+                    message:
+                      description: What is guarded, or what is not.
+                      maxLength: 1024
+                      type: string
+                    subject:
+                      description: images, settings, clients, drains, recovery, or everything.
+                      maxLength: 16
+                      type: string
+                  required:
+                  - guarded
+                  - message
+                  - subject
+                  type: object
+                maxItems: 32
+                type: array
               recovery:
                 description: >-
                   The recovery that is refused, prepared or under way. If there is none, the last

@@ -1,6 +1,7 @@
 //! Text for terminals: lines of a limited width, colours, and a screen that is drawn again in place.
 
 use crate::model::{
+    crd::Protection,
     outline::Line,
     text::{aligned, printable},
 };
@@ -32,6 +33,22 @@ pub fn wrapped(text: &str, first: &str, rest: &str, width: usize) -> String {
 /// Aligns rows. One that is too long goes on in the next line.
 pub(crate) fn table(rows: &[Vec<String>], width: usize) -> String {
     aligned(rows).iter().map(|line| wrapped(line, "", "    ", width)).collect()
+}
+
+/// Lists what a rollout guards. The cure of a gap follows it on a line of its own.
+pub(crate) fn protection(entries: &[Protection], width: usize) -> String {
+    const MARGIN: &str = "           ";
+
+    let mut text = String::new();
+    for Protection { subject, guarded, message, cure } in entries {
+        let verdict = if *guarded { "guarded" } else { "NOT GUARDED" };
+        let label = format!("{:1$}", printable(subject), MARGIN.len());
+
+        text += &wrapped(&format!("{verdict}: {message}."), &label, MARGIN, width);
+        text.extend(cure.iter().map(|cure| wrapped(cure, MARGIN, MARGIN, width)));
+    }
+
+    text
 }
 
 /// Lays out a plan in the form of [`crate::model::outline`], with `margin` before each line. A plan

@@ -43,11 +43,12 @@ pub enum Approval {
         /// The id of the run.
         run_id: String,
     },
-    /// The restart of the last ScyllaDB pod that has the former release.
+    /// The restart of the last ScyllaDB pod that has the former release, or of all such pods if no
+    /// commit has named the new one.
     Release {
         /// The id of the run.
         run_id: String,
-        /// The new release.
+        /// The new release. If no commit has named it, a clause follows that says so.
         release: String,
     },
 }
@@ -83,8 +84,8 @@ impl fmt::Display for Approval {
             ),
             Self::Release { run_id, release } => write!(
                 f,
-                "all pods but one run {release}. The last one is the point of no return: after it, \
-                 only a backup brings the former release back. Watch your applications for as long \
+                "the restarted pods run {release}. The last pod is the point of no return: after \
+                 it, only a backup brings the former release back. Watch your applications for as long \
                  as you like. Then, to approve, set spec.approvedRunID to {run_id}"
             ),
             Self::Run { run_id } => {

@@ -206,9 +206,9 @@ blockers! {
     /// `RolloutHalted`.
     RolloutWaits { why: String }: AsSpecified => row(format!("the rollout waits for {why}")),
     /// The new image or `scylla.yaml` must reach no further pod. Ends with the commit that the message names.
-    RolloutRefused { why: String }: ByRepair => row(format!("no pod gets the change: {why}")),
-    /// `spec.rollout` is on, but the StatefulSet lacks `OnDelete`, or the `ScyllaCluster` lacks the readiness gate. Ends when
-    /// it has that.
+    RolloutRefused { why: String }: ByRepair => row(format!("no further pod gets the change: {why}")),
+    /// `spec.rollout` is on, but the StatefulSet lacks `OnDelete`, the `ScyllaCluster` lacks the readiness gate, or the
+    /// server's container is not found. Ends with the change that the message names.
     RolloutUnguarded { why: String }: ByRepair => row(format!("spec.rollout guards nothing yet: {why}")),
     /// A pod has failed with the new image or `scylla.yaml`. Ends when the change is reverted or corrected.
     RolloutHalted { pod: String, why: String, way: String }: ByRepair => row(format!(

@@ -57,7 +57,7 @@ macro_rules! checks {
             }
 
             pub const fn on(self, platform: Platform) -> Coverage {
-                use Coverage::{Needless, No, With, Yes};
+                use Coverage::{Needless, With, Yes};
 
                 let [machines, pods, without_rollout, scylla_operator] = match self {
                     $(Self::$name => $cells,)+
@@ -82,7 +82,8 @@ const FOREIGN_STOP: Coverage = Coverage::No("scylla-operator stops the pods");
 const FOREIGN_FILE: Coverage = Coverage::No("only a new release is held");
 const NO_EXEC: Coverage = Coverage::No("the operator runs no command in a pod");
 const NO_FILES: Coverage = Coverage::No("the operator keeps no files");
-const GRACE_PERIOD: Coverage = Coverage::No("Kubernetes kills a pod after its grace period");
+const DRAINED: Coverage =
+    Coverage::No("a killed pod leaves no trace. Each has 15 minutes to drain");
 const REPORTED: Coverage = Coverage::Needless("the run ends there, and a condition names them");
 
 checks! {
@@ -104,12 +105,12 @@ checks! {
         ),
         Yes, Yes, Yes,
     ],
-    CleanStop, "a clean stop": [
+    CleanStop, "the proof of a clean stop": [
         With(
             Capability::Systemd,
             "Whether a server has stopped cleanly, and a crash before it serves.",
         ),
-        GRACE_PERIOD, GRACE_PERIOD, FOREIGN_STOP,
+        DRAINED, DRAINED, FOREIGN_STOP,
     ],
     StartError, "the error in the log": [
         With(Capability::ShowLog, "The error of a failed start. Add --show-log."),
@@ -155,7 +156,7 @@ checks! {
     RunningRelease, "an unexpected release": [Yes, Yes, Yes, Yes],
     SettingsInEffect, "the new values in system.config": [
         Yes,
-        No("the operator stores no value of a setting"),
+        Yes,
         Needless("each node shows the one key that changes"),
         FOREIGN_FILE,
     ],

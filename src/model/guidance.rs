@@ -2,6 +2,7 @@
 //! terminal.
 
 use super::{
+    crd::Protection,
     observe::PodName,
     outline::{Entry, Section},
     request::{Origin, Scope, Target},
@@ -18,6 +19,9 @@ pub struct Guidance {
     pub(crate) news: Vec<String>,
     /// The plan of a recovery that awaits its approval, without the commands.
     pub(crate) brief: Vec<String>,
+    /// What `spec.rollout` guards. Only this field is for the status: `Report` is released, and so
+    /// gains none.
+    pub(crate) protection: Vec<Protection>,
 }
 
 /// The facts that the next observation must have. Each of them puts load on the servers.

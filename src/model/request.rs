@@ -148,10 +148,13 @@ pub(crate) enum Risk {
     LostHints,
     OtherPackages,
     NoRollback,
+    NewerRelease,
+    /// Only pods have it.
+    OtherUser,
 }
 
 impl Risk {
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 14] = [
         Self::ClientErrors,
         Self::Crash,
         Self::UncleanStop,
@@ -164,6 +167,8 @@ impl Risk {
         Self::LostHints,
         Self::OtherPackages,
         Self::NoRollback,
+        Self::NewerRelease,
+        Self::OtherUser,
     ];
 
     /// Its word after `--accept`.
@@ -181,6 +186,8 @@ impl Risk {
             Self::LostHints => "lost-hints",
             Self::OtherPackages => "other-packages",
             Self::NoRollback => "no-rollback",
+            Self::NewerRelease => "newer-release",
+            Self::OtherUser => "other-user",
         }
     }
 }

@@ -51,8 +51,6 @@ pub trait Rules: NodeFacts {
 pub(crate) struct Profile {
     /// The name of the software.
     pub software: &'static str,
-    /// The container of a pod that has none with the name in `spec`.
-    pub fallback_container: Option<&'static str>,
     /// Returns the port and the path at which a node says how far its move to Raft is.
     pub progress_route: fn(&ClusterRef) -> (u16, &'static str),
     /// Why `local` cannot run such nodes, if it cannot.

@@ -1,8 +1,10 @@
 //! Where a person runs the commands that are printed, and how these reach the nodes.
 
+use super::observe::Layouts;
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::PathBuf,
+    sync::Arc,
 };
 
 /// The place where the user runs the commands for a node.
@@ -39,6 +41,9 @@ pub struct Workplace {
     pub(crate) upgrade: Option<String>,
     /// The systemd unit of the server, if the user has named one.
     pub(crate) unit: Option<String>,
+    /// Only the operator has these. They travel here because `Hosting` is released, and so gains no
+    /// field.
+    pub(crate) layouts: Option<Arc<Layouts>>,
 }
 
 /// The options of `cqlsh`. Paths are absolute.

@@ -12,7 +12,7 @@
   resources: [scyllaclusters, scylladbdatacenters]
   verbs: [get]
 # To find the host of a lost pod, and to tell scylla-operator which host a new node replaces.
-# In a plain StatefulSet, a Service is the seed during the replacements.
+# In a plain StatefulSet, a Service is the seed during the replacements. And to see where a seed leads.
 - apiGroups: [""]
   resources: [services]
   verbs: [list, create, patch, delete]

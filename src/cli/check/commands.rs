@@ -32,5 +32,6 @@ pub(super) fn of(settings: &Settings, Cluster { found, survey, .. }: &Cluster) -
         claims: claims.collect(),
         upgrade: None,
         unit: None,
+        layouts: None,
     })
 }

@@ -25,7 +25,12 @@ pub(crate) mod ssh;
 use super::terminal::{Output, text_width};
 use crate::{
     dialect::scylla::{
-        client::ask::Access, findings::STUCK_AFTER, health::assess, readiness::judge,
+        client::ask::Access,
+        cluster::facts::Facts,
+        findings::STUCK_AFTER,
+        health::assess,
+        protection::{self, Clients, Setup},
+        readiness::judge,
     },
     model::{error::Error, finding::Outcome, text::printable_json},
 };
@@ -52,9 +57,20 @@ pub(crate) async fn of_source(source: Source, output: Output) -> Result<u8, Erro
 
 async fn reports(mut source: Source) -> Result<Vec<CheckReport>, Error> {
     let clusters = source.read(Purpose::Check).await?;
+    let webhook = source.has_webhook().await;
+
     let report = |Cluster { found, survey, .. }: &Cluster| {
-        let verdict = assess(survey, None, STUCK_AFTER).readiness;
-        CheckReport::new(&survey.nodes, verdict, source.settings.access.api_port, &found.shell)
+        let health = assess(survey, None, STUCK_AFTER);
+        let api_port = source.settings.access.api_port;
+        let mut report = CheckReport::new(&survey.nodes, health.readiness, api_port, &found.shell);
+
+        // A port-forward does not reach the metrics of every image, so only the operator tries them.
+        if !survey.facts().any(Facts::is_group0_node) {
+            let setup =
+                Setup { webhook: webhook.clone(), clients: Clients::Untried, unprepared: None };
+            report.protection = protection::of(survey, &health.findings, &setup);
+        }
+        report
     };
     Ok(clusters.iter().map(report).collect())
 }

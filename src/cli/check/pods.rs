@@ -8,7 +8,6 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        CONTAINER,
         client::{
             ask::Access,
             cql::Login,
@@ -20,19 +19,22 @@ use crate::{
             identity::{add_remote, keep_strangers_out, traced},
             pod::PodFacts,
         },
+        container,
         recovery::refusal::{self, Refusal, RestartedPod},
     },
     model::{
-        crd::ClusterRef,
+        crd::{ClusterRef, ScyllaAccess},
         error::{Error, api_error_text},
+        observe::Reading,
         text::shell_word,
     },
     platform::kubernetes::{
-        client_of, crashes, credentials, image, inspection,
+        client_of, crashes, credentials,
         kubeconfig::{self, Choice},
+        layout::{self, Rack, Revisions},
         network::Network,
         scylla_operator::{self, CLUSTER_LABEL},
-        seeds,
+        webhook,
     },
 };
 use futures::{StreamExt as _, future::join_all, stream};
@@ -44,15 +46,14 @@ use kube::{Api, Client, ResourceExt as _, api::ListParams};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
-/// The label with which Kubernetes marks the template revision of a pod.
-const REVISION_LABEL: &str = "controller-revision-hash";
-
 /// The Kubernetes namespace to check.
 pub struct Namespace {
     client: Client,
     name: String,
     /// The StatefulSets to check, all of which run a database. `None` means those that seem to.
     sets: Option<Vec<String>>,
+    /// The container that a `Group0Upgrade` names as that of the server.
+    container: String,
     /// The options by which kubectl reaches the same API server.
     options: String,
 }
@@ -98,8 +99,6 @@ struct Candidate {
     ordinal: i32,
     /// Whether the StatefulSet recreates this pod only while all pods with lower numbers are ready.
     ordered: bool,
-    /// The revision of the template from which the StatefulSet would recreate this pod.
-    revision: Option<String>,
     container: String,
     pod: String,
     /// The ConfigMap with its settings, if scylla-operator manages it.
@@ -121,7 +120,31 @@ impl Namespace {
     /// Creates a handle for the given namespace in the Kubernetes cluster that `client` connects
     /// to. If `sets` is given, only the StatefulSets with these names are checked.
     pub fn new(client: Client, name: &str, sets: Option<Vec<String>>) -> Self {
-        Self { client, name: name.to_owned(), sets, options: String::new() }
+        Self {
+            client,
+            name: name.to_owned(),
+            sets,
+            container: String::new(),
+            options: String::new(),
+        }
+    }
+
+    /// Prefers this container to the signs by which the server is found.
+    pub(crate) fn with_container(self, container: String) -> Self {
+        Self { container, ..self }
+    }
+
+    pub(super) async fn has_webhook(&self) -> Reading<bool> {
+        webhook::is_installed(&self.client, &self.name).await
+    }
+
+    /// Returns what a `Group0Upgrade` would say about the pods.
+    fn reference(&self, access: &Access) -> ClusterRef {
+        ClusterRef {
+            container: self.container.clone(),
+            scylla: Some(ScyllaAccess { cql_port: access.cql_port, ..ScyllaAccess::default() }),
+            ..ClusterRef::new(Vec::new())
+        }
     }
 
     /// Returns the login in a Secret with the keys `username` and `password`.
@@ -148,15 +171,17 @@ impl Namespace {
         };
         let is_known = self.sets.is_some();
         let sets: Vec<_> = sets.items.iter().filter(is_wanted).collect();
+        let reference = self.reference(access);
         let candidates: Vec<_> =
-            sets.iter().flat_map(|set| candidates(set, access.cql_port, is_known)).collect();
+            sets.iter().flat_map(|set| candidates(set, &reference, is_known)).collect();
         if candidates.is_empty() {
             let port = access.cql_port;
             let message = format!(
-                "no StatefulSet of the namespace {} has a container named {CONTAINER} or a \
-                 container that exposes port {port}. Check the namespace, or give the CQL port \
-                 with --cql-port",
-                self.name
+                "no StatefulSet of the namespace {} has a container named {}, with an image of \
+                 that name, or with port {port}. Check the namespace, or give the CQL port with \
+                 --cql-port. For other pods, name them in a Group0Upgrade, and use `kubectl group0`",
+                self.name,
+                container::CONTAINER
             );
             return Err(Error::mistake(message));
         }
@@ -187,29 +212,48 @@ impl Namespace {
         running: &[Pod],
     ) -> Found {
         let kubectl = format!("kubectl{} -n {}", self.options, shell_word(&self.name));
-        let mut obstacles = obstacles(&pods, running, &kubectl);
         let (pods, mut nodes): (Vec<_>, Vec<_>) = pods.into_iter().unzip();
-        let network = if nodes.iter().any(|it| it.answer.is_err()) {
-            let mut network = Network::read(&self.client, &self.name).await;
-            if let Some(why) = network.take_failure() {
-                eprintln!(
-                    "The Services cannot be read: {}. Before a recovery, make sure that \
-                     none has the label scylla/replace.",
-                    why.escape_debug()
-                );
-            }
-            network
-        } else {
+        let sets: Vec<_> = sets
+            .iter()
+            .copied()
+            .filter(|set| pods.iter().any(|pod| pod.set == set.name_any()))
+            .collect();
+
+        // scylla-operator chooses the seeds, so its Services matter only while a pod is unresponsive.
+        let lacks_member = nodes.iter().any(|node| node.answer.is_err());
+        let mut network = if lacks_member {
+            Network::read(&self.client, &self.name).await
+        } else if sets.iter().all(|set| scylla_operator::manages(set)) {
             Network::default()
+        } else {
+            Network::read_services(&self.client, &self.name).await
         };
+
+        let reference = self.reference(sampler.access);
+        let mut facts = self.facts(&pods, &sets, running, &reference, (&network, &nodes)).await;
+        if let Some(why) = network.take_failure()
+            && lacks_member
+        {
+            eprintln!(
+                "The Services cannot be read: {}. Before a recovery, make sure that none has the \
+                 label scylla/replace.",
+                why.escape_debug()
+            );
+        }
+
+        let mut obstacles = obstacles(&pods, &nodes, &facts, &kubectl);
         let mut remedies = Vec::new();
-        for set in sets.iter().filter(|set| pods.iter().any(|pod| pod.set == set.name_any())) {
-            let remedy = scylla_operator::replacement(&self.client, &self.name, set)
-                .await
-                .or_else(|| network.replacement(set));
-            remedies.extend(remedy.map(|it| (set.name_any(), it)));
+        for set in &sets {
+            let of_owner = scylla_operator::replacement(&self.client, &self.name, set).await;
+            let Some(remedy) = of_owner.or_else(|| network.replacement(set)) else { continue };
+
+            for pod in pods.iter().filter(|pod| pod.set == set.name_any()) {
+                facts.entry(pod.pod.clone()).or_default().replacement_remedy = Some(remedy.clone());
+            }
+            remedies.push((set.name_any(), remedy));
         }
         obstacles.extend(refusal::replaced(remedies));
+
         keep_strangers_out(&mut nodes, &sampler.own_hosts);
         let Found { nodes: mut remote, mut routes, .. } =
             Found::of_machines(find::others(sampler, &nodes).await);
@@ -223,7 +267,6 @@ impl Namespace {
         routes.extend(pods.iter().map(|pod| (pod.pod.clone(), self.route(&pod.pod))));
         let container = pods.first().map(|pod| pod.container.clone()).unwrap_or_default();
         let (namespace, options) = (self.name.clone(), self.options.clone());
-        let mut facts = self.facts(&pods, sets, running).await;
         self.add_crashes(&mut facts, &nodes, running, &container).await;
         Found {
             nodes,
@@ -238,34 +281,33 @@ impl Namespace {
 
     async fn facts(
         &self,
-        pods: &[Candidate],
+        candidates: &[Candidate],
         sets: &[&StatefulSet],
         running: &[Pod],
+        reference: &ClusterRef,
+        (network, nodes): (&Network, &[Node]),
     ) -> BTreeMap<String, PodFacts> {
-        let mut all = BTreeMap::new();
+        let names = network.names(nodes.iter().flat_map(|node| &node.answer));
+        let revisions = Revisions::read(&self.client, &self.name, sets, running).await;
+
+        let mut facts = BTreeMap::new();
         for set in sets {
-            let own: Vec<_> = pods.iter().filter(|it| it.set == set.name_any()).collect();
-            let Some(first) = own.first() else { continue };
-            let cluster =
-                ClusterRef { container: first.container.clone(), ..ClusterRef::new(Vec::new()) };
-            let file = inspection::file(&self.client, set, &cluster).await.and_then(Result::ok);
-            for Candidate { pod, ordinal, ordered, .. } in own {
-                let is_ordered = *ordered && *ordinal > 0 && !scylla_operator::manages(set);
-                let found = running.iter().find(|it| it.name_any() == *pod);
-                let machine = found.and_then(|it| it.spec.as_ref()?.node_name.clone());
-                let is_own_seed = seeds::is_own_seed(set, &cluster, pod, file.as_ref());
-                all.insert(
-                    pod.clone(),
-                    PodFacts {
-                        machine,
-                        is_own_seed,
-                        is_ordered,
-                        ..image::next_start(set, found, &cluster, file.as_ref())
-                    },
+            let rack = Rack::read(&self.client, set, reference).await;
+
+            for candidate in candidates.iter().filter(|candidate| candidate.set == set.name_any()) {
+                let pod = running.iter().find(|pod| pod.name_any() == candidate.pod);
+                let revision = pod.and_then(|pod| revisions.of(set, pod));
+                let layout = rack.layout(&candidate.pod, pod, revision, &names);
+
+                let is_ordered = candidate.ordered && candidate.ordinal > 0 && !layout.is_managed();
+                facts.insert(
+                    candidate.pod.clone(),
+                    PodFacts { is_ordered, ..rack.facts(layout, pod) },
                 );
             }
         }
-        all
+
+        facts
     }
 
     async fn add_crashes(
@@ -322,42 +364,47 @@ fn name_hosts(nodes: &mut [Node], remote: &mut Vec<Node>, network: &Network, run
 /// answers. One reason is that a restart would also apply a changed pod template. The other is that
 /// Kubernetes would not recreate the pod, because a pod with a lower ordinal is not ready. Neither
 /// holds under scylla-operator, where the plan restarts the container and keeps the pod.
-fn obstacles(asked: &[(Candidate, Node)], running: &[Pod], kubectl: &str) -> Vec<Refusal> {
-    let restarted = |(pod, node): &(Candidate, Node)| {
-        let present = running.iter().find(|it| it.name_any() == pod.pod);
-        let revisions =
-            present.and_then(|it| it.labels().get(REVISION_LABEL)).zip(pod.revision.as_ref());
+fn obstacles(
+    pods: &[Candidate],
+    nodes: &[Node],
+    facts: &BTreeMap<String, PodFacts>,
+    kubectl: &str,
+) -> Vec<Refusal> {
+    let restarted = |(pod, node): (&Candidate, &Node)| {
         let is_recreated = pod.config_map.is_none();
+
+        // A pod of unknown origin may differ from its successor in anything.
+        let layout = facts.get(&pod.pod).and_then(|facts| facts.layout.as_ref());
+        let is_outdated = layout.is_some_and(|layout| layout.is_outdated != Ok(false));
+
         RestartedPod {
             name: pod.pod.clone(),
             place: (pod.set.clone(), pod.ordinal.into()),
             answers: node.answer.is_ok(),
-            is_outdated: is_recreated && revisions.is_some_and(|(present, next)| present != next),
+            is_outdated: is_recreated && is_outdated,
             is_ordered: is_recreated && pod.ordered,
         }
     };
-    refusal::against_restarts(&asked.iter().map(restarted).collect::<Vec<_>>(), kubectl)
+
+    refusal::against_restarts(&pods.iter().zip(nodes).map(restarted).collect::<Vec<_>>(), kubectl)
 }
 
 /// Returns one candidate pod for each replica of this StatefulSet, whether or not the pod exists.
-/// Returns nothing if the StatefulSet has no database container.
-///
-/// The database container is recognized by its name or its CQL port. As a fallback, the first
-/// container is used if the caller knows that the StatefulSet runs the database (`is_known`).
-fn candidates(set: &StatefulSet, port: u16, is_known: bool) -> Vec<Candidate> {
-    let Some(spec) = &set.spec else { return Vec::new() };
-    let containers =
-        spec.template.spec.as_ref().map(|spec| spec.containers.as_slice()).unwrap_or_default();
-    let listens = |ports: &Option<Vec<_>>| {
-        ports.iter().flatten().any(|known: &k8s_openapi::api::core::v1::ContainerPort| {
-            known.container_port == i32::from(port)
-        })
-    };
-    let Some(container) = containers
-        .iter()
-        .find(|container| container.name == CONTAINER || listens(&container.ports))
-        .or_else(|| containers.first().filter(|_| is_known))
+/// Returns nothing if the StatefulSet seems to run no database, unless the caller knows that it does
+/// (`is_known`).
+fn candidates(set: &StatefulSet, reference: &ClusterRef, is_known: bool) -> Vec<Candidate> {
+    let Some((spec, pod)) =
+        set.spec.as_ref().and_then(|spec| Some((spec, spec.template.spec.as_ref()?)))
     else {
+        return Vec::new();
+    };
+    let cql_port = reference.scylla.clone().unwrap_or_default().cql_port;
+    if !is_known && !container::has_server(pod, cql_port) {
+        return Vec::new();
+    }
+
+    // The nodes can be read without their container. The layout says that it is not found.
+    let Some(container) = layout::server_in(pod, reference).ok().or(pod.containers.first()) else {
         return Vec::new();
     };
     let (name, first) = (
@@ -365,7 +412,6 @@ fn candidates(set: &StatefulSet, port: u16, is_known: bool) -> Vec<Candidate> {
         spec.ordinals.as_ref().and_then(|ordinals| ordinals.start).unwrap_or_default(),
     );
     let cluster = set.labels().get(CLUSTER_LABEL).unwrap_or(&name).clone();
-    let revision = set.status.as_ref().and_then(|status| status.update_revision.clone());
     let ordered = spec.pod_management_policy.as_deref() != Some("Parallel");
     let replicas = first..first + spec.replicas.unwrap_or(1);
     let candidate = |index| Candidate {
@@ -373,7 +419,6 @@ fn candidates(set: &StatefulSet, port: u16, is_known: bool) -> Vec<Candidate> {
         set: name.clone(),
         ordinal: index,
         ordered,
-        revision: revision.clone(),
         container: container.name.clone(),
         pod: format!("{name}-{index}"),
         config_map: scylla_operator::config_map(set).filter(|_| scylla_operator::manages(set)),
@@ -424,26 +469,29 @@ mod tests {
     use serde_json::{Value, json};
 
     /// Returns the codes of the obstacles for a StatefulSet of three pods, of which only the last
-    /// one answers. `revision` is the template revision from which that pod was created.
-    fn refusals(policy: &str, revision: &str) -> Vec<RefusalCode> {
+    /// one answers. `is_outdated` is the reading of that pod.
+    fn refusals(policy: &str, is_outdated: &Value) -> Vec<RefusalCode> {
         let set: Value = json!({
             "metadata": {"name": "db"},
             "spec": {
                 "podManagementPolicy": policy, "replicas": 3, "serviceName": "db", "selector": {},
                 "template": {"spec": {"containers": [{"name": "scylla"}]}},
             },
-            "status": {"replicas": 3, "updateRevision": "new"},
         });
         let nodes = recorded("r0-majority-lost");
         let answering = nodes.iter().find(|node| node.answer.is_ok()).unwrap();
         let silent = nodes.iter().find(|node| node.answer.is_err()).unwrap();
-        let pods = candidates(&serde_json::from_value(set).unwrap(), 9042, false);
-        let asked: Vec<_> =
-            pods.into_iter().zip([silent, silent, answering].map(Node::clone)).collect();
-        let running = json!({
-            "metadata": {"name": "db-2", "labels": {REVISION_LABEL: revision}},
+        let pods =
+            candidates(&serde_json::from_value(set).unwrap(), &ClusterRef::new(Vec::new()), false);
+        let layout = json!({
+            "namespace": "shop", "set": "db", "updater": "nobody", "isOutdated": is_outdated,
+            "next": {"Err": ""}, "present": {"Err": ""}, "seed": {"Ok": "none"},
+            "file": "image", "unwatched": [],
         });
-        let refusals = obstacles(&asked, &[serde_json::from_value(running).unwrap()], "kubectl");
+        let facts = serde_json::from_value(json!({"db-2": {"layout": layout}})).unwrap();
+
+        let refusals =
+            obstacles(&pods, &[silent, silent, answering].map(Node::clone), &facts, "kubectl");
         refusals
             .into_iter()
             .map(|refusal| {
@@ -455,8 +503,12 @@ mod tests {
 
     #[test]
     fn a_recovery_restarts_no_pod_that_would_change_or_stay_away() {
-        assert_eq!(refusals("Parallel", "new"), []);
-        assert_eq!(refusals("Parallel", "old"), [RefusalCode::TemplatePending]);
-        assert_eq!(refusals("OrderedReady", "new"), [RefusalCode::OrderedPods]);
+        let current = json!({"Ok": false});
+        assert_eq!(refusals("Parallel", &current), []);
+        assert_eq!(refusals("OrderedReady", &current), [RefusalCode::OrderedPods]);
+
+        for outdated in [json!({"Ok": true}), json!({"Err": "there is no ControllerRevision"})] {
+            assert_eq!(refusals("Parallel", &outdated), [RefusalCode::TemplatePending]);
+        }
     }
 }

@@ -4,7 +4,7 @@ use super::shell::Shell;
 use crate::{
     cli::{
         driver::commands::{self, plan_of_upgrade},
-        terminal::{WIDTH, table, wrapped},
+        terminal::{self, WIDTH, table, wrapped},
     },
     dialect::scylla::{
         cluster::{
@@ -18,6 +18,7 @@ use crate::{
         readiness::verdict::{Next, Verdict},
     },
     model::{
+        crd::Protection,
         finding::{Finding, Outcome},
         quorum::Quorum,
         runbook::{Deployment, Runbook},
@@ -46,6 +47,9 @@ pub struct CheckReport {
     route: Vec<Leg>,
     /// The command that shows the plan of the first jump.
     route_command: Option<String>,
+    /// What `spec.rollout` would guard in these pods.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) protection: Vec<Protection>,
 }
 
 /// Describes one node in one line of the report's table. A field is `None` if the node did not
@@ -102,6 +106,7 @@ impl CheckReport {
             next,
             route: route::of(answers, USUAL_END, !matches!(shell, Shell::Machine)),
             route_command: None,
+            protection: Vec::new(),
             command: is_curable.then(|| format!("group0-operator explain {page}")),
         }
     }
@@ -138,6 +143,10 @@ impl CheckReport {
         if !self.notes.is_empty() {
             text += "\nNotes:\n";
             text.extend(self.notes.iter().map(|finding| self.line(finding, width)));
+        }
+        if !self.protection.is_empty() {
+            text += "\nWith spec.rollout of a Group0Upgrade:\n";
+            text += &terminal::protection(&self.protection, width);
         }
         // The summary names a single jump.
         if self.route.len() > 1 {

@@ -154,6 +154,14 @@ impl Source {
         matches!(self.place, Place::Hosts(_))
     }
 
+    /// Whether the eviction webhook guards the pods.
+    pub async fn has_webhook(&self) -> Result<bool, String> {
+        match &self.place {
+            Place::Namespace(namespace) => namespace.has_webhook().await,
+            Place::Hosts(_) | Place::File(_) => Err("saved facts do not show it".into()),
+        }
+    }
+
     /// Whether another reading can have another result.
     pub const fn is_live(&self) -> bool {
         !matches!(self.place, Place::File(_))

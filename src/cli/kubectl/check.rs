@@ -77,7 +77,11 @@ pub(super) async fn source(
         None => plain_access(),
     };
     let sets = reference.map(|reference| reference.stateful_sets.clone());
-    let namespace = Namespace::new(cluster.client.clone(), &cluster.namespace, sets);
+    let mut namespace = Namespace::new(cluster.client.clone(), &cluster.namespace, sets);
+    if let Some(reference) = reference {
+        namespace = namespace.with_container(reference.container.clone());
+    }
+
     let mut source = Source::of_namespace(namespace.by(&cluster.choice), access);
     source.own_hosts = object.map(Group0Upgrade::own_hosts).unwrap_or_default();
     Ok(source)

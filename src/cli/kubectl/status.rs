@@ -8,7 +8,12 @@ use super::{
 };
 use crate::{
     cli::terminal::{self, Layout, Screen},
-    model::{crd::Group0Upgrade, error::Error, text::printable_json, yaml},
+    model::{
+        crd::{Group0Upgrade, Protection},
+        error::Error,
+        text::printable_json,
+        yaml,
+    },
 };
 use futures::{StreamExt as _, stream};
 use k8s_openapi::jiff::Timestamp;
@@ -49,16 +54,40 @@ pub async fn run(cluster: &Cluster, arguments: &StatusArguments) -> Result<(), E
     if arguments.watch {
         return watch(cluster, object, arguments.output).await;
     }
-    terminal::write(&formatted(&presence::view(cluster, &object).await, now, arguments.output)?);
+    let view = presence::view(cluster, &object).await;
+    terminal::write(&formatted(&Shown::of(view, &object), now, arguments.output)?);
     Ok(())
 }
 
-fn formatted(view: &View, now: Timestamp, format: Format) -> Result<String, Error> {
-    if format == Format::Text {
-        Ok(screen::text(view, now, Layout::of_stdout()))
-    } else {
-        data(view, format)
+/// The view of one object, with the parts of its status that the released type lacks.
+#[derive(Serialize, PartialEq)]
+struct Shown {
+    #[serde(flatten)]
+    view: View,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    protection: Vec<Protection>,
+}
+
+impl Shown {
+    fn of(view: View, object: &Group0Upgrade) -> Self {
+        let protection =
+            object.status.iter().flat_map(|status| status.protection.clone()).collect();
+        Self { view, protection }
     }
+}
+
+fn formatted(shown: &Shown, now: Timestamp, format: Format) -> Result<String, Error> {
+    if format != Format::Text {
+        return data(shown, format);
+    }
+
+    let layout = Layout::of_stdout();
+    let mut text = screen::text(&shown.view, now, layout);
+    if !shown.protection.is_empty() {
+        text += "\n";
+        text += &terminal::protection(&shown.protection, layout.width);
+    }
+    Ok(text)
 }
 
 fn data(value: &impl Serialize, format: Format) -> Result<String, Error> {
@@ -80,7 +109,7 @@ async fn watch(cluster: &Cluster, mut object: Group0Upgrade, format: Format) -> 
     let mut problem = String::new();
     loop {
         let now = Timestamp::now();
-        let view = presence::view(cluster, &object).await;
+        let view = Shown::of(presence::view(cluster, &object).await, &object);
         if is_live {
             screen.draw(&(formatted(&view, now, format)? + &problem));
         } else if shown.as_ref() != Some(&view) {

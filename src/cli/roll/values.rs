@@ -39,7 +39,9 @@ pub(in crate::cli) fn moment(text: &str) -> Result<Timestamp, &'static str> {
 }
 
 pub(in crate::cli) fn risks() -> impl TypedValueParser<Value = Risk> {
-    PossibleValuesParser::new(Risk::ALL.map(Risk::name))
+    let of_machines = Risk::ALL.into_iter().filter(|risk| *risk != Risk::OtherUser);
+
+    PossibleValuesParser::new(of_machines.map(Risk::name))
         .try_map(|name| Risk::ALL.into_iter().find(|it| it.name() == name).ok_or("no such risk"))
 }
 

@@ -7,7 +7,6 @@ const API_PORT: u16 = 10_000;
 
 pub(crate) const PROFILE: Profile = Profile {
     software: "group0-node",
-    fallback_container: None,
     progress_route: |_| (API_PORT, "/storage_service/raft_upgrade"),
     not_local: None,
     has_guards: true,

@@ -13,6 +13,7 @@ use crate::model::{
     request::Settings,
 };
 use sha2::{Digest as _, Sha256};
+use std::collections::BTreeSet;
 
 /// Moves and recoveries write these keys, and make the restarts that they need.
 const NOT_ROLLED_OUT: [&str; 6] = [
@@ -135,6 +136,16 @@ pub(super) fn fits(kind: &str, key: &str, value: &str) -> bool {
 }
 
 impl InEffect {
+    /// Returns each key that has no default value, as `KEY=HASH`. Addresses and seeds are left out,
+    /// because they differ between nodes.
+    pub(super) fn hashed_keys(&self) -> BTreeSet<String> {
+        let is_shared = |key: &str| !key.ends_with("_address") && key != "seed_provider";
+        let given =
+            self.rows.iter().filter(|(key, [source, ..])| source != "default" && is_shared(key));
+
+        given.map(|(key, [.., value])| format!("{key}={}", hash(value))).collect()
+    }
+
     /// Says which of these changes the server certainly lacks. It respells texts, lists and maps, so only
     /// their source is judged.
     pub(super) fn miss(&self, settings: &Settings) -> Option<String> {

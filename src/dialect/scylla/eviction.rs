@@ -94,13 +94,20 @@ impl Eviction<'_> {
             .flat_map(|it| &it.roll)
             .flat_map(|it| it.in_stage(TurnStage::Restarting));
         let has_turn = away.any(|it| it.pod.as_ref() == Some(&next.of));
-        if (next.keeps_template && keeps_file)
+
+        // Under a tag that has moved, the same template brings another release.
+        let awaits_release = stored.is_some_and(|it| it.ledger.reported.is_some())
+            && self.journal().and_then(|journal| journal.roll.as_ref()).is_none_or(|roll| {
+                roll.turns.iter().any(|turn| turn.node == self.pod && turn.awaits_stop())
+            });
+
+        if (next.keeps_template && keeps_file && !awaits_release)
             || (has_turn && is_wanted(&next.template) && is_wanted(&next.file))
         {
             return Ok(());
         }
-        Err("Its successor would get a new template or scylla.yaml before its turn. Let the \
-             rollout finish, or revert the change: `kubectl group0 status` shows it."
+        Err("Its successor would get a new release, template or scylla.yaml before its turn. Let \
+             the rollout finish, or revert the change: `kubectl group0 status` shows it."
             .into())
     }
 

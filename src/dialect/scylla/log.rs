@@ -42,6 +42,22 @@ pub(crate) fn last_end(lines: &[String]) -> Option<(&String, &[String])> {
     Some((&ended[at], &around[..around.len().min(QUOTED_MAX)]))
 }
 
+/// Returns the last lines as one, for a log without any sign of the server's end. An entry point may
+/// fail before the server starts.
+pub(crate) fn tail(lines: &[String]) -> Option<String> {
+    const LINES: usize = 3;
+    const LINE_CHARS_MAX: usize = 150;
+
+    // The kubelet answers with this text once the container is gone.
+    if lines.last()?.starts_with("unable to retrieve container logs") {
+        return None;
+    }
+
+    let last = &lines[lines.len().saturating_sub(LINES)..];
+    let last: Vec<_> = last.iter().map(|line| shortened(line.trim(), LINE_CHARS_MAX)).collect();
+    Some(last.join(" | "))
+}
+
 /// Returns the last end of the server that supervisord has not expected. Each line begins with Kubernetes' time.
 pub(crate) fn supervised_crash(log: &str) -> Option<Mishap> {
     log.lines().rev().find_map(|line| {

@@ -2,12 +2,8 @@
 
 use crate::model::rules::Profile;
 
-/// The container in which scylla-operator runs the database.
-pub(crate) const CONTAINER: &str = "scylla";
-
 pub(crate) const PROFILE: Profile = Profile {
     software: "ScyllaDB",
-    fallback_container: Some(CONTAINER),
     progress_route: |cluster| {
         let port = cluster.scylla.clone().unwrap_or_default().api_port;
         (port, "/storage_service/raft_topology/upgrade")

@@ -2,6 +2,8 @@
 
 use super::{
     audit,
+    findings::STUCK_AFTER,
+    health::assess,
     node::{Observation, PlanInput, ScyllaNode},
     observation::{answers, hosts},
     recovery::{
@@ -47,7 +49,8 @@ impl Rules for ScyllaNode {
     }
 
     fn decide(input: &PlanInput<'_>) -> Plan {
-        let health = answers::health(input);
+        let survey = answers::survey(input);
+        let health = assess(&survey, None, STUCK_AFTER);
         let status = health.status();
         let mut plan = match recovery::run::decide(input) {
             Outcome::Recover(plan) => plan,
@@ -67,6 +70,7 @@ impl Rules for ScyllaNode {
         upgrade::admit(input, &mut plan);
         due::leave_to_plugin(input, &mut plan);
         writers::report(input, &mut plan);
+        plan.report.guidance.protection = report::protection(input, &survey, &health.findings);
         plan.report.health = Some(status);
         plan.report.without_effect = ignored_fields::without_effect(input.spec);
         plan

@@ -11,7 +11,7 @@ pub use journal::{journal, write as write_journal};
 
 use crate::model::{
     blocker::Blocker,
-    crd::{FindingStatus, Group0UpgradeStatus, Phase, Run, Stall},
+    crd::{FindingStatus, Group0UpgradeStatus, Phase, Protection, Run, Stall},
     journal::{Action, Work},
     manual,
     observe::{Object, Observation},
@@ -30,6 +30,8 @@ const MAX_LINES: usize = 160;
 const MAX_LINE_CHARS: usize = 256;
 /// The maximum number of findings, as in the CRD.
 const MAX_FINDINGS: usize = 16;
+/// The maximum number of entries in `status.protection`, as in the CRD.
+const MAX_PROTECTIONS: usize = 32;
 /// The number of runs in the history.
 const MAX_RUNS: usize = 10;
 /// The maximum number of characters of an approver's name or a revision, as in the CRD.
@@ -85,13 +87,8 @@ fn of_report(
         stall: plan.report.stall.as_ref().map(stall),
         deadline_at: plan.report.deadline.map(Time),
         eta: cluster.eta.map(Time),
-        plan: plan
-            .report
-            .outlook
-            .iter()
-            .take(MAX_LINES)
-            .map(|line| cut(line, MAX_LINE_CHARS))
-            .collect(),
+        plan: lines(plan),
+        protection: protection(plan),
         recovery: recovery::shown(plan, cluster),
         history: history(plan, recovered, object, before, now),
         ..Group0UpgradeStatus::default()
@@ -107,6 +104,28 @@ fn of_report(
     status.conditions =
         conditions::all(plan, cluster, before, &status.message, object.generation, now);
     status
+}
+
+/// Returns the steps to come, and then what is guarded.
+fn lines(plan: &Plan) -> Vec<String> {
+    let mut lines = plan.report.outlook.clone();
+    for entry in &plan.report.guidance.protection {
+        lines.push(entry.line());
+        lines.extend(entry.cure.iter().map(|cure| format!("cure: {cure}")));
+    }
+
+    lines.iter().take(MAX_LINES).map(|line| cut(line, MAX_LINE_CHARS)).collect()
+}
+
+fn protection(plan: &Plan) -> Vec<Protection> {
+    let entries = plan.report.guidance.protection.iter().take(MAX_PROTECTIONS);
+    let fitted = |entry: &Protection| Protection {
+        message: bounded(&entry.message),
+        cure: entry.cure.as_deref().map(bounded),
+        ..entry.clone()
+    };
+
+    entries.map(fitted).collect()
 }
 
 fn finding(plan: &Plan, why: &Blocker) -> Option<FindingStatus> {

@@ -9,6 +9,7 @@ mod approvals;
 mod eviction;
 mod generate;
 mod meta;
+mod protection;
 mod rollout;
 mod spec;
 mod spec_parts;
@@ -17,6 +18,7 @@ mod status_parts;
 
 pub use eviction::{ConsistencyLevel, EvictionSpec};
 pub use generate::{FILE_NAME, yaml};
+pub use protection::Protection;
 pub(crate) use rollout::CONSENT;
 pub use rollout::RolloutSpec;
 pub use spec::{Group0Upgrade, Group0UpgradeSpec};

@@ -38,7 +38,7 @@ pub struct ClusterRef {
     /// The container in which the node runs. For the dialect Group0, the operator sets two environment
     /// variables in this container: GROUP0_CONSISTENT_CLUSTER_MANAGEMENT and
     /// GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD. In a ScyllaDB pod without this container, the
-    /// container named scylla is used.
+    /// operator finds the server by its name, its image, its CQL port or its volume.
     #[serde(default = "container")]
     #[schemars(length(min = 1, max = 63))]
     pub container: String,

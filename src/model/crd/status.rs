@@ -195,6 +195,10 @@ pub struct Group0UpgradeStatus {
     /// With spec.rollout: the annotation group0.dev/revision of all pods, while no rollout and no move is left.
     #[schemars(length(max = 253))]
     pub completed_revision: Option<String>,
+    /// With spec.rollout: what is guarded, and each gap with its cure.
+    #[schemars(length(max = 32))]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub protection: Vec<super::Protection>,
     /// The operator's memory. Do not rely on its fields: they change from release to release.
     #[serde(default)]
     #[schemars(schema_with = "opaque")]

@@ -39,7 +39,7 @@ pub use recovery::{
 pub use roll::Roll;
 pub(crate) use roll::{Turn, TurnStage};
 pub use rollout::Rollout;
-pub(crate) use rollout::{Ended, Ledger, Work};
+pub(crate) use rollout::{Compared, Ended, Ledger, Work};
 pub(crate) use run_state::{AuthVeto, RunState};
 pub use stall::StallClass;
 pub(crate) use watch::{ClientPresence, Watch};

@@ -1,10 +1,10 @@
-//! The memory of `spec.rollout`. It outlasts each run, and has no value of a setting.
+//! The memory of `spec.rollout`. It outlasts each run, and has no secret of a setting.
 
 use super::{
     Job,
     watch::{Tally, Trial},
 };
-use crate::model::observe::PodName;
+use crate::model::{observe::PodName, request::Target};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
@@ -52,6 +52,26 @@ pub(crate) struct Ledger {
     /// The generation of the spec. A new one gives a halted pod another trial.
     pub generation: i64,
     pub ended: Option<Ended>,
+    /// The release of this run, if changed pods have reported it, and no image names it.
+    pub reported: Option<Target>,
+    /// The settings of one server of each rack before this run, as `KEY=HASH`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub baselines: BTreeMap<PodName, BTreeSet<String>>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub compared: BTreeMap<Uuid, Compared>,
+    /// The keys in which a restarted server differs from its baseline.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub other_keys: BTreeSet<String>,
+}
+
+/// The comparison of one restarted server with the settings that it should have.
+#[skip_serializing_none]
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Compared {
+    /// The start of its process.
+    pub process: Timestamp,
+    /// Says which setting it lacks. The text quotes only numbers and switches.
+    pub miss: Option<String>,
 }
 
 /// The subject of a run.
@@ -90,6 +110,25 @@ impl Hash for Rollout {
 }
 
 impl Ledger {
+    /// The stored hash of a file that comes from no ConfigMap that we can read.
+    pub const UNSEEN_FILE: &str = "";
+
+    pub fn baseline(&self, rack: usize) -> Option<&BTreeSet<String>> {
+        self.baselines.iter().find(|(pod, _)| pod.rack == rack).map(|(_, keys)| keys)
+    }
+
+    pub fn comparison(&self, host: Uuid, process: Timestamp) -> Option<&Compared> {
+        self.compared.get(&host).filter(|compared| compared.process == process)
+    }
+
+    /// Drops all that holds for one run only.
+    pub fn forget_run(&mut self) {
+        self.reported = None;
+        self.baselines.clear();
+        self.compared.clear();
+        self.other_keys.clear();
+    }
+
     /// Records the server of a pod, while its rack has the file with this hash. Returns the hash of
     /// the file that the server has read, if that is known.
     pub fn record_server(
@@ -102,6 +141,11 @@ impl Ledger {
         // In the first reconcile, the pods are taken to run with the present file.
         let is_steady = self.files.get(name.rack).is_none_or(|last| last == hash);
         let loaded = self.loaded.entry(name.clone()).or_default();
+
+        // The same holds for a file that we find only now, as after an upgrade of the operator.
+        if loaded.file.as_deref() == Some(Self::UNSEEN_FILE) {
+            loaded.file = Some(hash.into());
+        }
 
         if loaded.pod != uid {
             // A new pod has the file that was there before and after its creation.

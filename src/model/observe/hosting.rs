@@ -1,6 +1,6 @@
 //! The places in which the nodes run, as far as a roll or a recovery needs to know them.
 
-use super::{Inspection, PodName};
+use super::{Inspection, Layout, Layouts, PodName};
 use crate::model::workplace::Workplace;
 use group0_types::HostId;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -53,6 +53,15 @@ impl Hosting {
         self.homes.get(node)?.inspection.as_ref()
     }
 
+    /// Returns `None` outside of Kubernetes.
+    pub(crate) fn layouts(&self) -> Option<&Layouts> {
+        self.workplace.as_ref()?.layouts.as_deref()
+    }
+
+    pub(crate) fn layout(&self, pod: &PodName) -> Option<&Layout> {
+        self.layouts()?.pods.get(pod)
+    }
+
     /// Whether a plan must ask for an inspection, in order to have one of at most this age.
     pub(crate) fn is_outdated(&self, node: &PodName, age: SignedDuration) -> bool {
         self.inspects_on_demand && self.inspection(node).is_none_or(|it| it.age > age)
@@ -92,7 +101,8 @@ pub struct Home {
     pub is_own_seed: bool,
     /// The JSON pointer to the seeds among the arguments of its StatefulSet, and that argument.
     pub seed_argument: Option<(String, String)>,
-    /// Whether its successor would differ from it in that argument at most.
+    /// Whether its successor would differ from it at most as a recovery demands: in its seeds, and in
+    /// a new mount of `scylla.yaml`.
     pub differs_only_in_seeds: bool,
     /// The command that creates the pod, if it is missing, has its claims, and starts only after earlier pods.
     pub creation: Option<String>,

@@ -8,6 +8,7 @@
 mod facts;
 mod hosting;
 mod inspection;
+mod layout;
 mod packages;
 mod pod;
 mod set;
@@ -21,6 +22,9 @@ pub use group0_types::{
 };
 pub use hosting::{Claim, Copied, Fence, Home, Hosting, Image, Seeding, Traces};
 pub use inspection::{Configuration, InEffect, Inspection, Mishap, Service};
+pub(crate) use layout::{
+    Arguments, FileSource, Layout, Layouts, Reading, SeedRole, Server, StopHook, Updater, User,
+};
 pub use packages::Packages;
 pub use pod::{KubernetesNode, Pod, PodState};
 pub use set::{Owner, Set};

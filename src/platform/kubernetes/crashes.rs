@@ -2,12 +2,13 @@
 
 use super::{
     observed::{Reader, container_of},
-    pod::last_failure,
+    pod::{failing_init_container, last_failure},
 };
 use crate::{
     dialect::scylla::{NodeView, log},
     model::{
-        crd::ClusterRef,
+        crd::{ClusterRef, Group0Upgrade},
+        journal::TurnStage,
         observe::{Fence, Hosting, Mishap, PodName, PodState},
     },
 };
@@ -83,20 +84,45 @@ pub(crate) async fn crash(pods: &Api<Pod>, pod: &Pod, container: String) -> Opti
     log::supervised_crash(&text)
 }
 
-/// The official image starts a crashed server again in the same container. Another image ends with
-/// its server.
-pub(super) async fn last_error(
+/// Adds the error in the log of each pod that has failed in a roll.
+pub(super) async fn add_errors(
     client: &Client,
     reader: &Reader,
-    cluster: &ClusterRef,
-    name: &str,
-) -> Option<String> {
-    let pod = reader.pod(name).ok()??;
-    let pods = Api::<Pod>::namespaced(client.clone(), &reader.namespace);
+    object: &Group0Upgrade,
+    nodes: &BTreeMap<PodName, NodeView>,
+    hosting: &mut Hosting,
+) {
+    let journal = object.status.as_ref().and_then(|status| status.journal.as_ref());
+    let Some(roll) = journal.and_then(|journal| journal.roll.as_ref()) else { return };
+    let pods = Api::namespaced(client.clone(), &reader.namespace);
 
+    for (name, home) in &mut hosting.homes {
+        if roll.in_stage(TurnStage::Failed).any(|turn| turn.node == name.name)
+            && let Some(inspection) = &mut home.inspection
+            && let Ok(Some(pod)) = reader.pod(&name.name)
+        {
+            let serves = nodes.get(name).is_some_and(|view| view.node.known().is_some());
+            inspection.last_error = last_error(&pods, &pod, &object.spec.cluster_ref, serves).await;
+        }
+    }
+}
+
+/// The official image starts a crashed server again in the same container. Another image ends with
+/// its server.
+async fn last_error(
+    pods: &Api<Pod>,
+    pod: &Pod,
+    cluster: &ClusterRef,
+    serves: bool,
+) -> Option<String> {
+    let name = pod.metadata.name.as_deref()?;
+    let container = failing_init_container(pod).unwrap_or_else(|| container_of(pod, cluster));
+
+    // The previous container has come to its end, so its last lines win.
+    let mut tail = None;
     for previous in [false, true] {
         let parameters = LogParams {
-            container: Some(container_of(&pod, cluster)),
+            container: Some(container.clone()),
             previous,
             tail_lines: Some(LOG_LINES),
             ..LogParams::default()
@@ -108,6 +134,9 @@ pub(super) async fn last_error(
         if let Some((error, _)) = log::last_end(&lines) {
             return Some(error.clone());
         }
+        tail = log::tail(&lines).or(tail);
     }
-    None
+
+    // The log of a node that serves says nothing about a failed start.
+    if serves { None } else { tail }
 }

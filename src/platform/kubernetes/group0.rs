@@ -2,10 +2,9 @@
 
 use super::{
     certificate::Certificate,
-    container::container,
     followed::Followed,
     observed::{Cached, Member, Reader},
-    writers,
+    template, writers,
 };
 use crate::{
     dialect::group0::{
@@ -75,7 +74,9 @@ pub(super) fn hosting(reader: &Reader, cluster: &ClusterRef) -> Hosting {
         hosting.shared.extend(writers::of(&*set, |fields| {
             fields.pointer("/f:spec/f:template/f:spec/f:containers").is_some()
         }));
-        let variables = container(&set, cluster).into_iter().flat_map(|it| &it.env).flatten();
+        let containers = template::pod_spec(&set).into_iter().flat_map(|pod| &pod.containers);
+        let nodes = containers.filter(|container| container.name == cluster.container);
+        let variables = nodes.flat_map(|container| &container.env).flatten();
         let value =
             variables.filter(|it| it.name == FLAG).filter_map(|it| it.value.as_deref()).next_back();
         if value.is_some_and(|it| ["false", "0", "no", "off"].contains(&it.to_lowercase().as_str()))

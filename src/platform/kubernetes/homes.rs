@@ -2,38 +2,40 @@
 //! Service and its machine.
 
 use super::{
-    container::container,
-    image,
+    layout::{self, Rack, command::CommandLine, image},
     machine::{Machine, lacks_address},
+    network::Names,
     network::Network,
-    observed::{Cached, REVISION, Reader},
+    observed::{Cached, Reader},
     pod::{address, is_admitted, node_name},
     readiness, scylla_operator,
-    seeds::{dns_names, seeding},
-    settings::source,
-    template,
+    template::{self, REVISION},
 };
 use crate::{
     dialect::scylla::{
-        CONTAINER,
+        container::CONTAINER,
         procedure::{commands::Commands, pods::NAME_LABEL},
     },
     model::{
         crd::{ATTENDED_UNTIL, ClusterRef, Group0Upgrade},
-        observe::{Claim, Home, Hosting, PodName},
+        observe::{
+            Claim, FileSource, Home, Hosting, Inspection, Layout, Layouts, PodName, SeedRole,
+            Seeding,
+        },
         text::shell_word,
         workplace::Workplace,
     },
 };
+use futures::future::join_all;
 use k8s_openapi::{
     api::{
         apps::v1::StatefulSet,
-        core::v1::{PersistentVolumeClaim, Pod, Probe},
+        core::v1::{Container, PersistentVolumeClaim, Pod, Probe},
     },
     apimachinery::pkg::util::intstr::IntOrString,
     jiff::Timestamp,
 };
-use kube::ResourceExt as _;
+use kube::{Client, ResourceExt as _};
 use serde_json::json;
 use std::{net::IpAddr, sync::Arc};
 
@@ -55,25 +57,57 @@ fn changing_address(set: &StatefulSet, pod: &Pod) -> Option<IpAddr> {
     address(pod)
 }
 
-/// Returns the place of each pod. A pod whose objects cannot be read has none.
-pub(super) fn hosting(
+/// The objects of the namespace that are no part of the cluster.
+pub(super) struct Surroundings<'a> {
+    pub network: &'a Network,
+    pub names: Names<'a>,
+}
+
+/// Returns the place of each pod. A pod whose objects cannot be read has none. `layouts` has no pod
+/// yet.
+pub(super) async fn hosting(
+    client: &Client,
     reader: &Reader,
     cached: &Cached,
-    network: &Network,
+    surroundings: &Surroundings<'_>,
     object: &Group0Upgrade,
+    mut layouts: Layouts,
 ) -> Hosting {
     let cluster = &object.spec.cluster_ref;
-    let mut hosting = Hosting {
-        is_attended: is_attended(object),
-        workplace: Some(command_settings(reader, cached, object).into()),
-        ..Hosting::default()
-    };
+    let mut hosting = Hosting { is_attended: is_attended(object), ..Hosting::default() };
+
+    let sets: Vec<_> = cluster.stateful_sets.iter().map(|name| reader.set(name).ok()).collect();
+    let racks = sets.iter().map(async |set| Some(Rack::read(client, set.as_ref()?, cluster).await));
+    let racks = join_all(racks).await;
+    for file in racks.iter().flatten().filter_map(Rack::configuration) {
+        hosting.shared.extend(file.shared.clone());
+    }
 
     for name in cached.members.keys() {
-        if let Some(home) = home(reader, network, cluster, name) {
+        let (Some(Some(rack)), Ok(pod)) = (racks.get(name.rack), reader.pod(&name.name)) else {
+            continue;
+        };
+
+        // Without its revision, the layout calls the origin of the pod unknown.
+        let revision = pod.as_ref().and_then(|pod| reader.revision_of(rack.set, pod).ok()?);
+        let layout =
+            rack.layout(&name.name, pod.as_deref(), revision.as_deref(), &surroundings.names);
+
+        if let Some(mut home) =
+            home(reader, surroundings.network, rack, name, pod.as_deref(), &layout)
+        {
+            let origin =
+                pod.and_then(|pod| template::origin(rack.set, &pod, revision.as_deref()).ok());
+            home.differs_only_in_seeds =
+                origin.is_some_and(|origin| template::differs_only_for_recovery(rack.set, &origin));
             hosting.homes.insert(name.clone(), home);
         }
+        layouts.pods.insert(name.clone(), layout);
     }
+
+    let workplace =
+        Workplace { layouts: Some(layouts.into()), ..command_settings(reader, cached, object) };
+    hosting.workplace = Some(workplace.into());
 
     // The pods of jobs only lead to a command for a person, which can wait for the caches.
     if let Ok(set) = reader.rack(cluster, 0)
@@ -97,7 +131,7 @@ fn command_settings(reader: &Reader, cached: &Cached, object: &Group0Upgrade) ->
 
     // If the usual name is wrong, kubectl refuses the command.
     let first_set = reader.rack(cluster, 0).ok();
-    let server = first_set.as_ref().and_then(|set| container(set, cluster));
+    let server = first_set.as_ref().and_then(|set| layout::server_of(set, cluster).ok());
     let container_name = server.map_or(CONTAINER, |server| &server.name);
 
     let Commands(mut settings) = Commands::in_pods(&reader.namespace, container_name, cluster);
@@ -115,58 +149,72 @@ fn command_settings(reader: &Reader, cached: &Cached, object: &Group0Upgrade) ->
 }
 
 /// Returns `None` if a part is unknown, because a home without it would look harmless.
-fn home(reader: &Reader, network: &Network, cluster: &ClusterRef, name: &PodName) -> Option<Home> {
-    let set = reader.rack(cluster, name.rack).ok()?;
-    let pod = reader.pod(&name.name).ok()?;
-    let claims = live_claims(reader, &set, name).ok()?;
-    let server = container(&set, cluster)?;
+fn home(
+    reader: &Reader,
+    network: &Network,
+    rack: &Rack<'_>,
+    name: &PodName,
+    pod: Option<&Pod>,
+    layout: &Layout,
+) -> Option<Home> {
+    let Rack { set, cluster, .. } = *rack;
+    let claims = live_claims(reader, set, name).ok()?;
+    let server = layout::server_of(set, cluster).ok()?;
 
     let mut probes = server.liveness_probe.iter().chain(&server.startup_probe);
     let newest_claim = claims.iter().filter_map(|claim| claim.creation_timestamp()).max();
     let mut home = Home {
-        image: image::of(&set, pod.as_deref(), cluster),
-        reads_name: image::reads_name(&set, cluster),
-        check: Some(readiness::of(pod.as_deref())),
-        seed_argument: template::seed_argument(&set),
+        image: image::of(layout),
+        reads_name: rack.reads_name(),
+        check: Some(readiness::of(pod)),
+        is_own_seed: layout.is_own_seed(),
+        seed_argument: template::seed_argument(set),
+        inspection: Some(Inspection {
+            configuration: rack.file.configuration.clone(),
+            ..Inspection::default()
+        }),
         claims: claims
             .iter()
             .filter_map(|claim| Some(Claim { name: claim.name_any(), uid: claim.uid()? }))
             .collect(),
         emptied_at: newest_claim.map(|time| time.0),
-        is_managed: scylla_operator::manages(&set),
-        fixed_settings: source(&set, cluster).err(),
+        is_managed: layout.is_managed(),
+        fixed_settings: layout.file.is_fixed().then_some(FileSource::NO_CONFIG_MAP),
         has_impatient_probe: probes.any(|probe| needs_cql(probe, cluster)),
-        traces: network.traces(&name.name, pod.as_deref()),
+        traces: network.traces(&name.name, pod),
         ..Home::default()
     };
 
     // A missing pod needs no fence, and no other node waits for its address.
-    let dns_names = dns_names(&set, &name.name);
     let Some(pod) = pod else {
-        home.seeding = seeding(server, dns_names, false);
+        home.seeding = seeding(server, layout, false);
         if !claims.is_empty() {
-            home.creation = creation(&set, name);
+            home.creation = creation(set, name);
         }
         return Some(home);
     };
 
-    home.is_admitted = is_admitted(&pod);
+    home.is_admitted = is_admitted(pod);
     home.revision = pod.annotations().get(USERS_REVISION).cloned();
-    home.pod_ip = changing_address(&set, &pod);
-
-    // Without its revision, a pod may differ from the template in anything.
-    if let Ok(revision) = reader.revision_of(&pod) {
-        home.differs_only_in_seeds = template::differs_only_in_seeds(&set, &revision);
-    }
+    home.pod_ip = changing_address(set, pod);
 
     // A lost node can return only with its PVCs.
     let needs_policy = !claims.is_empty() && !network.isolates(&name.name);
-    let machine = Machine::of_pod(reader, &pod);
-    home.machine = node_name(&pod).map(str::to_owned);
-    home.seeding = seeding(server, dns_names, lacks_address(&pod, &machine));
+    let machine = Machine::of_pod(reader, pod);
+    home.machine = node_name(pod).map(str::to_owned);
+    home.seeding = seeding(server, layout, lacks_address(pod, &machine));
     home.fence = machine.fence(needs_policy);
 
     Some(home)
+}
+
+/// Says how the start of other nodes depends on this pod.
+fn seeding(server: &Container, layout: &Layout, lacks_address: bool) -> Option<Seeding> {
+    if CommandLine::of(server).text().contains("--nodes-broadcast-address-type=podip") {
+        return lacks_address.then_some(Seeding::NoAddress);
+    }
+
+    (layout.seed == Ok(SeedRole::InTemplate)).then_some(Seeding::InTemplate)
 }
 
 /// Returns the PVCs of a pod that exist, and are not being deleted.

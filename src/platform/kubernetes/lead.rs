@@ -55,6 +55,8 @@ pub struct Leader {
     pub identity: String,
     /// That lease, as `NAMESPACE/NAME`.
     pub lease: String,
+    /// Whether this process, and so each replica, judges evictions.
+    pub has_webhook: bool,
     /// When this process last knew that it leads.
     pub leads: Leadership,
     /// The metrics to update.
@@ -178,6 +180,7 @@ impl Tasks<'_> {
             self.cluster_caches.clone(),
             self.recorder.clone(),
             self.leader.lease.clone(),
+            self.leader.has_webhook,
         );
         let wake = platform.nodes_changed();
         let context = TaskContext {

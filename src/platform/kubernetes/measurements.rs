@@ -26,6 +26,9 @@ use tokio::{
 };
 
 const ASK_EVERY: Duration = Duration::from_millis(100);
+/// The time between two attempts to read the metrics, after a success and after a failure.
+const PROBE_EVERY: Duration = Duration::from_mins(10);
+const PROBE_AGAIN_AFTER: Duration = Duration::from_secs(30);
 
 /// A node that can be measured.
 pub(super) struct Target<'a> {
@@ -41,6 +44,7 @@ pub(super) struct Measurements {
     sessions: Sessions,
     traffic: BTreeMap<PodName, Result<Traffic, String>>,
     settings: BTreeMap<PodName, Option<InEffect>>,
+    last_probe: Option<(Instant, Result<(), String>)>,
 }
 
 impl Measurements {
@@ -60,6 +64,22 @@ impl Measurements {
         if let Some(window) = needs.traffic {
             self.count_requests(access, nodes, window).await;
         }
+    }
+
+    /// Returns whether the metrics of a serving node can be read. Tries that only now and then.
+    pub async fn probe(
+        &mut self,
+        access: &Access,
+        route: Option<&Route>,
+    ) -> Option<Result<(), String>> {
+        let is_due = self.last_probe.as_ref().is_none_or(|(at, outcome)| {
+            at.elapsed() >= if outcome.is_ok() { PROBE_EVERY } else { PROBE_AGAIN_AFTER }
+        });
+
+        if is_due && let Some(route) = route {
+            self.last_probe = Some((Instant::now(), access.probe_metrics(route).await));
+        }
+        self.last_probe.as_ref().map(|(_, outcome)| outcome.clone())
     }
 
     async fn count_requests(&mut self, access: &Access, nodes: &[Target<'_>], window: Duration) {

@@ -5,7 +5,8 @@
 //! A process that loses the lease stops all of this at once.
 //!
 //! The [`platform`] of a task connects the planner to one cluster. It reads pods ([`pod`]),
-//! StatefulSets ([`set`]) and templates ([`template`]) from the caches ([`observed`]). It follows
+//! StatefulSets ([`set`]) and templates ([`template`]) from the caches ([`observed`]), and the [`layout`] of
+//! ScyllaDB pods. It follows
 //! the nodes of each dialect ([`group0`], [`scylla`]), with a client [`certificate`]. It changes
 //! Kubernetes objects with the requests in [`requests`], and stores copies of the schema
 //! ([`backup`]). It names the other [`writers`] of these objects. Every process serves the
@@ -14,21 +15,20 @@
 mod backup;
 mod caches;
 mod certificate;
-mod container;
 pub(crate) mod crashes;
 pub mod credentials;
 mod event;
 mod followed;
 mod group0;
 mod homes;
-pub(crate) mod image;
-pub(crate) mod inspection;
 pub(crate) mod kubeconfig;
+pub(crate) mod layout;
 mod lead;
 mod lease;
 mod machine;
 mod measurements;
 mod metrics;
+mod namespace;
 pub(crate) mod network;
 pub(crate) mod observed;
 mod platform;
@@ -40,14 +40,13 @@ pub mod replacement;
 pub mod requests;
 mod scylla;
 pub(crate) mod scylla_operator;
-pub(crate) mod seeds;
 mod serve;
 pub(crate) mod set;
 mod settings;
 mod template;
 mod upgrade;
 mod volume;
-mod webhook;
+pub(crate) mod webhook;
 pub(crate) mod writers;
 
 use crate::model::{
@@ -111,6 +110,7 @@ pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
         namespaces: arguments.namespaces.clone(),
         identity,
         lease: format!("{home}/{}", arguments.lease),
+        has_webhook: arguments.webhook.is_some(),
         leads,
         metrics: metrics.clone(),
     };

@@ -2,7 +2,7 @@
 
 use super::{pod::address, scylla_operator};
 use crate::{
-    dialect::scylla::procedure::pods::policy_of,
+    dialect::scylla::{cluster::facts::Facts, procedure::pods::policy_of},
     model::{
         error::api_error_text,
         observe::{HostId, Traces},
@@ -19,14 +19,21 @@ use std::{
     net::IpAddr,
 };
 
-/// The objects of a namespace that are not watched, because they matter only while a pod is
-/// unresponsive.
+/// The objects of a namespace that are not watched. They show where the seeds lead, and otherwise
+/// matter only while a pod is unresponsive.
 #[derive(Default)]
 pub(crate) struct Network {
     services: BTreeMap<String, Service>,
     policies: BTreeSet<String>,
     /// Why the Services cannot be read, if they cannot.
     failure: Option<String>,
+}
+
+/// The objects and addresses to which the name of a seed can lead.
+pub(crate) struct Names<'a> {
+    pub services: Result<&'a BTreeMap<String, Service>, &'a str>,
+    /// The addresses that the members of the cluster broadcast.
+    pub announced: BTreeSet<IpAddr>,
 }
 
 /// Returns `None` for a headless Service.
@@ -42,6 +49,19 @@ fn last_host(service: &Service) -> Option<HostId> {
 impl Network {
     /// Lists both kinds of object.
     pub async fn read(client: &Client, namespace: &str) -> Self {
+        let mut network = Self::read_services(client, namespace).await;
+
+        // A policy that cannot be read counts as missing, so its pod does not count as isolated.
+        let policies = Api::<NetworkPolicy>::namespaced(client.clone(), namespace);
+        if let Ok(list) = policies.list_metadata(&ListParams::default()).await {
+            network.policies.extend(list.into_iter().map(|policy| policy.name_any()));
+        }
+
+        network
+    }
+
+    /// Lists only the Services, which is enough to follow the seeds.
+    pub async fn read_services(client: &Client, namespace: &str) -> Self {
         let mut network = Self::default();
         let parameters = ListParams::default();
 
@@ -53,13 +73,18 @@ impl Network {
             Err(error) => network.failure = Some(api_error_text(&error)),
         }
 
-        // A policy that cannot be read counts as missing, so its pod does not count as isolated.
-        let policies = Api::<NetworkPolicy>::namespaced(client.clone(), namespace);
-        if let Ok(list) = policies.list_metadata(&parameters).await {
-            network.policies.extend(list.into_iter().map(|policy| policy.name_any()));
-        }
-
         network
+    }
+
+    /// Returns all to which a seed of the cluster of these nodes can lead.
+    pub fn names<'a>(&self, nodes: impl Iterator<Item = &'a Facts>) -> Names<'_> {
+        let services = match &self.failure {
+            Some(reason) => Err(reason.as_str()),
+            None => Ok(&self.services),
+        };
+        let members = nodes.flat_map(|facts| &facts.members);
+
+        Names { services, announced: members.map(|member| member.peer).collect() }
     }
 
     /// Whether the NetworkPolicy that isolates this pod is known to exist.

@@ -3,15 +3,13 @@
 
 use super::{
     caches::{Caches, ClusterCaches},
+    layout,
     pod::{self, PodContext},
     set, template, volume,
 };
-use crate::{
-    dialect::profile,
-    model::{
-        crd::{ClusterRef, Group0UpgradeSpec, Group0UpgradeStatus, MAX_NODES},
-        observe::{KubernetesNode, Part, Pod, PodName, Set},
-    },
+use crate::model::{
+    crd::{ClusterRef, Dialect, Group0UpgradeSpec, Group0UpgradeStatus, MAX_NODES},
+    observe::{KubernetesNode, Part, Pod, PodName, Set},
 };
 use k8s_openapi::{
     api::{
@@ -20,15 +18,12 @@ use k8s_openapi::{
     },
     jiff::{SignedDuration, Timestamp},
 };
-use kube::{Resource, ResourceExt as _};
+use kube::ResourceExt as _;
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::SocketAddr,
     sync::Arc,
 };
-
-/// The label by which a pod names the revision that it was made from.
-pub(super) const REVISION: &str = "controller-revision-hash";
 
 const NO_SET: &str = "there is no such StatefulSet";
 
@@ -169,7 +164,7 @@ impl Reader {
             }
             Err(reason) => return unknown(reason),
         };
-        let template_hash = match self.template_of(&pod) {
+        let template_hash = match self.template_of(&pod, &spec.cluster_ref, name.rack) {
             Ok(hash) => hash,
             Err(reason) => return unknown(reason),
         };
@@ -191,18 +186,27 @@ impl Reader {
     /// Returns the hash of the template from which this pod was created. The template is read from
     /// the pod's ControllerRevision. Returns an error if that ControllerRevision is not in the
     /// cache, which can lag behind the pod.
-    fn template_of(&self, pod: &ApiPod) -> Result<String, String> {
-        let revision = self.revision_of(pod)?;
-        template::of_revision(&revision).ok_or_else(|| no_revision(&revision.name_any()))
+    fn template_of(
+        &self,
+        pod: &ApiPod,
+        cluster: &ClusterRef,
+        rack: usize,
+    ) -> Result<String, String> {
+        // Without its StatefulSet, only the revision shows the template.
+        let set = self.rack(cluster, rack).unwrap_or_default();
+        template::of_pod(&set, pod, self.revision_of(&set, pod)?.as_deref())
     }
 
-    pub(super) fn revision_of(&self, pod: &ApiPod) -> Result<Arc<ControllerRevision>, String> {
-        let Some(name) = pod.labels().get(REVISION) else {
-            return Err(format!("its pod has no label {REVISION}"));
-        };
-
-        let revision = self.caches.revisions.get(Some(&self.namespace), name)?;
-        revision.ok_or_else(|| no_revision(name))
+    /// Returns `None` if the pod has the present template, or if its revision does not exist.
+    pub(super) fn revision_of(
+        &self,
+        set: &StatefulSet,
+        pod: &ApiPod,
+    ) -> Result<Option<Arc<ControllerRevision>>, String> {
+        match template::former_revision(set, pod) {
+            Some(name) => self.caches.revisions.get(Some(&self.namespace), name),
+            None => Ok(None),
+        }
     }
 
     fn kubernetes_node_of(&self, pod: &ApiPod) -> KubernetesNode {
@@ -257,19 +261,17 @@ impl Reader {
     }
 }
 
-/// Returns the container in which the node runs: that of `spec`, or else the usual one of its
-/// dialect.
+/// Returns the container in which the node runs. If none is found, that is the name in `spec`, which
+/// no container has.
 pub fn container_of(pod: &ApiPod, cluster: &ClusterRef) -> String {
-    let exists = pod::containers(pod).iter().any(|container| container.name == cluster.container);
-    match profile(cluster.dialect).fallback_container {
-        Some(fallback) if !exists => fallback.to_owned(),
-        _ => cluster.container.clone(),
+    if cluster.dialect == Dialect::ScyllaDb
+        && let Some(spec) = &pod.spec
+        && let Ok(server) = layout::server_in(spec, cluster)
+    {
+        return server.name.clone();
     }
-}
 
-/// Returns the namespace of a namespaced object. The API server sets it in every answer.
-pub(super) fn namespace_of(object: &impl Resource) -> &str {
-    object.meta().namespace.as_deref().unwrap_or_default()
+    cluster.container.clone()
 }
 
 /// Returns the ordinal of a pod, if its name fits this StatefulSet.
@@ -282,10 +284,6 @@ fn controls(set: &StatefulSet, pod: &ApiPod) -> bool {
     owners.any(|owner| {
         owner.controller == Some(true) && Some(&owner.uid) == set.metadata.uid.as_ref()
     })
-}
-
-fn no_revision(name: &str) -> String {
-    format!("there is no ControllerRevision {name}")
 }
 
 /// Wraps a cached value as an observation of age zero. A cached value is always current: a watch

@@ -199,6 +199,13 @@ fn init_failure(pod: &ApiPod) -> Option<String> {
     })
 }
 
+/// Returns the init container that has failed, and so keeps the others from starting.
+pub(super) fn failing_init_container(pod: &ApiPod) -> Option<String> {
+    let statuses = pod.status.as_ref()?.init_container_statuses.as_ref()?;
+    let has_failed = |status: &&ContainerStatus| !status.ready && status.restart_count > 0;
+    statuses.iter().find(has_failed).map(|status| status.name.clone())
+}
+
 fn unschedulable(pod: &ApiPod, now: Timestamp) -> Option<String> {
     let scheduling = condition(pod, "PodScheduled")?;
     if scheduling.status != "False" {

@@ -16,32 +16,40 @@ use std::{
 /// Each check costs requests to the API server, so its result is kept for this time.
 const CHECK_EVERY: Duration = Duration::from_secs(10);
 
+/// The same for the Services, and for a refused dry run, while no recovery is near.
+const CHECK_AT_REST_EVERY: Duration = Duration::from_mins(1);
+/// Dry runs fill the audit log, so a cluster that has passed them gets them rarely.
+const REHEARSE_AT_REST_EVERY: Duration = Duration::from_hours(1);
+
 /// The last results for one cluster.
 #[derive(Default)]
 pub(super) struct Preconditions {
     /// The generation of the spec for which they hold.
     generation: Option<i64>,
-    /// The StatefulSets that they cover.
-    sets: Vec<String>,
+    /// The StatefulSets that they cover, each with the hash of its template.
+    sets: Vec<(String, String)>,
     /// For each StatefulSet whose nodes scylla-operator may replace, how to turn that off.
     remedies: BTreeMap<String, String>,
     remedies_read_at: Option<Instant>,
     /// Read together with `remedies`. `None` while every pod answers.
     pub network: Option<Network>,
+    /// The Services alone, which are read while every pod answers.
+    services: Network,
+    services_read_at: Option<Instant>,
     /// Why the dry run of a write has failed.
     refusal: Option<String>,
     rehearsed_at: Option<Instant>,
 }
 
 impl Preconditions {
-    /// Drops the results if the spec has changed, or if other StatefulSets can be read.
+    /// Drops the results if the spec or a template has changed, or if other StatefulSets can be read.
     ///
     /// `recover` changes the spec at each run. It must not demand what its user has just done. A
     /// StatefulSet that the last checks have missed must not count as one that has passed them.
     pub fn expire_on_change(&mut self, object: &Group0Upgrade, sets: &[Part<Set>]) {
         let generation = object.metadata.generation;
-        let sets: Vec<_> =
-            sets.iter().filter_map(Part::known).map(|set| set.name.clone()).collect();
+        let sets = sets.iter().filter_map(Part::known);
+        let sets: Vec<_> = sets.map(|set| (set.name.clone(), set.template_hash.clone())).collect();
 
         if self.generation != generation || self.sets != sets {
             *self = Self { generation, sets, ..Self::default() };
@@ -56,7 +64,7 @@ impl Preconditions {
         sets: &mut [Part<Set>],
         lacks_member: bool,
     ) {
-        if is_due(self.remedies_read_at) || (lacks_member && self.network.is_none()) {
+        if is_due(self.remedies_read_at, CHECK_EVERY) || (lacks_member && self.network.is_none()) {
             self.network = None;
             if lacks_member {
                 self.network = Some(Network::read(client, &reader.namespace).await);
@@ -69,6 +77,21 @@ impl Preconditions {
                 set.replaces_nodes = self.remedies.get(&set.name).cloned();
             }
         }
+    }
+
+    /// Reads the Services, unless `network` has them.
+    pub async fn refresh_services(&mut self, client: &Client, namespace: &str) {
+        if self.network.is_some() {
+            self.services_read_at = None;
+        } else if is_due(self.services_read_at, CHECK_AT_REST_EVERY) {
+            self.services = Network::read_services(client, namespace).await;
+            self.services_read_at = Some(Instant::now());
+        }
+    }
+
+    /// Returns the newest reading of the Services.
+    pub fn services(&self) -> &Network {
+        self.network.as_ref().unwrap_or(&self.services)
     }
 
     async fn read_remedies(&mut self, client: &Client, reader: &Reader, sets: &[Part<Set>]) {
@@ -86,8 +109,8 @@ impl Preconditions {
         self.remedies_read_at = Some(Instant::now());
     }
 
-    /// Returns why a write of a recovery would fail. Sends dry runs only while one may be about to
-    /// begin.
+    /// Returns why a write of a recovery would fail. Sends dry runs while one may be about to begin,
+    /// and rarely under `spec.rollout`, whose status promises a recovery.
     pub async fn refused_write(
         &mut self,
         client: &Client,
@@ -98,13 +121,23 @@ impl Preconditions {
         let options = &object.spec.recovery;
         let journal = object.status.as_ref().and_then(|status| status.journal.as_ref());
         let has_begun = journal.is_some_and(|journal| journal.active_database_recovery().is_some());
-        let may_begin = options.carry_out && (lacks_member || !options.confirm_dead.is_empty());
-        if has_begun || !may_begin {
-            self.rehearsed_at = None;
+        let is_near = lacks_member || !options.confirm_dead.is_empty();
+        let is_guarded = object.spec.enabled_rollout().is_some() && !object.spec.only_watches();
+        let is_wanted = if is_near { options.carry_out } else { is_guarded };
+        if has_begun || !is_wanted {
+            // An ordinary restart must not cost a further round of dry runs.
+            if has_begun || !is_guarded {
+                self.rehearsed_at = None;
+            }
             return None;
         }
 
-        if is_due(self.rehearsed_at) {
+        let every = match (is_near, &self.refusal) {
+            (true, _) => CHECK_EVERY,
+            (false, Some(_)) => CHECK_AT_REST_EVERY,
+            (false, None) => REHEARSE_AT_REST_EVERY,
+        };
+        if is_due(self.rehearsed_at, every) {
             let result = rehearse(client, reader, &object.spec.cluster_ref).await;
             self.refusal = result.err().map(|failure| failure.reason().into());
             self.rehearsed_at = Some(Instant::now());
@@ -114,15 +147,16 @@ impl Preconditions {
     }
 }
 
-fn is_due(last_check: Option<Instant>) -> bool {
-    last_check.is_none_or(|time| time.elapsed() >= CHECK_EVERY)
+fn is_due(last_check: Option<Instant>, every: Duration) -> bool {
+    last_check.is_none_or(|time| time.elapsed() >= every)
 }
 
 async fn rehearse(client: &Client, reader: &Reader, cluster: &ClusterRef) -> Result<(), Failure> {
     for name in &cluster.stateful_sets {
         // The observation itself shows an unreadable StatefulSet, and one without a ConfigMap.
         let Ok(set) = reader.set(name) else { continue };
-        if set::replicas(&set) > 0 && settings::source(&set, cluster).is_ok() {
+        if set::replicas(&set) > 0 && !settings::find(client, &set, cluster).await.source.is_fixed()
+        {
             replacement::rehearse(client, (&set, cluster)).await?;
         }
     }

@@ -6,9 +6,9 @@
 //! that survivor's pod, which matters because a new node keeps its first seeds on its disk.
 
 use super::{
-    container::{command_text, container, values},
+    layout::{command::CommandLine, server_of},
+    namespace::namespace_of,
     network::cluster_ip,
-    observed::namespace_of,
     requests::{failure, patching},
     scylla_operator,
     settings::SharedFile,
@@ -19,7 +19,7 @@ use crate::{
             pods::NAME_LABEL,
             writes::{LEADER_KEY, REPLACE_KEY},
         },
-        settings::{edited, has_fixed_seeds, has_seeds, peer_ports, with_seed},
+        settings::{FIXED_SEEDS, edited, has_fixed_seeds, has_seeds, peer_ports, with_seed},
     },
     model::{act::Failure, crd::ClusterRef},
 };
@@ -31,10 +31,6 @@ use kube::{
 use serde_json::json;
 use std::{collections::BTreeSet, net::IpAddr};
 use uuid::Uuid;
-
-const FIXED_SEEDS: &str = "the operator cannot change its seeds, and a seed does not start during \
-                           a replacement. Write them on a line of their own, as \
-                           - seeds: \"A,B\"";
 
 /// The start of a replacement.
 #[derive(Clone, Copy, Debug)]
@@ -52,7 +48,7 @@ pub async fn announce(
     pod: &str,
     replacement: Option<Replacement<'_>>,
 ) -> Result<(), Failure> {
-    Rack::of(client, set, cluster, false)?.announce(pod, replacement).await
+    Rack::of(client, set, cluster, false).await?.announce(pod, replacement).await
 }
 
 /// Sends the requests of a recovery for this StatefulSet as dry runs. The replacements come after
@@ -62,7 +58,7 @@ pub async fn rehearse(
     client: &Client,
     (set, cluster): (&StatefulSet, &ClusterRef),
 ) -> Result<(), Failure> {
-    let rack = Rack::of(client, set, cluster, true)?;
+    let rack = Rack::of(client, set, cluster, true).await?;
     let host = Uuid::nil().to_string();
     let pod = format!("{}-0", set.name_any());
 
@@ -85,14 +81,14 @@ struct Rack<'a> {
 }
 
 impl<'a> Rack<'a> {
-    fn of(
+    async fn of(
         client: &Client,
         set: &'a StatefulSet,
         cluster: &'a ClusterRef,
         dry_run: bool,
     ) -> Result<Self, Failure> {
         let services = Api::namespaced(client.clone(), namespace_of(set));
-        let file = SharedFile::of(client, set, cluster, dry_run)?;
+        let file = SharedFile::of(client, set, cluster, dry_run).await?;
         Ok(Self { set, cluster, file, services, dry_run })
     }
 
@@ -135,8 +131,8 @@ impl<'a> Rack<'a> {
         let mut ports = BTreeSet::from_iter(peer_ports(settings));
 
         // A port that the template does not spell out, such as `$PORT`, cannot be offered.
-        if let Some(server) = container(self.set, self.cluster) {
-            for value in values(&command_text(server), "storage-port") {
+        if let Ok(server) = server_of(self.set, self.cluster) {
+            for value in CommandLine::of(server).values("storage-port") {
                 if let Ok(port @ 1..) = value.parse::<u16>() {
                     ports.insert(port);
                 }

@@ -136,6 +136,17 @@ pub async fn set_template(
 /// counts a real eviction against the budget even if these preconditions fail, and the budget takes
 /// two minutes to recover. If the dry run fails, the function returns without evicting the pod.
 pub async fn evict(pods: &Api<Pod>, name: &str, uid: &str, version: u64) -> Result<(), Failure> {
+    evict_within(pods, name, uid, version, None).await
+}
+
+/// The same with this grace period in place of the pod's own.
+pub(super) async fn evict_within(
+    pods: &Api<Pod>,
+    name: &str,
+    uid: &str,
+    version: u64,
+    grace_period_seconds: Option<i64>,
+) -> Result<(), Failure> {
     let preconditions =
         Preconditions { uid: Some(uid.into()), resource_version: Some(version.to_string()) };
     // `Api::evict` of kube 5.0 loses its preconditions.
@@ -143,6 +154,7 @@ pub async fn evict(pods: &Api<Pod>, name: &str, uid: &str, version: u64) -> Resu
         metadata: ObjectMeta { name: Some(name.into()), ..ObjectMeta::default() },
         delete_options: Some(DeleteOptions {
             preconditions: Some(preconditions),
+            grace_period_seconds,
             ..DeleteOptions::default()
         }),
     };
@@ -159,11 +171,40 @@ pub async fn delete<K>(objects: &Api<K>, name: &str, uid: Option<&str>) -> Resul
 where
     K: Clone + DeserializeOwned + Debug,
 {
+    delete_within(objects, name, uid, None).await
+}
+
+/// Gives a pod that ends already a shorter grace period.
+pub(super) async fn shorten_grace(
+    pods: &Api<Pod>,
+    name: &str,
+    uid: &str,
+    seconds: i64,
+) -> Result<(), Failure> {
+    // With 0, the pod would vanish while its containers still run.
+    let seconds = u32::try_from(seconds.max(1)).unwrap_or(u32::MAX);
+    delete_within(pods, name, Some(uid), Some(seconds)).await
+}
+
+async fn delete_within<K>(
+    objects: &Api<K>,
+    name: &str,
+    uid: Option<&str>,
+    grace_period_seconds: Option<u32>,
+) -> Result<(), Failure>
+where
+    K: Clone + DeserializeOwned + Debug,
+{
     let preconditions = kube::api::Preconditions {
         uid: uid.map(Into::into),
         ..kube::api::Preconditions::default()
     };
-    let parameters = DeleteParams { preconditions: Some(preconditions), ..DeleteParams::default() };
+    let parameters = DeleteParams {
+        preconditions: Some(preconditions),
+        grace_period_seconds,
+        ..DeleteParams::default()
+    };
+
     match objects.delete(name, &parameters).await {
         Err(Error::Api(status)) if status.code == 404 => Ok(()),
         result => done(result),

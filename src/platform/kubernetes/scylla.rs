@@ -221,6 +221,42 @@ impl Nodes {
         Box::pin(self.copying.observe(object, (access, METRICS_PORT), routes.into_iter())).await
     }
 
+    /// Says whether a rollout could count the requests of clients.
+    pub async fn probe_metrics(
+        &mut self,
+        object: &Group0Upgrade,
+        nodes: &BTreeMap<PodName, NodeView>,
+    ) -> Option<Result<(), String>> {
+        if object.spec.enabled_rollout()?.watch_seconds == Some(0) {
+            return None;
+        }
+
+        let serving = nodes.iter().filter(|(_, view)| view.node.known().is_some());
+        let follower = serving.filter_map(|(name, _)| self.followed.get(name).ok()).next_back();
+        let route = follower.map(|follower| &follower.way.route);
+        self.measurements.probe(self.access.as_deref().ok()?, route).await
+    }
+
+    /// Drains a node, and then runs `afterwards`. A long drain goes on in the background.
+    pub async fn drain(
+        &mut self,
+        node: &PodName,
+        action: &Action,
+        afterwards: impl Future<Output = Result<(), Failure>> + Send + 'static,
+    ) -> Result<(), Failure> {
+        let access = self.access.clone().map_err(Failure::Refused)?;
+        let route = self.followed.get(node).map_err(Failure::Refused)?.way.route.clone();
+
+        let work = async move {
+            access.drain(&route).await?;
+            afterwards.await
+        };
+        match self.job.follow(action, work).await {
+            Err(Failure::Running) => Ok(()),
+            outcome => outcome,
+        }
+    }
+
     /// Takes the measurements that a plan has asked for.
     pub async fn measure(&mut self, cached: &Cached, needs: &Needs) {
         // A node without a connection gets no measurement, which differs from one of zero.

@@ -1,7 +1,7 @@
 //! Describes scylla-operator and the objects that it creates.
 
 use super::{
-    observed::namespace_of,
+    namespace::namespace_of,
     requests::{failure, patching},
     template, writers,
 };

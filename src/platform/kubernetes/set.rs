@@ -20,10 +20,8 @@ pub fn observed(set: &StatefulSet, container: &str, exists: impl Fn(&str) -> boo
         None => (false, false),
     };
 
-    // Kubernetes defaults to `RollingUpdate` and `OrderedReady`.
-    let spec = set.spec.as_ref();
-    let strategy = spec.and_then(|spec| spec.update_strategy.as_ref()?.type_.as_deref());
-    let policy = spec.and_then(|spec| spec.pod_management_policy.as_deref());
+    // Kubernetes defaults to `OrderedReady`.
+    let policy = set.spec.as_ref().and_then(|spec| spec.pod_management_policy.as_deref());
 
     let owner = set.annotations().get(OWNED_BY).filter(|uid| !uid.is_empty());
     Set {
@@ -35,11 +33,17 @@ pub fn observed(set: &StatefulSet, container: &str, exists: impl Fn(&str) -> boo
         kept: (flag || hold) && !is_ours(set),
         template_hash: template::of_set(set),
         replaces_nodes: None,
-        on_delete: strategy == Some("OnDelete"),
+        on_delete: is_on_delete(set),
         parallel: policy == Some("Parallel"),
-        settled: is_settled(set),
+        settled: template::is_settled(set),
         owner: owner.map(|uid| Owner { uid: uid.clone(), exists: exists(uid) }),
     }
+}
+
+/// Kubernetes defaults to `RollingUpdate`.
+pub(super) fn is_on_delete(set: &StatefulSet) -> bool {
+    let strategy = set.spec.as_ref().and_then(|spec| spec.update_strategy.as_ref());
+    strategy.is_some_and(|strategy| strategy.type_.as_deref() == Some("OnDelete"))
 }
 
 /// Returns the number of pods that the StatefulSet should have. Kubernetes defaults to one.
@@ -53,11 +57,6 @@ pub(super) fn ordinals(set: &StatefulSet) -> Range<u32> {
     let start = set.spec.as_ref().and_then(|spec| spec.ordinals.as_ref()?.start);
     let start = start.and_then(|start| u32::try_from(start).ok()).unwrap_or(0);
     start..start.saturating_add(replicas(set))
-}
-
-/// Whether the status describes the present spec. A missing status does not.
-pub(super) fn is_settled(set: &StatefulSet) -> bool {
-    set.status.as_ref().and_then(|status| status.observed_generation) >= set.metadata.generation
 }
 
 /// Whether the operator has set environment variables in the template of this StatefulSet. It sets

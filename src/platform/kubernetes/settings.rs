@@ -2,63 +2,131 @@
 //! at its next start.
 
 use super::{
-    container::container,
-    observed::namespace_of,
+    layout::{
+        mounts::{self, Entry, FILE, Location},
+        server,
+    },
+    namespace::namespace_of,
     requests::{failure, patching},
-    scylla_operator, template, writers,
+    scylla_operator, writers,
 };
-use crate::model::{act::Failure, crd::ClusterRef, observe::Configuration};
-use k8s_openapi::api::{
-    apps::v1::StatefulSet,
-    core::v1::{ConfigMap, VolumeMount},
+use crate::model::{
+    act::Failure,
+    crd::ClusterRef,
+    observe::{Configuration, FileSource},
 };
+use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::ConfigMap};
 use kube::{
     Api, Client, ResourceExt as _,
     api::{ObjectMeta, Patch, PostParams},
 };
 use serde_json::json;
+use std::sync::Arc;
 
-const FILE: &str = "scylla.yaml";
-const FOLDER: &str = "/etc/scylla";
+const FORBIDDEN: &str = "the permission to get ConfigMaps is missing";
 
-const NO_MAP: &str = "the operator cannot change scylla.yaml, because the pods take it from no \
-                      ConfigMap that is mounted at /etc/scylla or at a file of that name";
-
-/// The entry of a ConfigMap that holds `scylla.yaml`.
-pub(super) struct Source {
-    map: String,
-    key: String,
+/// The result of the search for the `scylla.yaml` of one StatefulSet.
+pub(super) struct FoundFile {
+    pub source: FileSource,
+    /// `None` if the file comes from no ConfigMap, or if that may not be read. The operator's chart
+    /// permits that only with `scylla.portForward`.
+    pub configuration: Option<Result<Arc<Configuration>, String>>,
+    /// Whether its ConfigMap has further keys.
+    pub has_neighbours: bool,
+    entry: Option<Entry>,
 }
 
-/// Returns the entry from which the pods of a StatefulSet take `scylla.yaml`.
-pub(super) fn source(set: &StatefulSet, cluster: &ClusterRef) -> Result<Source, &'static str> {
-    if scylla_operator::manages(set) {
-        let map = scylla_operator::config_map(set).ok_or(NO_MAP)?;
-        return Ok(Source { map, key: FILE.into() });
+impl FoundFile {
+    const fn without_map(source: FileSource) -> Self {
+        Self { source, configuration: None, has_neighbours: false, entry: None }
     }
 
-    // A file hides the folder in which it is mounted.
-    let server = container(set, cluster).ok_or(NO_MAP)?;
-    let mut mounts: Vec<_> = server.volume_mounts.iter().flatten().collect();
-    mounts.sort_by_key(|mount| mount.sub_path.is_none());
+    fn unread(error: &kube::Error) -> Self {
+        if matches!(error, kube::Error::Api(status) if status.code == 403) {
+            return Self::without_map(FileSource::Unread(FORBIDDEN.into()));
+        }
 
-    mounts.into_iter().find_map(|mount| source_of_mount(set, mount)).ok_or(NO_MAP)
+        let reason = failure(error).reason().to_owned();
+        let source = FileSource::Unread(reason.clone());
+        Self { configuration: Some(Err(reason)), ..Self::without_map(source) }
+    }
 }
 
-fn source_of_mount(set: &StatefulSet, mount: &VolumeMount) -> Option<Source> {
-    let path = match &mount.sub_path {
-        Some(path) if mount.mount_path.rsplit('/').next() == Some(FILE) => path,
-        None if mount.mount_path.trim_end_matches('/') == FOLDER => FILE,
-        _ => return None,
+/// Reads the ConfigMaps that may have the file, until one has it.
+pub(super) async fn find(client: &Client, set: &StatefulSet, cluster: &ClusterRef) -> FoundFile {
+    let is_managed = scylla_operator::manages(set);
+    let location = match scylla_operator::config_map(set) {
+        Some(map) if is_managed => {
+            Ok(Location::AtPath(vec![Entry { map, key: FILE.into(), is_named: true }]))
+        }
+        _ => server::location(set, cluster),
+    };
+    let (entries, volume, is_at_path) = match location {
+        Ok(Location::AtPath(entries)) => (entries, None, true),
+        Ok(Location::Apart { entries, volume }) => (entries, volume, false),
+        Err(reason) => return FoundFile::without_map(FileSource::Unread(reason)),
     };
 
-    let map = template::config_map(set, &mount.name)?;
-    let key = match &map.items {
-        Some(items) => &items.iter().find(|item| item.path == path)?.key,
-        None => path,
+    let maps = Api::<ConfigMap>::namespaced(client.clone(), namespace_of(set));
+    let is_only_choice = is_at_path && entries.len() == 1;
+    for entry in entries {
+        let map = match maps.get_opt(&entry.map).await {
+            Ok(map) => map,
+            Err(error) => return FoundFile::unread(&error),
+        };
+
+        // A file that must be in this ConfigMap is found there even if it is missing.
+        let has_file = map.as_ref().is_some_and(|map| bytes_in(map, &entry.key).is_some());
+        if !has_file && !entry.is_named && !is_only_choice {
+            continue;
+        }
+
+        let mut file = configuration(&entry, map.as_ref(), is_managed);
+        let source = if is_at_path {
+            FileSource::Mounted(file.place.clone())
+        } else {
+            // A script may fill placeholders in, which are no YAML.
+            file.invalid_line = None;
+            FileSource::Copied(file.place.clone())
+        };
+
+        let mut keys = map.iter().flat_map(|map| &map.data).flat_map(|data| data.keys());
+        let has_neighbours = keys.any(|key| *key != entry.key);
+        let configuration = Some(Ok(Arc::new(file)));
+        return FoundFile { source, configuration, has_neighbours, entry: Some(entry) };
+    }
+
+    let volume = volume.or(is_at_path.then(|| "a projected volume".to_owned()));
+    FoundFile::without_map(volume.map_or(FileSource::Image, FileSource::Elsewhere))
+}
+
+fn configuration(entry: &Entry, map: Option<&ConfigMap>, is_optional: bool) -> Configuration {
+    let place = mounts::config_map(&entry.map);
+    let mut file = match map.and_then(|map| bytes_in(map, &entry.key)) {
+        Some(bytes) => Configuration::new(place, bytes),
+        // Under scylla-operator, a missing file adds no settings, just as an empty one.
+        None => Configuration { is_missing: !is_optional, ..Configuration::new(place, Vec::new()) },
     };
 
-    Some(Source { map: map.name.clone(), key: key.to_owned() })
+    if let Some(map) = map {
+        let field = format!("f:{}", entry.key);
+        file.shared = writers::of(map, |fields| fields["f:data"].get(&field).is_some());
+        file.is_writable = map.immutable != Some(true);
+    }
+
+    file
+}
+
+fn text_in<'a>(map: &'a ConfigMap, key: &str) -> Option<&'a str> {
+    map.data.as_ref()?.get(key).map(String::as_str)
+}
+
+/// kubectl stores a file that is not UTF-8 as binary data.
+fn bytes_in(map: &ConfigMap, key: &str) -> Option<Vec<u8>> {
+    match text_in(map, key) {
+        Some(text) => Some(text.into()),
+        None => Some(map.binary_data.as_ref()?.get(key)?.0.clone()),
+    }
 }
 
 /// The `scylla.yaml` that the pods of one StatefulSet share.
@@ -73,14 +141,21 @@ pub(super) struct SharedFile {
 
 impl SharedFile {
     /// With `dry_run`, the API server checks each change, and stores none.
-    pub fn of(
+    pub async fn of(
         client: &Client,
         set: &StatefulSet,
         cluster: &ClusterRef,
         dry_run: bool,
     ) -> Result<Self, Failure> {
-        let Source { map, key } =
-            source(set, cluster).map_err(|reason| Failure::Refused(reason.into()))?;
+        let found = find(client, set, cluster).await;
+        let Some(Entry { map, key, .. }) = found.entry else {
+            let reason = match found.source {
+                FileSource::Unread(reason) => format!("scylla.yaml cannot be read: {reason}"),
+                _ => FileSource::NO_CONFIG_MAP.into(),
+            };
+            return Err(Failure::Refused(reason));
+        };
+
         let maps = Api::namespaced(client.clone(), namespace_of(set));
         Ok(Self { maps, map, key, is_optional: scylla_operator::manages(set), dry_run })
     }
@@ -89,50 +164,11 @@ impl SharedFile {
     pub async fn read(&self) -> Result<String, Failure> {
         let map = self.maps.get_opt(&self.map).await.map_err(|error| failure(&error))?;
 
-        match map.as_ref().and_then(|map| self.text_in(map)) {
+        match map.as_ref().and_then(|map| text_in(map, &self.key)) {
             Some(text) => Ok(text.to_owned()),
             // No write rests on this text: `change` refuses if a required file is missing.
             None => Ok(String::new()),
         }
-    }
-
-    fn text_in<'a>(&self, map: &'a ConfigMap) -> Option<&'a str> {
-        map.data.as_ref()?.get(&self.key).map(String::as_str)
-    }
-
-    /// kubectl stores a file that is not UTF-8 as binary data.
-    fn bytes_in(&self, map: &ConfigMap) -> Option<Vec<u8>> {
-        match self.text_in(map) {
-            Some(text) => Some(text.into()),
-            None => Some(map.binary_data.as_ref()?.get(&self.key)?.0.clone()),
-        }
-    }
-
-    /// Returns `None` if the operator may not read ConfigMaps. Its chart permits that only with
-    /// `scylla.portForward`.
-    pub async fn configuration(&self) -> Option<Result<Configuration, String>> {
-        let map = match self.maps.get_opt(&self.map).await {
-            Ok(map) => map,
-            Err(kube::Error::Api(status)) if status.code == 403 => return None,
-            Err(error) => return Some(Err(failure(&error).reason().into())),
-        };
-
-        let origin = format!("the ConfigMap {}", self.map);
-        let mut file = match map.as_ref().and_then(|map| self.bytes_in(map)) {
-            Some(bytes) => Configuration::new(origin, bytes),
-            // Under scylla-operator, a missing file adds no settings, just as an empty one.
-            None => Configuration {
-                is_missing: !self.is_optional,
-                ..Configuration::new(origin, Vec::new())
-            },
-        };
-
-        if let Some(map) = &map {
-            let field = format!("f:{}", self.key);
-            file.shared = writers::of(map, |fields| fields["f:data"].get(&field).is_some());
-        }
-
-        Some(Ok(file))
     }
 
     pub fn refusal(&self, reason: &str) -> Failure {
@@ -146,7 +182,7 @@ impl SharedFile {
     ) -> Result<(), Failure> {
         let Self { maps, map: name, key, is_optional, dry_run } = self;
         let map = maps.get_opt(name).await.map_err(|error| failure(&error))?;
-        let text = match map.as_ref().and_then(|map| self.text_in(map)) {
+        let text = match map.as_ref().and_then(|map| text_in(map, &self.key)) {
             Some(text) => text,
             None if *is_optional => "",
             None => return Err(self.refusal("it does not exist")),

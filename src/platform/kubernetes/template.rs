@@ -5,13 +5,20 @@
 //! created is in a ControllerRevision. Both are hashed in the same way. So equal hashes mean that
 //! the two templates differ at most in the operator's variables.
 
-use crate::model::crd::{FLAG, HOLD};
+use crate::{
+    dialect::scylla::procedure::pods::FILE_VOLUME,
+    model::crd::{FLAG, HOLD},
+};
 use k8s_openapi::api::{
     apps::v1::{ControllerRevision, StatefulSet},
-    core::v1::{ConfigMapVolumeSource, Container, PodSpec, PodTemplateSpec},
+    core::v1::{ConfigMapVolumeSource, Container, Pod, PodSpec, PodTemplateSpec},
 };
+use kube::ResourceExt as _;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
+
+/// The label by which a pod names the revision that it was made from.
+pub(super) const REVISION: &str = "controller-revision-hash";
 
 /// The number of hexadecimal digits in the hash of a pod template. Seven digits are enough to
 /// distinguish the templates of one StatefulSet. A short hash keeps the journal small: it stores
@@ -46,16 +53,65 @@ pub fn flag_and_hold(containers: &[Container], container: &str) -> (bool, bool) 
 
 /// The hash of a StatefulSet's present template.
 pub fn of_set(set: &StatefulSet) -> String {
-    let template = set.spec.as_ref().map(|spec| &spec.template);
-    // The template was read from JSON, so this conversion cannot fail.
-    hash(serde_json::to_value(template).unwrap_or_default())
+    hash(set.spec.as_ref().map(|spec| &spec.template))
 }
 
-/// Returns the hash of the pod template in this ControllerRevision, or `None` if it has no
-/// template. A newer Kubernetes release may have added fields that this program does not know.
-/// Neither this function nor [`of_set`] includes such fields in the hash.
-pub fn of_revision(revision: &ControllerRevision) -> Option<String> {
-    stored(revision).map(hash)
+/// Whether the status describes the present spec. A missing status does not.
+pub(super) fn is_settled(set: &StatefulSet) -> bool {
+    set.status.as_ref().and_then(|status| status.observed_generation) >= set.metadata.generation
+}
+
+/// Returns the name of the pod's ControllerRevision, unless that is known to have the present
+/// template. Only such a revision needs to be read.
+pub(super) fn former_revision<'a>(set: &StatefulSet, pod: &'a Pod) -> Option<&'a String> {
+    let own = pod.labels().get(REVISION)?;
+    let present = set.status.as_ref().and_then(|status| status.update_revision.as_ref());
+
+    // An outdated status may hide a new template.
+    let is_present = is_settled(set) && present == Some(own);
+    (!is_present).then_some(own)
+}
+
+/// Returns the template from which a pod was created. `revision` is its [`former_revision`].
+pub(super) fn origin(
+    set: &StatefulSet,
+    pod: &Pod,
+    revision: Option<&ControllerRevision>,
+) -> Result<PodTemplateSpec, String> {
+    if !pod.labels().contains_key(REVISION) {
+        return Err(format!("its pod has no label {REVISION}"));
+    }
+
+    match former_revision(set, pod) {
+        Some(name) => revision
+            .and_then(stored)
+            .ok_or_else(|| format!("there is no ControllerRevision {name}")),
+        None => Ok(set.spec.as_ref().ok_or("its StatefulSet has no spec")?.template.clone()),
+    }
+}
+
+/// Returns the hash of that template. A newer Kubernetes release may have added fields that this
+/// program does not know. Neither this function nor [`of_set`] includes such fields in the hash.
+pub(super) fn of_pod(
+    set: &StatefulSet,
+    pod: &Pod,
+    revision: Option<&ControllerRevision>,
+) -> Result<String, String> {
+    Ok(hash(Some(&origin(set, pod, revision)?)))
+}
+
+/// Whether the successor of a pod would have another template. The planner compares the same hashes.
+pub(super) fn is_outdated(
+    set: &StatefulSet,
+    pod: &Pod,
+    revision: Option<&ControllerRevision>,
+) -> Result<bool, String> {
+    Ok(of_pod(set, pod, revision)? != of_set(set))
+}
+
+/// Returns a pod as a template, with all that admission has added.
+pub(super) fn like(pod: &Pod) -> PodTemplateSpec {
+    PodTemplateSpec { metadata: Some(pod.metadata.clone()), spec: pod.spec.clone() }
 }
 
 /// Returns the JSON pointer to the value of `--seeds` in a StatefulSet, and the argument there.
@@ -76,30 +132,52 @@ pub(super) fn seed_argument(set: &StatefulSet) -> Option<(String, String)> {
     None
 }
 
-/// Whether the revision is known to equal the present template, apart from the value of `--seeds`.
-pub(super) fn differs_only_in_seeds(set: &StatefulSet, revision: &ControllerRevision) -> bool {
-    with_present_seeds(set, revision).is_some_and(|template| hash(template) == of_set(set))
+/// Whether a pod's template equals the present one, apart from the changes that a recovery asks
+/// for: the seeds, and our mount of `scylla.yaml`.
+pub(super) fn differs_only_for_recovery(set: &StatefulSet, origin: &PodTemplateSpec) -> bool {
+    let rest = |template: &PodTemplateSpec| {
+        let mut template = template.clone();
+        template.spec.iter_mut().for_each(remove_parts_of_recovery);
+        hash(Some(&template))
+    };
+
+    set.spec.as_ref().is_some_and(|spec| rest(&spec.template) == rest(origin))
 }
 
-fn with_present_seeds(set: &StatefulSet, revision: &ControllerRevision) -> Option<Value> {
-    let (pointer, argument) = seed_argument(set)?;
-    let mut template = stored(revision)?;
+fn remove_parts_of_recovery(pod: &mut PodSpec) {
+    if let Some(volumes) = &mut pod.volumes {
+        volumes.retain(|volume| volume.name != FILE_VOLUME);
+    }
 
-    let seeds = template.pointer_mut(pointer.strip_prefix("/spec/template")?)?;
-    *seeds = argument.into();
-    Some(template)
+    for container in &mut pod.containers {
+        if let Some(mounts) = &mut container.volume_mounts {
+            mounts.retain(|mount| mount.name != FILE_VOLUME);
+        }
+        if let Some(variables) = &mut container.env {
+            variables.retain(|variable| !variable.name.to_lowercase().ends_with("seeds"));
+        }
+
+        let mut is_value = false;
+        for argument in container.args.iter_mut().flatten() {
+            let is_option = argument == "--seeds";
+            if is_value || argument.starts_with("--seeds=") {
+                argument.clear();
+            }
+            is_value = is_option;
+        }
+    }
 }
 
-fn stored(revision: &ControllerRevision) -> Option<Value> {
+fn stored(revision: &ControllerRevision) -> Option<PodTemplateSpec> {
     let data = serde_json::to_value(revision.data.as_ref()?).ok()?;
 
     // As text, because the client has this parser. `from_value` would be compiled as a second one.
-    let known: PodTemplateSpec =
-        serde_json::from_str(&data.get("spec")?.get("template")?.to_string()).ok()?;
-    serde_json::to_value(known).ok()
+    serde_json::from_str(&data.get("spec")?.get("template")?.to_string()).ok()
 }
 
-fn hash(mut template: Value) -> String {
+fn hash(template: Option<&PodTemplateSpec>) -> String {
+    // The template was read from JSON, so this conversion cannot fail.
+    let mut template = serde_json::to_value(template).unwrap_or_default();
     strip(&mut template);
 
     let digest = Sha256::digest(template.to_string().as_bytes());
@@ -173,6 +251,7 @@ mod tests {
         let mut template = serde_json::to_value(&set.spec.as_ref().unwrap().template).unwrap();
         template["$patch"] = "replace".into();
         template["metadata"]["creationTimestamp"] = Value::Null;
+        template["spec"]["securityContext"] = json!({});
         template["spec"]["aFieldOfLater"] = "x".into();
         let revision = json!({
             "metadata": {"name": "db-1"},
@@ -180,7 +259,11 @@ mod tests {
             "data": {"spec": {"template": template}},
         });
         let revision = serde_json::from_value(revision).unwrap();
-        assert_eq!(of_revision(&revision), Some(of_set(&set)));
+        let pod = json!({"metadata": {"labels": {REVISION: "db-1"}}});
+        let pod = serde_json::from_value(pod).unwrap();
+
+        assert_eq!(is_outdated(&set, &pod, Some(&revision)), Ok(false));
+        assert!(is_outdated(&set, &pod, None).is_err());
     }
 
     #[test]
@@ -192,11 +275,9 @@ mod tests {
             set
         };
         for name in ["--seeds ", "--seeds="] {
-            let former =
-                json!({"revision": 1, "data": with("a:1", &format!("{name}db-0 --smp 1"))});
-            let former = serde_json::from_value(former).unwrap();
+            let former = with("a:1", &format!("{name}db-0 --smp 1")).spec.unwrap().template;
             let is_same = |image, rest| {
-                differs_only_in_seeds(&with(image, &format!("{name}{rest}")), &former)
+                differs_only_for_recovery(&with(image, &format!("{name}{rest}")), &former)
             };
             assert!(is_same("a:1", "db-seed --smp 1"));
             assert!(!is_same("a:2", "db-seed --smp 1") && !is_same("a:1", "db-seed --smp 2"));

@@ -19,13 +19,13 @@ const LAYERS: [&[&str]; 8] = [
 
 /// The same for the modules of `dialect/scylla`. The audit lies below all that it checks.
 const SCYLLA_LAYERS: [&[&str]; 12] = [
-    &["heartbeats", "log", "profile", "settings", "watch"],
+    &["container", "heartbeats", "log", "profile", "settings", "watch"],
     &["cluster"],
     &["configuration", "findings", "node"],
     &["gate", "procedure"],
     &["audit", "client", "readiness"],
     &["health"],
-    &["observation", "roll"],
+    &["observation", "protection", "roll"],
     &["eviction"],
     &["upgrade"],
     &["recovery"],

@@ -54,6 +54,7 @@ pages! {
     "scylladb/route",
     "scylladb/hold",
     "scylladb/large",
+    "scylladb/layouts",
     "scylladb/packages",
     "scylladb/rollout",
     "scylladb/statefulset",

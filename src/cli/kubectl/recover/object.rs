@@ -2,7 +2,7 @@
 
 use crate::{
     cli::kubectl::{args::RecoverArguments, place::Cluster, write},
-    dialect::scylla::CONTAINER,
+    dialect::scylla::container,
     model::{
         crd::{ATTENDED_UNTIL, Dialect, Group0Upgrade, PERSON, ScyllaAccess},
         error::Error,
@@ -11,7 +11,7 @@ use crate::{
     platform::kubernetes::scylla_operator::CLUSTER_LABEL,
 };
 use k8s_openapi::{
-    api::{apps::v1::StatefulSet, core::v1::Container},
+    api::apps::v1::StatefulSet,
     jiff::{SignedDuration, Timestamp},
 };
 use kube::{
@@ -117,17 +117,18 @@ fn choose(
     arguments: &RecoverArguments,
     namespace: &str,
 ) -> Result<(String, (String, Vec<String>)), Error> {
-    let port = i32::from(arguments.cql_port.unwrap_or(ScyllaAccess::default().cql_port));
-    let is_server = |it: &&Container| {
-        it.name == CONTAINER || it.ports.iter().flatten().any(|it| it.container_port == port)
-    };
+    let port = arguments.cql_port.unwrap_or(ScyllaAccess::default().cql_port);
     let mut all = BTreeMap::new();
     for set in sets {
-        let mut containers =
-            set.spec.iter().flat_map(|it| &it.template.spec).flat_map(|it| &it.containers);
-        let Some(server) = containers.find(is_server) else { continue };
+        let pod = set.spec.as_ref().and_then(|spec| spec.template.spec.as_ref());
+        let Some(pod) = pod.filter(|pod| container::has_server(pod, port)) else { continue };
+
+        // Without a clear choice, the operator asks for the name.
+        let server = container::server(pod, container::CONTAINER, port);
+        let server = server.map_or(container::CONTAINER, |server| &server.name);
+
         let name = set.labels().get(CLUSTER_LABEL).cloned().unwrap_or_else(|| set.name_any());
-        all.entry(name).or_insert_with(|| (server.name.clone(), Vec::new())).1.push(set.name_any());
+        all.entry(name).or_insert_with(|| (server.to_owned(), Vec::new())).1.push(set.name_any());
     }
     let names: Vec<_> = all.keys().cloned().collect();
     let name = arguments.name.as_ref().or(names.first().filter(|_| names.len() == 1));

@@ -3,13 +3,13 @@
 
 use crate::{
     cli::kubectl::place::Cluster,
-    dialect::scylla::{CONTAINER, procedure::pods::restart_script},
+    dialect::scylla::procedure::pods::restart_script,
     model::{
         blocker::BlockerKind,
-        crd::{DueCommand, DueKind, Group0Upgrade},
+        crd::{ClusterRef, DueCommand, DueKind, Group0Upgrade},
         error::Error,
     },
-    platform::kubernetes::scylla_operator::CLUSTER_LABEL,
+    platform::kubernetes::{observed::container_of, scylla_operator::CLUSTER_LABEL},
 };
 use k8s_openapi::api::{
     authorization::v1::{ResourceAttributes, SelfSubjectAccessReview},
@@ -42,9 +42,10 @@ pub(super) async fn is_forbidden(cluster: &Cluster) -> bool {
 }
 
 /// Returns the id of the server's container while it runs.
-fn running(pod: &Pod) -> Option<&String> {
+fn running<'a>(pod: &'a Pod, reference: &ClusterRef) -> Option<&'a String> {
+    let server = container_of(pod, reference);
     let mut all = pod.status.as_ref()?.container_statuses.iter().flatten();
-    all.find(|it| it.name == CONTAINER && it.state.as_ref().is_some_and(|it| it.running.is_some()))?
+    all.find(|it| it.name == server && it.state.as_ref().is_some_and(|it| it.running.is_some()))?
         .container_id
         .as_ref()
 }
@@ -67,10 +68,12 @@ pub(super) async fn run(
 ) -> Result<(), Error> {
     let (name, failed) = (&due.pod, |error| cluster.failure(&error));
     let pods = Api::<Pod>::namespaced(cluster.client.clone(), &cluster.namespace);
+    let reference = &object.spec.cluster_ref;
     if due.kind == DueKind::HideJob {
         return hide(&pods, name).await.map_err(failed);
     }
-    let Some(pod) = pods.get_opt(name).await.map_err(failed)?.filter(|it| running(it).is_some())
+    let Some(pod) =
+        pods.get_opt(name).await.map_err(failed)?.filter(|it| running(it, reference).is_some())
     else {
         return Ok(());
     };
@@ -92,10 +95,12 @@ pub(super) async fn run(
             .exec(
                 name,
                 ["bash", "-c", &script],
-                &AttachParams::default().container(CONTAINER).stderr(false),
+                &AttachParams::default().container(container_of(&pod, reference)).stderr(false),
             )
             .await?;
-        while pods.get_opt(name).await?.as_ref().and_then(running) == running(&pod) {
+        while pods.get_opt(name).await?.as_ref().and_then(|pod| running(pod, reference))
+            == running(&pod, reference)
+        {
             // The script would wait for a key that nobody puts back.
             let status = super::object::attend(cluster, object).await.ok().and_then(|it| it.status);
             if status.is_some_and(|it| {

@@ -21,6 +21,7 @@ pub(super) fn permits(
     let is_same_change = before.rolls_out()
         && before.rollout.as_ref().map(|it| &it.ledger.wanted)
             == plan.journal.rollout.as_ref().map(|it| &it.ledger.wanted);
+    let is_reported = before.rollout.as_ref().is_some_and(|it| it.ledger.reported.is_some());
     let owes_repair = |it: &Journal| it.logins.as_ref().is_some_and(|it| it.owes_repair);
     match &plan.actions[..] {
         [Action::Maintain { task: Task::Admit { .. }, .. }] => true,
@@ -34,21 +35,40 @@ pub(super) fn permits(
             let away = plan.journal.roll.iter().flat_map(|it| it.in_stage(TurnStage::Restarting));
             away.map(|it| it.pod.as_ref()).eq([Some(uid)])
                 && !owes_repair(before)
-                && may_get_image(observed, node, is_approved)
+                && may_get_image(observed, node, is_approved, is_reported)
         }
         _ => false,
     }
 }
 
-fn may_get_image(observed: &Observation, node: &PodName, is_approved: bool) -> bool {
+fn may_get_image(
+    observed: &Observation,
+    node: &PodName,
+    is_approved: bool,
+    is_reported: bool,
+) -> bool {
     let Some(image) = observed.reach.hosting.homes.get(node).map(|it| &it.image) else {
         return false;
     };
-    let Some(Ok(target)) = image.next_release.as_ref().map(|it| it.parse::<Target>()) else {
-        return !image.changes;
-    };
     let running = |name: &PodName| {
         observed.nodes.get(name)?.node.known()?.facts.version.parse::<Release>().ok()
+    };
+    let target = image.next_release.as_ref().and_then(|release| release.parse::<Target>().ok());
+
+    // Whatever its image claims, the successor of the last older node may be like the others.
+    let mut others =
+        observed.nodes.keys().filter(|name| *name != node).filter_map(running).peekable();
+    if let Some(own) = running(node)
+        && others.peek().is_some()
+        && others.all(|release| release > own)
+        && target != Some(own.into())
+        && !is_approved
+    {
+        return false;
+    }
+
+    let Some(target) = target else {
+        return !image.changes || (is_approved && is_reported);
     };
     let is_older =
         |name: &PodName| running(name).is_some_and(|it| it < target.release() && !target.is(it));

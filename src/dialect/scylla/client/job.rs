@@ -102,7 +102,8 @@ impl Job {
         Ok(())
     }
 
-    async fn follow(
+    /// Begins this work, unless it runs already, and waits a while for its end.
+    pub async fn follow(
         &mut self,
         action: &Action,
         work: impl Future<Output = Result<(), Failure>> + Send + 'static,

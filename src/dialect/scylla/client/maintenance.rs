@@ -126,6 +126,11 @@ impl Access {
         Ok(())
     }
 
+    /// Lets the node close its ports, and write its tables to its disk.
+    pub(crate) async fn drain(&self, route: &Route) -> Result<(), Failure> {
+        Ok(self.loopback(route).await?.patient().order("/storage_service/drain").await?)
+    }
+
     /// Takes a snapshot of these keyspaces, or else of all. It replaces one with this tag, which a kill may have
     /// left half done.
     pub(crate) async fn snapshot(

@@ -1,6 +1,6 @@
 //! Counts the requests of a node's clients, by two readings of its Prometheus port.
 
-use super::{ask::Access, error::Error, rest::Connection, route::Route};
+use super::{ask::Access, copying::METRICS_PORT, error::Error, rest::Connection, route::Route};
 use crate::model::observe::Traffic;
 use hyper::Method;
 use std::time::Duration;
@@ -54,6 +54,12 @@ async fn totals(mut link: Connection, families: &[&str]) -> Result<Traffic, Erro
 }
 
 impl Access {
+    /// Fails if the usual port gives no metrics. The error has no address, so it is the same for each pod.
+    pub(crate) async fn probe_metrics(&self, route: &Route) -> Result<(), String> {
+        let counted = self.traffic(route, METRICS_PORT, Duration::ZERO, false).await;
+        counted.map(drop).map_err(|_| format!("port {METRICS_PORT} gives no metrics"))
+    }
+
     /// Counts for this time. The caller must send no CQL meanwhile: its own requests would count, too.
     pub(crate) async fn traffic(
         &self,

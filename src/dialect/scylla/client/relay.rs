@@ -7,8 +7,8 @@ use super::{
     route::{Route, Stream},
     wire,
 };
-use crate::{dialect::scylla::CONTAINER, model::error::api_error_text};
-use k8s_openapi::api::core::v1::{Container, Pod};
+use crate::{dialect::scylla::container, model::error::api_error_text};
+use k8s_openapi::api::core::v1::Pod;
 use kube::{
     Api,
     api::{AttachParams, ListParams},
@@ -52,12 +52,11 @@ fn has_loopback(address: &str) -> bool {
 async fn start(pods: &Api<Pod>, name: &str, address: &str, port: u16) -> Result<Stream, String> {
     let only = ListParams::default().fields(&format!("metadata.name={name}"));
     let found = pods.list(&only).await.map_err(|it| api_error_text(&it))?;
-    let is_server = |it: &Container| {
-        it.name == CONTAINER
-            || it.ports.iter().flatten().any(|it| it.container_port == i32::from(port))
-    };
-    let containers = found.iter().flat_map(|it| &it.spec).flat_map(|it| &it.containers);
-    let container = containers.min_by_key(|it| !is_server(it)).ok_or("the pod is gone")?;
+    let pod = found.iter().find_map(|pod| pod.spec.as_ref()).ok_or("the pod is gone")?;
+
+    // All containers share the pod's network, but only the server's is known to have bash.
+    let server = container::server(pod, container::CONTAINER, port).ok();
+    let container = server.or(pod.containers.first()).ok_or("the pod has no container")?;
     let parameters = AttachParams::default()
         .container(&container.name)
         .stdin(true)

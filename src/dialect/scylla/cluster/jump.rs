@@ -10,6 +10,8 @@ pub(crate) use crate::model::request::Target;
 
 type Series = (u32, u32);
 
+const LAST_LONG_TERM: Series = (2026, 1);
+
 const OPEN: &str = "scylla";
 const ENTERPRISE: &str = "scylla-enterprise";
 
@@ -102,13 +104,33 @@ impl Target {
         (product(from.series()), product(self.series)) == (OPEN, ENTERPRISE)
     }
 
+    /// Whether the jump begins on the last long-term release that we know, or later, and ends on a
+    /// series that is newer than the table.
+    fn is_beyond_table(self, from: Release) -> bool {
+        from.series() >= LAST_LONG_TERM
+            && self.series > from.series()
+            && TABLE.iter().all(|row| row.series < self.series)
+    }
+
+    /// Says why a consent is needed, if nothing but the age of this program speaks against the jump.
+    pub fn needs_consent(self, from: Release) -> Option<String> {
+        let Obstacle { text, releases: None } = self.obstacle(from)? else { return None };
+        self.is_beyond_table(from).then(|| {
+            format!("{text} First install a newer group0. If none knows it, read ScyllaDB's upgrade guide")
+        })
+    }
+
     /// Says why a node of this older release must not get the target.
     pub fn obstacle(self, from: Release) -> Option<Obstacle> {
         let (series, to) = (from.series(), self.release());
-        let (text, releases) = if series == self.series || successors(series).contains(&self.series)
-        {
-            let (caveat, patch) = caveats::needed_patch(from, to)?;
+        let is_allowed = series == self.series || successors(series).contains(&self.series);
+        let needed_patch =
+            caveats::needed_patch(from, to).filter(|_| is_allowed || self.is_beyond_table(from));
+
+        let (text, releases) = if let Some((caveat, patch)) = needed_patch {
             (caveat.to_string(), Some(format!("{patch}, or a later patch level")))
+        } else if is_allowed {
+            return None;
         } else if to >= Behavior::Untested.since() || successors(series).is_empty() {
             (format!("This program does not know the way from {from} to {self}."), None)
         } else {
@@ -143,6 +165,12 @@ pub(crate) struct Obstacle {
     pub text: String,
     /// Those that may follow instead, if any is known.
     pub releases: Option<String>,
+}
+
+impl From<Release> for Target {
+    fn from(release: Release) -> Self {
+        Self { series: release.series(), patch: Some(release.patch) }
+    }
 }
 
 impl FromStr for Target {
@@ -187,5 +215,22 @@ fn only_the_jumps_of_the_guides_are_allowed() {
         ("2026.2.5", "2027.1", "does not know"),
     ] {
         assert!(refusal(from, to).unwrap().contains(words), "{from} to {to}");
+    }
+}
+
+#[test]
+fn a_consent_passes_only_a_series_that_is_newer_than_the_table() {
+    let needs_consent = |from: &str, to: &str| {
+        to.parse::<Target>().unwrap().needs_consent(from.parse().unwrap()).is_some()
+    };
+
+    assert!(needs_consent("2026.2.5", "2027.1") && needs_consent("2027.1.3", "2027.2.0"));
+    for (from, to) in [
+        ("2025.1.14", "2027.1"),
+        ("2026.1.4", "2027.1"),
+        ("2025.1.0", "2025.3"),
+        ("2026.2.5", "2026.3"),
+    ] {
+        assert!(!needs_consent(from, to), "{from} to {to}");
     }
 }

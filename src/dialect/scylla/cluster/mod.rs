@@ -14,6 +14,7 @@ pub mod facts;
 pub(crate) mod gossip_key;
 mod hosts;
 pub(crate) mod identity;
+pub(crate) mod impediments;
 pub(crate) mod interrupted_join;
 pub(crate) mod jump;
 pub(crate) mod liveness;

@@ -1,7 +1,10 @@
 //! The facts about a pod that its node cannot tell. `--save` writes them, so they have no secret of a file.
 
 use super::gossip_key::GossipKey;
-use crate::model::observe::{Configuration, Image};
+use crate::{
+    dialect::scylla::settings::{FIXED_SEEDS, has_fixed_seeds},
+    model::observe::{Configuration, Image, Layout},
+};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,6 +25,18 @@ pub(crate) struct PodFacts {
     /// How its server has crashed in the last minutes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub crash: Option<String>,
+    /// `None` in facts that a former release has saved.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub layout: Option<Layout>,
+    /// The value that the arguments of its next start give to `consistent_cluster_management`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub raft_argument: Option<bool>,
+    /// Why a write of a recovery would fail.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refused_write: Option<String>,
+    /// How to keep scylla-operator from replacing its node, if that may happen.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replacement_remedy: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -39,24 +54,58 @@ pub(crate) struct NextFile {
 }
 
 impl PodFacts {
-    pub fn new(image: &Image, file: Option<&Configuration>, reads_name: bool) -> Self {
-        let file = file.map(|it| NextFile {
-            place: it.place.clone(),
-            writer: it.shared.as_ref().map(|it| it.writer.to_string()),
-            is_missing: it.is_missing,
-            forces_gossip: it.forces_gossip(),
-            enables_raft: it.flag(GossipKey::Schema.name()),
-            invalid_line: it.invalid_line,
-            cluster_name: it
-                .keys
-                .get("cluster_name")
-                .filter(|_| reads_name)
-                .and_then(|it| Some(it.as_str()?.into())),
+    /// `reads_name` says whether the file decides the name of the cluster.
+    pub fn new(
+        image: &Image,
+        file: Option<&Configuration>,
+        reads_name: bool,
+        layout: Option<Layout>,
+    ) -> Self {
+        let server = layout.as_ref().and_then(|layout| layout.next.as_ref().ok());
+        let argument = |key: GossipKey| server?.arguments.flag(key.name());
+        let is_managed = layout.as_ref().is_some_and(Layout::is_managed);
+
+        // An argument wins over the file, so the file's own key then does no harm.
+        let next_file = file.map(|file| NextFile {
+            place: file.place.clone(),
+            writer: file.shared.as_ref().map(|shared| shared.writer.to_string()),
+            is_missing: file.is_missing,
+            forces_gossip: file.forces_gossip() && argument(GossipKey::Topology) != Some(false),
+            enables_raft: argument(GossipKey::Schema).or(file.flag(GossipKey::Schema.name())),
+            invalid_line: file.invalid_line,
+            cluster_name: match file.keys.get("cluster_name") {
+                Some(name) if reads_name => name.as_str().map(Into::into),
+                _ => None,
+            },
         });
+
         Self {
-            next_release: image.next_release.clone().filter(|_| image.changes),
-            file,
+            next_release: if image.changes { image.next_release.clone() } else { None },
+            file: next_file,
+            raft_argument: argument(GossipKey::Schema),
+            refused_write: file.and_then(|file| refused_write(file, is_managed)),
+            layout,
             ..Self::default()
         }
     }
+
+    /// Returns the value of `consistent_cluster_management` at the next start. The outer `None`
+    /// means that it is unknown, and the inner one that the default holds.
+    #[expect(clippy::option_option, reason = "unknown and absent differ")]
+    pub fn raft_flag(&self) -> Option<Option<bool>> {
+        match self.raft_argument {
+            Some(flag) => Some(Some(flag)),
+            None => Some(self.file.as_ref()?.enables_raft),
+        }
+    }
+}
+
+/// Returns the cause that the file itself shows. Only a dry run of the operator finds the others.
+fn refused_write(file: &Configuration, is_managed: bool) -> Option<String> {
+    if !file.is_writable {
+        return Some(format!("{} is immutable", file.place));
+    }
+
+    let has_fixed_seeds = !is_managed && has_fixed_seeds(&String::from_utf8_lossy(&file.bytes));
+    has_fixed_seeds.then(|| format!("scylla.yaml in {}: {FIXED_SEEDS}", file.place))
 }

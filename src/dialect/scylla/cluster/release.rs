@@ -46,7 +46,9 @@ pub(crate) enum Behavior {
     ClusterRepair,
     /// The setting `recovery_leader` recovers a cluster whose topology is on Raft (`db/config.cc`).
     RecoveryLeader,
-    /// That setting has the type UUID, so the nil UUID clears it, not an empty text (`db/config.hh`).
+    /// The official image runs the server as the user `scylla`, not as root (commit 781dec5852).
+    UnprivilegedImage,
+    /// The setting `recovery_leader` has the type UUID, so the nil UUID clears it, not an empty text (`db/config.hh`).
     RecoveryLeaderIsUuid,
     /// `POST /storage_service/exclude_node` exists (`api/storage_service.cc`).
     ExcludeNode,
@@ -66,7 +68,7 @@ impl Behavior {
             Self::ClusterStatusCanAbort => Release::new(2024, 2, 0),
             Self::SuperuserWrites => Release::new(2025, 1, 1),
             Self::ClusterRepair => Release::new(2025, 1, 2),
-            Self::RecoveryLeader => Release::new(2025, 2, 0),
+            Self::RecoveryLeader | Self::UnprivilegedImage => Release::new(2025, 2, 0),
             Self::RecoveryLeaderIsUuid => Release::new(2025, 2, 2),
             Self::ExcludeNode => Release::new(2026, 1, 0),
             Self::StoresSchemaVersion => Release::new(2026, 1, 4),

@@ -8,6 +8,7 @@ use super::{
 use crate::{
     dialect::scylla::cluster::{
         gossip_key::{GossipKey, disables_raft},
+        impediments,
         jump::Target,
         members::Member,
         pod::{NextFile, PodFacts},
@@ -39,15 +40,53 @@ impl Cluster<'_> {
         let bad = files.into_iter().filter_map(|(file, pods)| self.bad_file(file, pods));
         bad.chain(machines.iter().filter_map(|(name, members)| self.shared_machine(name, members)))
             .chain(self.bad_images())
-            .chain(self.layout())
+            .chain(self.recovery_obstacles())
             .collect()
     }
 
     /// Once the majority is lost, the refusals of `recover` have the commands in their safe order.
-    fn layout(&self) -> Option<ExplainedFinding> {
+    fn recovery_obstacles(&self) -> Vec<ExplainedFinding> {
         if self.reference.is_group0_node() || self.survey.pods.len() < 2 || self.is_quorum_lost() {
-            return None;
+            return Vec::new();
         }
+
+        let needs_leader = impediments::needs_leader(self.facts());
+        let mut findings = Vec::from_iter(self.seeds_and_order());
+        for impediment in impediments::of(&self.survey.pods, needs_leader).into_keys() {
+            let finding = ExplainedFinding::new(Code::RecoveryObstacle, impediment.cause());
+            findings.push(finding.remedy(impediment.remedy()));
+        }
+
+        if needs_leader && self.facts().any(impediments::is_left_to_person) {
+            let message = "Before release 2026.1, a recovery with a leader is only printed, and a \
+                           person must carry it out.";
+            let finding = ExplainedFinding::new(Code::RecoveryObstacle, message);
+            findings.push(finding.remedy("Upgrade to 2026.1 while the cluster is healthy."));
+        }
+
+        findings.extend(self.unknown_seed());
+        findings
+    }
+
+    /// No recovery is refused for it, so it is a note.
+    fn unknown_seed(&self) -> Option<ExplainedFinding> {
+        let layouts = self.survey.pods.values().filter_map(|pod| pod.layout.as_ref());
+        let reason = layouts
+            .filter(|layout| layout.next.is_ok())
+            .find_map(|layout| layout.seed.as_ref().err())?;
+
+        let message = format!("It is unknown whether a pod is its own seed: {reason}.");
+        let remedy = "Check that yourself: after the loss of its volume, such a pod founds an \
+                      empty cluster.";
+        Some(
+            ExplainedFinding::new(Code::RecoveryObstacle, message)
+                .remedy(remedy)
+                .graded(Grade::Early),
+        )
+    }
+
+    /// Whether these refuse a recovery depends on which pods are lost.
+    fn seeds_and_order(&self) -> Option<ExplainedFinding> {
         let those = |holds: fn(&PodFacts) -> bool| {
             let pods: Vec<_> =
                 self.survey.pods.iter().filter(|it| holds(it.1)).map(|it| it.0).collect();

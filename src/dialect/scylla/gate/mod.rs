@@ -9,7 +9,9 @@ pub(crate) mod room;
 use super::{
     cluster::{
         gossip_key::disables_raft,
+        impediments::REMOVE_HOOK,
         members::{Member, State},
+        pod::PodFacts,
         states::{Mode, Work},
         survey::Barrier,
         view::View,
@@ -21,6 +23,7 @@ use super::{
 };
 use crate::model::{
     finding::Code,
+    observe::{FileSource, Layout},
     text::{counted, listed},
 };
 use answer::{Consistency, Gap, GateRemedy, Ground, Ruling};
@@ -143,15 +146,7 @@ impl Gate<'_> {
         if let Some(text) = repairs(view).or_else(|| unread_repairs(view, |_| true)) {
             ruling.except(Gap::Repairs, text);
         }
-        let is_unread =
-            |it: &&Member| view.survey.pods.get(&it.node).is_some_and(|it| it.file.is_none());
-        if named.iter().any(is_unread) && !view.reference.is_group0_node() {
-            ruling.except(
-                Gap::Configuration,
-                "The scylla.yaml of its next start was not read. That needs a ConfigMap that you \
-                 may get.",
-            );
-        }
+        self.pods(&named, &mut ruling);
         if self.begins_schema_move(hosts) && !self.allowed.contains(&Code::SchemaNotOnRaft) {
             let message = "This restart would begin the move of the schema to Raft, which cannot be \
                            undone: it gives consistent_cluster_management to the last node without \
@@ -163,15 +158,48 @@ impl Gate<'_> {
         ruling
     }
 
+    /// Judges what the pods of these members do at their stop, and says what is unknown about them.
+    fn pods(&self, members: &[&Member], ruling: &mut Ruling) {
+        if self.view.reference.is_group0_node() {
+            return;
+        }
+
+        for member in members.iter().filter(|member| !member.state.is_dead()) {
+            let layout =
+                self.view.survey.pods.get(&member.node).and_then(|pod| pod.layout.as_ref());
+            if let Some(container) = layout.and_then(Layout::decommissioning_container)
+                && !self.allowed.contains(&Code::BadConfiguration)
+            {
+                let message = format!(
+                    "In {}, a stop hook of the container {container} decommissions the node, which \
+                     then never starts again. {REMOVE_HOOK}",
+                    member.node
+                );
+                ruling.object(Ground::Unhealthy, message);
+            }
+        }
+
+        let mut pods = members.iter().filter_map(|member| self.view.survey.pods.get(&member.node));
+        let is_unread = |pod: &PodFacts| {
+            pod.file.is_none() && pod.layout.as_ref().is_none_or(|it| it.file != FileSource::Image)
+        };
+        if pods.any(is_unread) {
+            ruling.except(
+                Gap::Configuration,
+                "The scylla.yaml of its next start was not read. That needs a ConfigMap that you \
+                 may get.",
+            );
+        }
+    }
+
     /// Whether these pods are the last that run without Raft, and would start with it.
     fn begins_schema_move(&self, hosts: &BTreeSet<Uuid>) -> bool {
         let mut without = self.view.facts().filter(|it| it.disables_raft).peekable();
         without.peek().is_some()
             && without.all(|node| {
                 let pod = self.view.survey.pods.get(&self.view.name(node.host_id));
-                let file =
-                    pod.and_then(|it| it.file.as_ref()).filter(|_| hosts.contains(&node.host_id));
-                file.is_some_and(|it| !disables_raft(it.enables_raft, node))
+                let flag = pod.and_then(PodFacts::raft_flag);
+                hosts.contains(&node.host_id) && flag.is_some_and(|flag| !disables_raft(flag, node))
             })
     }
 

@@ -4,21 +4,21 @@ use crate::{
     dialect::scylla::{
         cluster::{
             answer::{Api, Node, ReadFailure},
+            facts::Facts,
             gossip_key::GossipKey,
             identity::{add_remote, keep_strangers_out, unlisted},
             members::START_MAX,
             pod::PodFacts,
+            release::Release,
             survey::{Probe, Samples, Signs, Survey},
             view::View,
         },
-        findings::STUCK_AFTER,
-        health::{Health, assess},
         node::{NodeView, PlanInput, ScyllaNode},
     },
     model::observe::{HostId, Inspection, Part, Pod, PodName, PodState, RemoteNode},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A node whose container has started counts as starting for this time. After that, it does so only while its peers
 /// have not heard of it: a large node loads its tables before it gossips.
@@ -87,11 +87,6 @@ pub(in crate::dialect::scylla) fn remote_answer(
     }
 }
 
-/// Judges the health of the cluster, and its readiness.
-pub(in crate::dialect::scylla) fn health(input: &PlanInput<'_>) -> Health {
-    assess(&survey(input), None, STUCK_AFTER)
-}
-
 pub(in crate::dialect::scylla) fn survey(input: &PlanInput<'_>) -> Survey {
     let mut survey = Survey { at: input.now, nodes: nodes(input), ..Survey::default() };
     let answering = survey.nodes.iter().filter(|node| node.answer.is_ok());
@@ -109,25 +104,7 @@ pub(in crate::dialect::scylla) fn survey(input: &PlanInput<'_>) -> Survey {
         survey.activity = survey.activity.take().or(activity);
         node.heartbeats.iter().for_each(|pair| survey.hear(pair));
     }
-    let hosting = &input.observed.reach.hosting;
-    for (name, home) in hosting.homes.iter().filter(|_| !hosting.is_on_machines) {
-        let file = home.inspection.as_ref().and_then(Inspection::file);
-        let crash = home.inspection.as_ref().and_then(|it| Some(it.mishap.as_ref()?.text.clone()));
-        let mut facts = PodFacts {
-            crash,
-            is_own_seed: home.is_own_seed,
-            is_ordered: name.ordinal > 0
-                && !home.is_managed
-                && input.set_of(name.rack).is_ok_and(|it| !it.parallel),
-            machine: home.machine.clone(),
-            ..PodFacts::new(&home.image, file, home.reads_name)
-        };
-        // A rollout judges the image itself, and first makes the move that this needs.
-        if input.spec.enabled_rollout().is_some() && !input.spec.dry_run {
-            facts.next_release = None;
-        }
-        survey.pods.insert(name.name.clone(), facts);
-    }
+    survey.pods = pods(input);
     // A container that has just started stands for the REST API of a node that starts.
     for (name, view) in &input.observed.nodes {
         let host = input.journal.node(name).host;
@@ -144,6 +121,73 @@ pub(in crate::dialect::scylla) fn survey(input: &PlanInput<'_>) -> Survey {
         survey.probes.extend(pod.map(|pod| (name.name.clone(), starts(pod))));
     }
     survey
+}
+
+/// Returns the facts of each pod, by its name.
+pub(in crate::dialect::scylla) fn pods(input: &PlanInput<'_>) -> BTreeMap<String, PodFacts> {
+    let hosting = &input.observed.reach.hosting;
+    let mut pods = BTreeMap::new();
+    if hosting.is_on_machines {
+        return pods;
+    }
+
+    for (name, home) in &hosting.homes {
+        let inspection = home.inspection.as_ref();
+        let file = inspection.and_then(Inspection::file);
+        let set = input.set_of(name.rack).ok();
+
+        let mut facts = PodFacts {
+            crash: inspection.and_then(|it| Some(it.mishap.as_ref()?.text.clone())),
+            is_own_seed: home.is_own_seed,
+            is_ordered: name.ordinal > 0
+                && !home.is_managed
+                && set.is_some_and(|set| !set.parallel),
+            machine: home.machine.clone(),
+            replacement_remedy: set.and_then(|set| set.replaces_nodes.clone()),
+            ..PodFacts::new(&home.image, file, home.reads_name, hosting.layout(name).cloned())
+        };
+        facts.refused_write = facts.refused_write.or_else(|| hosting.refused_write.clone());
+
+        // A rollout judges the image itself, and first makes the move that this needs.
+        if input.spec.enabled_rollout().is_some() && !input.spec.dry_run {
+            facts.next_release = None;
+        }
+        pods.insert(name.name.clone(), facts);
+    }
+
+    // A pod whose server is not found has no home.
+    for (name, layout) in hosting.layouts().into_iter().flat_map(|all| &all.pods) {
+        if layout.next.is_err() {
+            let facts = PodFacts { layout: Some(layout.clone()), ..PodFacts::default() };
+            pods.insert(name.name.clone(), facts);
+        }
+    }
+
+    pods
+}
+
+/// Returns the facts of the server that runs in this very pod. The last answer under a pod's name
+/// may be one of its predecessor.
+pub(in crate::dialect::scylla) fn of_present_pod<'a>(
+    input: &PlanInput<'a>,
+    name: &PodName,
+) -> Option<&'a Facts> {
+    /// Both times are whole seconds of the same machine.
+    const ROUNDING: SignedDuration = SignedDuration::from_secs(2);
+
+    let pod = input.pod(name)?;
+    let node = input.fresh(&input.observed.nodes.get(name)?.node).ok()?;
+    let started = node.samples.vitals.as_ref()?.started?;
+
+    (pod.state == PodState::Running && started + ROUNDING >= pod.since).then_some(&node.facts)
+}
+
+/// Returns the release that this server reports.
+pub(in crate::dialect::scylla) fn running_release(
+    input: &PlanInput<'_>,
+    name: &PodName,
+) -> Option<Release> {
+    of_present_pod(input, name)?.version.parse().ok()
 }
 
 fn is_starting(since: Timestamp, last_heard: Option<Timestamp>, now: Timestamp) -> bool {

@@ -5,7 +5,7 @@ pub(super) mod addresses;
 pub(super) mod answers;
 pub(super) mod hosts;
 
-use super::{node::PlanInput, procedure::commands::Commands, profile::CONTAINER};
+use super::{container::CONTAINER, node::PlanInput, procedure::commands::Commands};
 
 /// Returns the writer of commands for this cluster.
 pub(super) fn commands(input: &PlanInput<'_>) -> Commands {

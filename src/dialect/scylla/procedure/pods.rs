@@ -16,6 +16,9 @@ pub(crate) const REPLACING_LABEL: &str =
 /// The label with the name of a StatefulSet's pod.
 pub(crate) const NAME_LABEL: &str = "statefulset.kubernetes.io/pod-name";
 
+/// The volume by which a person gives `scylla.yaml` to pods that have no ConfigMap.
+pub(crate) const FILE_VOLUME: &str = "scylla-yaml";
+
 /// Returns the script that restarts a container of scylla-operator. A change of the ConfigMap takes a minute
 /// to reach the pod, so it first waits until `recovery_leader` is there, or is gone.
 pub(crate) fn restart_script(has_leader: Option<bool>, drain: &str) -> String {

@@ -88,8 +88,8 @@ pub fn of_pods(outdated: Vec<String>, blocked: Vec<String>) -> Vec<Refusal> {
 fn of_set(outdated: Vec<String>, blocked: Vec<String>, kubectl: &str, set: &str) -> Vec<Refusal> {
     let outdated_message = format!(
         "The template of the StatefulSet has changed since the pod was created, so a restart \
-         would also change its release or settings. If only the seeds have changed, delete these \
-         pods one after the other, once no other refusal is left. Otherwise undo that change: \
+         would also change its release or settings. If only the seeds or the source of \
+         scylla.yaml have changed, delete these pods one after the other, once no other refusal is left. Otherwise undo that change: \
          {kubectl} rollout undo statefulset/{set}"
     );
     let blocked_message = format!(

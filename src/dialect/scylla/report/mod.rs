@@ -14,13 +14,15 @@ use super::{
         survey::Survey,
         view::View,
     },
-    node::{NodeView, Observation, ScyllaNode},
+    findings::finding::ExplainedFinding,
+    node::{NodeView, Observation, PlanInput, ScyllaNode},
+    protection::{self, Clients, Setup},
     recovery::steps::StepKind,
 };
 use crate::model::{
     blocker::Blocker,
-    crd::{NodeRaft, Run},
-    finding::Code,
+    crd::{NodeRaft, Protection, Run},
+    finding::{Code, Severity},
     journal::{DatabaseRecovery, TurnStage},
     observe::{NodeFacts, Part, PodName},
     plan::Plan,
@@ -201,16 +203,50 @@ fn ended(run_id: &str, recovery: &DatabaseRecovery) -> Option<Run> {
     })
 }
 
-fn preparation(plan: &Plan, observed: &Observation) -> Preparation {
-    let missing = observed.nodes.iter().find_map(|(name, view)| {
+/// Says what `spec.rollout` guards.
+pub(super) fn protection(
+    input: &PlanInput<'_>,
+    survey: &Survey,
+    findings: &[ExplainedFinding],
+) -> Vec<Protection> {
+    let (Some(field), Some(layouts)) =
+        (input.spec.enabled_rollout(), input.observed.reach.hosting.layouts())
+    else {
+        return Vec::new();
+    };
+
+    let clients = match &layouts.metrics {
+        _ if field.watch_seconds == Some(0) => Clients::Ignored,
+        Some(Ok(())) => Clients::Counted,
+        Some(Err(reason)) => Clients::Unreadable(reason.clone()),
+        None => Clients::Untried,
+    };
+    let setup =
+        Setup { webhook: Ok(layouts.has_webhook), clients, unprepared: unprepared(input.observed) };
+
+    protection::of(survey, findings, &setup)
+}
+
+/// Says what the rehearsal of a recovery has missed on a node.
+fn unprepared(observed: &Observation) -> Option<String> {
+    observed.nodes.iter().find_map(|(name, view)| {
         let node = view.node.known()?;
         Some(format!("{name}: {}", node.rehearsal.as_ref()?.missing(&node.facts)?))
+    })
+}
+
+fn preparation(plan: &Plan, observed: &Observation) -> Preparation {
+    let findings = plan.report.health.iter().flat_map(|health| &health.findings);
+    let obstacles = findings.filter(|finding| {
+        finding.code == Code::RecoveryObstacle.name() && finding.severity != Severity::Note.name()
     });
-    let mut findings = plan.report.health.iter().flat_map(|it| &it.findings);
-    let layout = findings.find(|it| it.code == Code::RecoveryObstacle.name());
-    if let Some(text) = missing.or_else(|| Some(layout?.message.clone())) {
-        return Preparation::NotPrepared(text);
+
+    let lacks = unprepared(observed).into_iter();
+    let lacks: Vec<_> = lacks.chain(obstacles.map(|finding| finding.message.clone())).collect();
+    if !lacks.is_empty() {
+        return Preparation::NotPrepared(lacks.join(" "));
     }
+
     if observed.every(|node| node.rehearsal.is_some()) == Some(true) {
         return Preparation::Prepared;
     }

@@ -9,7 +9,11 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        cluster::{members::Member, view::View, voters::rack},
+        cluster::{
+            members::{Member, State},
+            view::View,
+            voters::rack,
+        },
         findings,
         findings::{STUCK_AFTER, finding::ExplainedFinding},
         gate::answer::{Ground, Objection, Ruling},
@@ -192,6 +196,16 @@ impl<'a> Chooser<'a> {
         for turn in self.roll.turns.iter().filter(|turn| turn.stage != TurnStage::Restarting) {
             let member = self.view.member(turn.host);
             if member.is_some() && returned::process(self.view, turn.host).is_some() {
+                continue;
+            }
+
+            if member.is_some_and(|member| member.state == State::Joining) {
+                let message = format!(
+                    "{} joins the cluster, so no node stops. Nothing is to do: the roll goes on \
+                     once it serves.",
+                    turn.node
+                );
+                ruling.object(Ground::Operation, message);
                 continue;
             }
 

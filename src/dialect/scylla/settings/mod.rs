@@ -11,6 +11,11 @@ pub(crate) use edit::{edited, written};
 use serde_json::Value;
 use std::{collections::BTreeSet, net::IpAddr};
 
+/// Explains a refusal after [`has_fixed_seeds`].
+pub(crate) const FIXED_SEEDS: &str = "the operator cannot change its seeds, and a seed does not \
+                                      start during a replacement. Write them on a line of their \
+                                      own, as - seeds: \"A,B\"";
+
 /// Returns YAML with this only seed, or with the former seeds, which a comment keeps meanwhile. A replacement
 /// needs a living seed, and refuses to be one itself.
 pub(crate) fn with_seed(text: &str, seed: Option<IpAddr>) -> String {

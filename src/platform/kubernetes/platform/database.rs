@@ -6,10 +6,12 @@ use crate::{
     model::{
         act::Failure,
         crd::Group0Upgrade,
-        observe::{Claim, Object, PodName},
+        journal::Action,
+        observe::{Claim, Layouts, Object, PodName},
     },
     platform::kubernetes::{
-        crashes, homes, inspection,
+        crashes,
+        homes::{self, Surroundings},
         network::Network,
         observed::Cached,
         replacement::{Replacement, announce},
@@ -21,6 +23,11 @@ use crate::{
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::{Api, api::ListParams};
 
+/// ScyllaDB's image and scylla-operator give a node this time to stop.
+const DRAIN_SECONDS: i64 = 900;
+/// Kubernetes' default.
+const GRACE_SECONDS: i64 = 30;
+
 impl KubernetesPlatform {
     /// Observes the nodes of a ScyllaDB cluster, and the objects around their pods.
     pub(super) async fn observe_database(
@@ -29,26 +36,38 @@ impl KubernetesPlatform {
         object: Object,
         cached: &mut Cached,
     ) -> Observation {
-        let Self { client, reader, scylla, preconditions, lease, .. } = self;
+        let Self { client, reader, scylla, preconditions, lease, has_webhook, .. } = self;
         let nodes = scylla.observe(cached, upgrade, client, &reader.namespace).await;
         let lacks_member = lacks_a_member(&nodes);
 
         preconditions.expire_on_change(upgrade, &cached.sets);
         preconditions.add_remedies(client, reader, &mut cached.sets, lacks_member).await;
 
+        preconditions.refresh_services(client, &reader.namespace).await;
+
         // While every pod answers, none has to be identified by its Service, or isolated.
         let unread = Network::default();
-        let network = preconditions.network.as_ref().unwrap_or(&unread);
-        let mut hosting = homes::hosting(reader, cached, network, upgrade);
+        let answers = nodes.values().filter_map(|view| view.node.known());
+        let surroundings = Surroundings {
+            network: preconditions.network.as_ref().unwrap_or(&unread),
+            names: preconditions.services().names(answers.map(|node| &node.facts)),
+        };
+        let layouts = Layouts {
+            has_webhook: *has_webhook,
+            metrics: scylla.probe_metrics(upgrade, &nodes).await,
+            ..Layouts::default()
+        };
+
+        let mut hosting =
+            homes::hosting(client, reader, cached, &surroundings, upgrade, layouts).await;
         hosting.refused_write =
             preconditions.refused_write(client, reader, upgrade, lacks_member).await;
         hosting.copied = scylla.copied(cached, upgrade).await;
         hosting.lease = Some(lease.clone());
 
-        // Measurements and crashes go into the inspections, so these come first.
-        inspection::add(client, reader, upgrade, &mut hosting).await;
         scylla.measurements.hand_over(&mut hosting);
         crashes::add(client, reader, &upgrade.spec.cluster_ref, &nodes, &mut hosting).await;
+        crashes::add_errors(client, reader, upgrade, &nodes, &mut hosting).await;
 
         Observation {
             object,
@@ -57,6 +76,35 @@ impl KubernetesPlatform {
             nodes,
             reach: scylla.reach(cached, hosting),
         }
+    }
+
+    /// Evicts a pod with enough time for the drain of its node, whatever its own grace period.
+    ///
+    /// A script between the kubelet and the server can swallow the signal to stop. The planner
+    /// repeats the eviction while such a node serves, and the node then gets a request to drain.
+    pub(super) async fn evict_database(
+        &mut self,
+        action: &Action,
+        node: &PodName,
+        uid: &str,
+        version: u64,
+    ) -> Result<(), Failure> {
+        let pod = self.reader.pod(&node.name).map_err(Failure::Refused)?;
+        let pod = pod.filter(|pod| pod.metadata.uid.as_deref() == Some(uid));
+        let spec = pod.as_ref().and_then(|pod| pod.spec.as_ref());
+        let own_seconds =
+            spec.and_then(|spec| spec.termination_grace_period_seconds).unwrap_or(GRACE_SECONDS);
+
+        let pods = self.pods();
+        if pod.is_none_or(|pod| pod.metadata.deletion_timestamp.is_none()) {
+            let seconds = Some(own_seconds.max(DRAIN_SECONDS));
+            return requests::evict_within(&pods, &node.name, uid, version, seconds).await;
+        }
+
+        // Once its node is drained, the pod needs no more than its own time.
+        let (name, uid) = (node.name.clone(), uid.to_owned());
+        let end = async move { requests::shorten_grace(&pods, &name, &uid, own_seconds).await };
+        self.scylla.drain(node, action, end).await
     }
 
     /// Sets a key for the next start of this node, or removes it.
@@ -80,7 +128,7 @@ impl KubernetesPlatform {
             return announce(&self.client, (&set, cluster), &node.name, replacement).await;
         }
 
-        let file = SharedFile::of(&self.client, &set, cluster, false)?;
+        let file = SharedFile::of(&self.client, &set, cluster, false).await?;
         file.change(|text| edited(text, key, value)).await
     }
 

@@ -57,6 +57,7 @@ pub struct KubernetesPlatform {
     name: String,
     /// The Lease of this operator, as `NAMESPACE/NAME`.
     lease: String,
+    has_webhook: bool,
     recorder: Recorder,
     reader: Reader,
     group0: group0::Nodes,
@@ -79,6 +80,7 @@ impl KubernetesPlatform {
         cluster_caches: Arc<ClusterCaches>,
         recorder: Recorder,
         lease: String,
+        has_webhook: bool,
     ) -> Self {
         let reader = Reader {
             namespace: namespace.clone(),
@@ -91,6 +93,7 @@ impl KubernetesPlatform {
             client,
             name: name.clone(),
             lease,
+            has_webhook,
             recorder,
             reader,
             group0: group0::Nodes::default(),
@@ -348,6 +351,8 @@ impl Platform for KubernetesPlatform {
         let uid = self.uid();
         let container =
             self.spec().map(|spec| spec.cluster_ref.container.clone()).unwrap_or_default();
+        let is_database =
+            self.spec().is_some_and(|spec| spec.cluster_ref.dialect == Dialect::ScyllaDb);
 
         match action {
             Action::Own { set, version } => requests::own(&sets, set, *version, Some(&uid)).await,
@@ -360,6 +365,9 @@ impl Platform for KubernetesPlatform {
             }
             Action::TouchPod { node, uid } => {
                 requests::touch_pod(&pods, &node.name, uid, order.epoch).await
+            }
+            Action::Recreate { node, uid, version } if is_database => {
+                self.evict_database(action, node, uid, *version).await
             }
             Action::Recreate { node, uid, version } => {
                 requests::evict(&pods, &node.name, uid, *version).await

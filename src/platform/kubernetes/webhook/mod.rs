@@ -8,11 +8,13 @@
 mod certificate;
 mod ledger;
 mod objects;
+mod presence;
 mod reading;
 mod refusals;
 mod server;
 mod watchers;
 
+pub(crate) use presence::is_installed;
 pub(super) use server::serve;
 
 use super::{metrics::Metrics, observed::container_of, pod};

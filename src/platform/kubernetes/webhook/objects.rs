@@ -1,13 +1,12 @@
 //! Refuses an eviction by the objects around its pod: the template, the disruption budget and the
 //! machine.
 
-use super::reading::{rack, scylla_yaml};
+use super::reading::{rack, read_rack};
 use crate::{
     dialect::scylla::eviction::{Eviction, Successor},
     model::error::api_error_text,
     platform::kubernetes::{
-        observed::{REVISION, namespace_of},
-        pod, scylla_operator, set, template, volume,
+        layout::Revisions, namespace::namespace_of, pod, scylla_operator, set, template, volume,
     },
 };
 use k8s_openapi::api::{
@@ -59,19 +58,16 @@ pub(super) async fn check_rollout(
         return Ok(());
     }
 
-    let fingerprint = match scylla_yaml(client, &set, cluster).await? {
+    let fingerprint = match read_rack(client, &set, cluster).await?.configuration() {
         Some(file) => file.fingerprint(),
         // The rollout stores the same for a file that it cannot see, and guards only the template.
         None => String::new(),
     };
 
-    // An outdated status may hide a new template.
-    let keeps_template = match &set.status {
-        Some(status) if set::is_settled(&set) => {
-            status.update_revision.as_ref() == pod.labels().get(REVISION)
-        }
-        _ => false,
-    };
+    // A pod of unknown origin may differ from its successor in anything.
+    let revisions =
+        Revisions::read(client, namespace_of(pod), &[&set], std::slice::from_ref(pod)).await;
+    let keeps_template = template::is_outdated(&set, pod, revisions.of(&set, pod)) == Ok(false);
 
     eviction.of_change(&Successor {
         of: pod.uid().unwrap_or_default(),

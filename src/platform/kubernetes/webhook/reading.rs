@@ -24,12 +24,14 @@ use crate::{
     model::{
         crd::{ClusterRef, Group0Upgrade},
         error::api_error_text,
-        observe::{Configuration, HostId},
+        observe::HostId,
     },
     platform::kubernetes::{
         credentials::Stored,
-        image, inspection,
-        observed::{namespace_of, ordinal},
+        layout::{Rack, Revisions},
+        namespace::namespace_of,
+        network::Network,
+        observed::ordinal,
         pod::address,
     },
 };
@@ -264,13 +266,19 @@ async fn pod_facts(
     let mut sets = list.map_err(|error| api_error_text(&error))?.items;
     sets.retain(|set| cluster.stateful_sets.contains(&set.name_any()));
 
+    // No stop depends on the seeds, so no Service is read.
+    let network = Network::default();
+    let names = network.names(std::iter::empty());
+    let revisions = Revisions::read(client, namespace, &Vec::from_iter(&sets), pods).await;
+
     let mut facts = BTreeMap::new();
-    for set in sets {
-        let file = scylla_yaml(client, &set, cluster).await?;
+    for set in &sets {
+        let reading = read_rack(client, set, cluster).await?;
         for pod in pods {
-            if rack(cluster, &pod.name_any()) == set.metadata.name.as_ref() {
-                let next_start = image::next_start(&set, Some(pod), cluster, file.as_ref());
-                facts.insert(pod.name_any(), next_start);
+            let name = pod.name_any();
+            if rack(cluster, &name) == set.metadata.name.as_ref() {
+                let layout = reading.layout(&name, Some(pod), revisions.of(set, pod), &names);
+                facts.insert(name, reading.facts(layout, Some(pod)));
             }
         }
     }
@@ -278,12 +286,16 @@ async fn pod_facts(
     Ok(facts)
 }
 
-/// Returns `None` if the operator can never see the file. A failed request refuses the eviction.
-pub(super) async fn scylla_yaml(
+/// A failed request for `scylla.yaml` refuses the eviction.
+pub(super) async fn read_rack<'a>(
     client: &Client,
-    set: &StatefulSet,
-    cluster: &ClusterRef,
-) -> Result<Option<Configuration>, String> {
-    let file = inspection::file(client, set, cluster).await.transpose();
-    file.map_err(|reason| format!("Its scylla.yaml cannot be read: {reason}."))
+    set: &'a StatefulSet,
+    cluster: &'a ClusterRef,
+) -> Result<Rack<'a>, String> {
+    let rack = Rack::read(client, set, cluster).await;
+    if let Some(Err(reason)) = &rack.file.configuration {
+        return Err(format!("Its scylla.yaml cannot be read: {reason}."));
+    }
+
+    Ok(rack)
 }

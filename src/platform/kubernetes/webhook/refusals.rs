@@ -2,7 +2,7 @@
 
 use crate::{
     model::{act::Event, crd::Group0Upgrade, error::api_error_text},
-    platform::kubernetes::{event, metrics::Metrics, observed::namespace_of},
+    platform::kubernetes::{event, metrics::Metrics, namespace::namespace_of},
 };
 use kube::{Resource as _, ResourceExt as _, runtime::events::Recorder};
 use std::{

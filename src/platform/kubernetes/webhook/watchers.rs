@@ -7,7 +7,7 @@ use crate::{
         crd::{Dialect, Group0Upgrade, Phase},
         error::api_error_text,
     },
-    platform::kubernetes::observed::namespace_of,
+    platform::kubernetes::namespace::namespace_of,
 };
 use futures::future::join_all;
 use kube::{Api, Client, ResourceExt as _, api::ListParams};

@@ -8,6 +8,8 @@ use super::{
 use crate::{
     dialect::scylla::{
         cluster::{facts::Migration, states::Standing},
+        findings::STUCK_AFTER,
+        health::assess,
         node::PlanInput,
         observation::answers,
         procedure::runner::{self, Begun, Count, Step, Task, Wait},
@@ -67,7 +69,8 @@ pub(super) fn plan(
     let gives_up = stored.repair_error != recovery.completion.as_ref()?.repair_error;
     let mut work = completion::wanted(Some(stored), situation);
     work.repairs |= gives_up;
-    let (work, verdict) = (&work, &answers::health(members).readiness);
+    let health = assess(&answers::survey(members), None, STUCK_AFTER);
+    let (work, verdict) = (&work, &health.readiness);
     let cluster =
         &Cluster { input, members, situation, survivors, absent, verdict, recovery, work };
     let steps = [Stage::Move, Stage::Add, Stage::Repair].map(|stage| (stage, cluster));

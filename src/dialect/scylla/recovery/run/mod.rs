@@ -8,6 +8,7 @@
 mod absent;
 mod completion;
 pub(in crate::dialect::scylla) mod due;
+mod file;
 mod interrupted;
 mod obstacles;
 mod rescue;
@@ -22,7 +23,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        cluster::{facts::Migration, release::Behavior, states::Work, survey::Survey},
+        cluster::{facts::Migration, impediments, release::Behavior, states::Work, survey::Survey},
         node::{PlanInput, without_strangers},
         observation::{self, addresses, answers},
         placement::{AUDIT, keyspace_of},
@@ -547,7 +548,7 @@ fn only_by_hand(
 ) -> Option<&'static str> {
     plan.led.as_ref()?;
     let answers = || situation.nodes.iter().flat_map(|node| &node.answer);
-    if answers().any(|facts| !facts.has(Behavior::ExcludeNode)) {
+    if answers().any(impediments::is_left_to_person) {
         return Some(OLDER_RELEASE);
     } else if answers().any(|facts| facts.has(Behavior::Untested))
         && !input.spec.recovery.allow_newer_release

@@ -1,10 +1,11 @@
 //! The reasons outside of the database for which the operator refuses a recovery.
 
-use super::{due, seeds};
+use super::{due, file, seeds};
 use crate::{
     dialect::scylla::{
-        cluster::{facts::Migration, release::Behavior},
+        cluster::impediments::{self, Impediment},
         node::PlanInput,
+        observation::answers,
         recovery::{
             RecoveryInput,
             refusal::{self, Refusal, RestartedPod},
@@ -27,10 +28,7 @@ pub(super) fn of(input: &PlanInput<'_>, read: &RecoveryInput) -> Vec<Refusal> {
         node.is_some_and(|node| !lost.contains(&node.facts.host_id))
     };
     // With a leader, a person may restart the container in a pod of scylla-operator.
-    let is_led = input
-        .observed
-        .answers()
-        .all(|it| it.facts.has(Behavior::RecoveryLeader) && it.facts.topology == Migration::Raft);
+    let is_led = impediments::needs_leader(input.observed.answers().map(|node| &node.facts));
     let stays = |name| is_led && homes.get(name).is_some_and(|it| it.is_managed);
     let (mut unknown, mut pods) = (Vec::new(), Vec::new());
     for (name, view) in &input.observed.nodes {
@@ -61,12 +59,9 @@ pub(super) fn of(input: &PlanInput<'_>, read: &RecoveryInput) -> Vec<Refusal> {
                        check that both exist.";
         found.push(Refusal::new(RefusalCode::TemplatePending, unknown, message));
     }
-    let sets = input.observed.sets.iter().filter_map(Part::known);
-    found.extend(refusal::replaced(
-        sets.filter_map(|it| Some((it.name.clone(), it.replaces_nodes.clone()?))),
-    ));
     found.extend(of_seeds);
-    found.extend(of_writes(input).filter(|_| is_led));
+    let survivor = input.observed.nodes.keys().find(|name| answers(name));
+    found.extend(of_impediments(input, is_led, survivor));
     let denied = input.observed.answers().find_map(|node| node.rehearsal.as_ref()?.denial());
     found.extend(denied.map(|why| {
         Refusal::new(
@@ -78,11 +73,42 @@ pub(super) fn of(input: &PlanInput<'_>, read: &RecoveryInput) -> Vec<Refusal> {
     found
 }
 
-fn of_writes(input: &PlanInput<'_>) -> Option<Refusal> {
-    let why = input.observed.reach.hosting.refused_write.as_ref()?;
-    let message = format!(
-        "The recovery would fail at one of its writes: {why}. Remove that cause. If the operator \
-         lacks a right, upgrade its chart, with scylla.portForward=true."
+/// Refuses for the reasons that `health` names while the cluster is whole.
+fn of_impediments(input: &PlanInput<'_>, is_led: bool, survivor: Option<&PodName>) -> Vec<Refusal> {
+    let sets = input.observed.sets.iter().filter_map(Part::known);
+    let mut refusals = refusal::replaced(
+        sets.filter_map(|set| Some((set.name.clone(), set.replaces_nodes.clone()?))),
     );
-    Some(Refusal::new(RefusalCode::WriteRefused, vec![], message))
+
+    // A person who only wants the plan writes the file by other means.
+    let writes = input.spec.recovery.carry_out;
+    for (impediment, mut pods) in impediments::of(&answers::pods(input), is_led) {
+        let code = match impediment {
+            Impediment::UnknownServer(_) => RefusalCode::UnknownState,
+            Impediment::StopHook(_) => {
+                // A lost pod's hook reaches no node.
+                let mut names = input.observed.nodes.keys();
+                if !names.any(|name| pods.contains(&name.name) && input.node(name).is_some()) {
+                    continue;
+                }
+                RefusalCode::WouldNotStart
+            }
+            Impediment::RefusedWrite(_) if writes => {
+                pods.clear();
+                RefusalCode::WriteRefused
+            }
+            Impediment::FixedFile if writes => {
+                refusals.extend(survivor.into_iter().flat_map(|pod| file::refusals(input, pod)));
+                continue;
+            }
+            Impediment::RefusedWrite(_) | Impediment::FixedFile | Impediment::ReplacedNodes(_) => {
+                continue;
+            }
+        };
+
+        let message = format!("{} {}", impediment.cause(), impediment.remedy());
+        refusals.push(Refusal::new(code, pods, message));
+    }
+
+    refusals
 }

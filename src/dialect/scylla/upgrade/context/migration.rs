@@ -4,14 +4,15 @@ use super::Context;
 use crate::{
     dialect::scylla::{
         cluster::{
-            facts::Migration,
+            facts::{Facts, Migration},
             gossip_key::GossipKey,
             identity::{belongs, main_cluster},
             release::{Release, Rule},
         },
         findings::releases,
+        observation::answers,
     },
-    model::{finding::Code, request::Target},
+    model::{finding::Code, observe::PodName, request::Target},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 
@@ -26,6 +27,40 @@ pub(crate) const ON_GOSSIP: [Code; 4] =
 impl Context<'_> {
     pub fn gossip_key(self) -> GossipKey {
         GossipKey::of(self.facts())
+    }
+
+    /// Whether the manifest gives this node's next start the setting that keeps gossip. `None` if it
+    /// does not show that.
+    pub fn keeps_gossip_key(self, facts: &Facts) -> Option<bool> {
+        let key = self.gossip_key();
+        let of_file = || Some(key.is_in(self.file(facts.host_id)?, facts));
+        self.gossip_argument(facts).or_else(of_file)
+    }
+
+    /// The same by the arguments of its pod template alone.
+    pub fn gossip_argument(self, facts: &Facts) -> Option<bool> {
+        let key = self.gossip_key();
+        let server = self.hosting().layout(self.node(facts.host_id)?)?.next.as_ref().ok()?;
+        let flag = server.arguments.flag(key.name())?;
+
+        Some(flag == (key == GossipKey::Topology))
+    }
+
+    /// Whether this node's next start lacks that setting. A pod that has the same template already
+    /// shows that, whatever the manifest seems to say.
+    pub fn drops_gossip_key(self, facts: &Facts) -> bool {
+        let input = self.input;
+        let Some(own) = self.node(facts.host_id) else { return false };
+
+        let runs_without = |name: &PodName| {
+            let template = input.pod(name).zip(input.set_of(name.rack).ok());
+            template.is_some_and(|(pod, set)| pod.template_hash == set.template_hash)
+                && answers::of_present_pod(input, name)
+                    .is_some_and(|it| self.gossip_key().is_lifted(it))
+        };
+        let mut rack = input.observed.nodes.keys().filter(|name| name.rack == own.rack);
+
+        self.keeps_gossip_key(facts) == Some(false) || rack.any(runs_without)
     }
 
     /// A cluster whose tables are unread may use it.

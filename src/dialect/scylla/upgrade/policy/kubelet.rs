@@ -4,7 +4,7 @@ use crate::{
     dialect::scylla::{
         node::PlanInput,
         roll,
-        roll::Fault,
+        roll::{Effect, Fault},
         upgrade::{
             checks::{effect, readiness},
             context::{ActiveRoll, Context, contract::Supervisor},
@@ -105,7 +105,7 @@ impl Supervisor for Kubelet {
             // Its server has crashed while the budget held the eviction back.
             turn.reset();
         } else if active.serves(turn.host)
-            && effect::of(active, turn).miss.is_none()
+            && matches!(effect::of(active, turn), Effect { miss: None, is_unread: false, .. })
             && readiness::failure(context, turn.host).is_none()
         {
             turn.watch_again(context.now());

@@ -4,7 +4,7 @@
 use super::{kubelet::Kubelet, preparation, stranded};
 use crate::{
     dialect::scylla::{
-        cluster::facts::Facts,
+        cluster::{facts::Facts, release::Release},
         observation::addresses,
         roll,
         roll::{Batch, Next, options::RollOptions},
@@ -29,6 +29,12 @@ use crate::{
         request::{Goal, Target},
     },
 };
+use k8s_openapi::jiff::SignedDuration;
+use uuid::Uuid;
+
+/// A server closes its CQL port within this time of its eviction, also after a `preStop` hook that
+/// waits for load balancers.
+const SIGNAL_WITHIN: SignedDuration = SignedDuration::from_mins(1);
 
 pub(crate) fn policy(spec: &Group0UpgradeSpec, mandate: &'static dyn Mandate) -> Policy {
     let platform = if spec.enabled_rollout().is_some() {
@@ -42,7 +48,7 @@ pub(crate) fn policy(spec: &Group0UpgradeSpec, mandate: &'static dyn Mandate) ->
 
 /// Returns the new release, if these are the last pods that lack it.
 pub(crate) fn final_release(context: Context<'_>, batch: &Batch) -> Option<Target> {
-    let target = context.request.target?;
+    let target = context.request.target.or_else(|| release_of_others(context, batch))?;
     let has_target = |facts: &Facts| {
         facts.version.parse().is_ok_and(|release| target.is(release) || release > target.release())
     };
@@ -50,6 +56,19 @@ pub(crate) fn final_release(context: Context<'_>, batch: &Batch) -> Option<Targe
     // An unresponsive node may have the new release, so it keeps no rollback open.
     let mut others = context.facts().filter(|facts| !batch.contains(&facts.host_id));
     others.all(has_target).then_some(target)
+}
+
+/// Returns the release of all other nodes, if that is newer, and no tag keeps these pods on theirs.
+fn release_of_others(context: Context<'_>, batch: &Batch) -> Option<Target> {
+    let host = *batch.first()?;
+    let own = roll::release(context.view?, host)?;
+    if context.home(host)?.image.next_target() == Some(own.into()) {
+        return None;
+    }
+
+    let others = context.facts().filter(|facts| !batch.contains(&facts.host_id));
+    let oldest = others.filter_map(|facts| facts.version.parse::<Release>().ok()).min()?;
+    (oldest > own).then(|| oldest.into())
 }
 
 /// Fails if these pods would end the rollback without an approval.
@@ -78,6 +97,12 @@ impl Restarter for Eviction {
             .filter(|host| readiness::failure(context, *host).is_some())
             .collect();
         options.order.sort_by_key(|host| context.node(*host));
+        options.order.extend(on_newer_release(active));
+
+        // The template itself lifts the key, so no file needs a change.
+        if active.job.goal.lifts_gossip() && fixed_settings(context).is_some() {
+            options.prepares = false;
+        }
     }
 
     fn foresee(&self, active: ActiveRoll<'_>) -> Result<(), Wait> {
@@ -109,6 +134,12 @@ impl Restarter for Eviction {
             require_suspended_sync(active)?;
         }
 
+        if let Next::Stop(batch) = &next
+            && has_missed_signal(active)
+        {
+            return evict(active, batch);
+        }
+
         // The node of a deleted pod still answers for a while.
         let evicted = context.nodes(active.roll.hosts_in(TurnStage::Restarting));
         if matches!(next, Next::Wait | Next::Failed | Next::Done)
@@ -129,6 +160,44 @@ impl Restarter for Eviction {
     }
 }
 
+/// Returns the hosts that are ahead of the others, in a roll that names no release. They show which
+/// release the template brings, at no further cost.
+fn on_newer_release(active: ActiveRoll<'_>) -> Vec<Uuid> {
+    if active.job.installs() {
+        return Vec::new();
+    }
+
+    let oldest = active.context.releases().min();
+    active.roll.hosts().filter(|host| roll::release(active.view, *host) > oldest).collect()
+}
+
+/// Whether a node still serves long after its pod has begun to end. A repeated eviction drains it.
+fn has_missed_signal(active: ActiveRoll<'_>) -> bool {
+    active.roll.in_stage(TurnStage::Restarting).any(|turn| {
+        let pod = active.context.policy.supervisor.pod(active.context, turn.host);
+        pod.is_some_and(|pod| pod.state == PodState::Ending && turn.pod.as_ref() == Some(&pod.uid))
+            && turn.requested_at.is_some_and(|at| active.view.age(at) >= SIGNAL_WITHIN)
+    })
+}
+
+fn fixed_settings(context: Context<'_>) -> Option<&'static str> {
+    context.hosting().homes.values().find_map(|home| home.fixed_settings)
+}
+
+/// Says why the nodes would return with the key that keeps gossip.
+fn kept_gossip_key(context: Context<'_>) -> Option<SetupFault> {
+    let key = context.gossip_key();
+    let holders = || context.facts().filter(|facts| key.holds(facts));
+
+    if holders().any(|facts| context.gossip_argument(facts) == Some(true)) {
+        return Some(SetupFault::GossipArgument(key));
+    }
+
+    let cause = fixed_settings(context)?;
+    let keeps_key = holders().any(|facts| !context.drops_gossip_key(facts));
+    keeps_key.then_some(SetupFault::FixedSettings(cause, key))
+}
+
 /// A pod that cannot be read may be gone.
 fn is_in_transit(context: Context<'_>, name: &PodName) -> bool {
     context.input.pod(name).is_none_or(|pod| pod.state != PodState::Running)
@@ -138,9 +207,9 @@ fn setup_fault(active: ActiveRoll<'_>) -> Option<SetupFault> {
     let ActiveRoll { context, job, .. } = active;
 
     if job.goal.lifts_gossip()
-        && let Some(why) = context.hosting().homes.values().find_map(|home| home.fixed_settings)
+        && let Some(fault) = kept_gossip_key(context)
     {
-        return Some(SetupFault::FixedSettings(why));
+        return Some(fault);
     }
     if job.goal != Goal::WithRaftSchema {
         return None;

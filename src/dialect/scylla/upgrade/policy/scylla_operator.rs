@@ -6,6 +6,7 @@ use crate::{
     dialect::scylla::{
         cluster::release::Release,
         node::PlanInput,
+        observation::answers,
         roll::options::RollOptions,
         upgrade::{
             checks::progress,
@@ -84,6 +85,16 @@ fn admission(input: &PlanInput<'_>, node: &PodName) -> Option<Action> {
     Some(Action::Maintain { node: node.clone(), task })
 }
 
+/// Returns the release of a pod. Its node's word beats the tag of its image.
+pub(crate) fn release(input: &PlanInput<'_>, pod: &PodName) -> Option<Target> {
+    let tag = input.observed.reach.hosting.homes.get(pod)?.image.target();
+
+    match answers::running_release(input, pod) {
+        Some(running) if !tag.is_some_and(|tag| tag.is(running)) => Some(running.into()),
+        _ => tag,
+    }
+}
+
 /// Admits a pod that brings no newer release, whatever the plan waits for. A join or a recovery may
 /// need it Ready.
 pub(crate) fn admit(input: &PlanInput<'_>, plan: &mut Plan) {
@@ -92,8 +103,8 @@ pub(crate) fn admit(input: &PlanInput<'_>, plan: &mut Plan) {
         return;
     }
 
-    let release = |home: &Home| home.image.target().map(Target::release);
-    let mut releases: Vec<_> = homes.values().filter_map(release).collect();
+    let release = |pod: &PodName| release(input, pod).map(Target::release);
+    let mut releases: Vec<_> = homes.keys().filter_map(release).collect();
 
     // A missing pod may be the last one with the former release.
     if releases.len() < input.observed.nodes.len()
@@ -103,10 +114,21 @@ pub(crate) fn admit(input: &PlanInput<'_>, plan: &mut Plan) {
     }
     let oldest = releases.into_iter().min();
 
-    // No run would ever open the gate of a pod whose image names no release.
-    let is_held = |home: &Home| {
-        input.spec.enabled_rollout().is_some() && home.is_managed && release(home) > oldest
+    // Before its node answers, a pod is not Ready anyway. But a recovery needs it to be, and no
+    // answer may come if no node at all can be read.
+    let awaits_answers = input.observed.answers().next().is_some()
+        && input.journal.active_database_recovery().is_none();
+    let is_unheard = |pod: &PodName| {
+        awaits_answers
+            && answers::of_present_pod(input, pod).is_none()
+            && !input.observed.reach.refusing.contains(pod)
     };
-    let mut free = homes.iter().filter(|(_, home)| !is_held(home));
+
+    let is_held = |pod: &PodName, home: &Home| {
+        input.spec.enabled_rollout().is_some()
+            && home.is_managed
+            && (release(pod) > oldest || is_unheard(pod))
+    };
+    let mut free = homes.iter().filter(|(pod, home)| !is_held(pod, home));
     plan.actions.extend(free.find_map(|(name, _)| admission(input, name)));
 }

@@ -35,6 +35,8 @@ pub(crate) enum CommandObstacle {
     },
     /// The table of jumps says why.
     NoUpgradePath(String),
+    /// The text says that this program is too old for the release.
+    NewerRelease(String),
     ThirdSeries {
         newest: Release,
     },

@@ -35,7 +35,11 @@ pub(crate) enum SetupFault {
         set: String,
     },
     /// The platform says why it cannot write `scylla.yaml`.
-    FixedSettings(&'static str),
+    FixedSettings(&'static str, GossipKey),
+    /// An argument of the server keeps gossip, and wins over `scylla.yaml`.
+    GossipArgument(GossipKey),
+    /// The text says why the server's container is not found.
+    UnknownServer(String),
     /// The run was approved under a release whose plan did not move the schema.
     FormerPlan,
     ChangingAddresses(String),
@@ -65,14 +69,62 @@ pub(crate) enum CommitFault {
         why: String,
         releases: String,
     },
+    /// The text says that this program is too old for the release.
+    NewerRelease(String),
     RollbackNeedsTables(Target),
     Cancelled,
     MemberWithoutPod(String),
     NeedsMoveFirst,
     EndsGossip(GossipKey),
+    /// The stop of these pods would decommission their nodes.
+    StopHook {
+        container: String,
+        pods: Vec<String>,
+    },
+    /// The same would hold for their successors, by this container.
+    NewStopHook(String),
+    OtherOwner(OwnerChange),
     BadConfiguration(Finding),
+    /// Without a `file`, an argument has the hazard.
     Hazard {
         hazard: Hazard,
-        file: String,
+        file: Option<String>,
     },
+    /// The refused release has reached pods all the same.
+    AfterSpread(Box<CommitFault>, Spread),
+}
+
+/// The pods that have a refused release.
+#[derive(Clone, Debug)]
+pub(crate) struct Spread {
+    pub pods: Vec<String>,
+    /// The release of the others.
+    pub former: Release,
+    pub undo: Undo,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Undo {
+    Commit,
+    /// scylla-operator cannot go back.
+    Impossible,
+}
+
+/// A template whose server would run as another user.
+#[derive(Clone, Debug)]
+pub(crate) struct OwnerChange {
+    pub namespace: String,
+    pub set: String,
+    pub from: Account,
+    pub to: Account,
+    /// The new image, and the name and the path of each volume with data.
+    pub image: String,
+    pub mounts: Vec<(String, String)>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Account {
+    Id(i64),
+    /// The user of the official image, whose id only that image knows.
+    Scylla,
 }

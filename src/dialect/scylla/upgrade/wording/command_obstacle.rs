@@ -1,5 +1,6 @@
 //! Words the obstacles that only `roll` and `upgrade` have.
 
+use super::audience::Audience;
 use crate::{
     dialect::scylla::upgrade::reason::command::{CommandObstacle, NoRollback},
     model::{
@@ -61,6 +62,9 @@ fn text(obstacle: &CommandObstacle) -> String {
             format!("The REST API of {} cannot be reached. {remedy}", listed(nodes))
         }
         CommandObstacle::NoUpgradePath(why) => why.clone(),
+        CommandObstacle::NewerRelease(why) => {
+            Audience::Terminal.overrule(why, Risk::NewerRelease) + "."
+        }
         CommandObstacle::ThirdSeries { newest } => format!(
             "The nodes run different releases. First finish that upgrade, with --to {newest}."
         ),

@@ -1,6 +1,6 @@
 //! Words an obstacle with its remedy.
 
-use super::{audience::Audience, command_obstacle, machine_fault, pod_obstacle};
+use super::{audience::Audience, command_obstacle, commit_fault, machine_fault, pod_obstacle};
 use crate::{
     dialect::scylla::upgrade::reason::{NodeFailure, Obstacle},
     model::{outline::Entry, request::Risk},
@@ -34,7 +34,7 @@ pub(crate) fn entries(obstacle: &Obstacle, audience: Audience<'_>) -> Vec<Entry>
         }
         Obstacle::Command(obstacle) => return command_obstacle::entries(obstacle),
         Obstacle::Pod(obstacle) => pod_obstacle::of_pod(obstacle),
-        Obstacle::Commit(fault) => pod_obstacle::of_commit(fault, audience),
+        Obstacle::Commit(fault) => commit_fault::text(fault, audience),
     };
 
     vec![Entry::Item(text)]

@@ -1,17 +1,14 @@
 //! Words the obstacles that only pods have.
 
-use super::{audience::Audience, hazard};
 use crate::{
     dialect::scylla::{
-        roll::hazards::Hazard,
-        upgrade::reason::pod::{CommitFault, PodObstacle, SetupFault},
+        cluster::{gossip_key::GossipKey, impediments::NAME_CONTAINER},
+        upgrade::reason::pod::{PodObstacle, SetupFault},
     },
     model::{
         blocker::Blocker,
         finding::{Code, Finding, Outcome},
         journal::AuthVeto,
-        request::Risk,
-        text::meant,
     },
 };
 
@@ -48,7 +45,26 @@ pub(crate) fn of_setup(fault: SetupFault) -> Blocker {
             );
             Blocker::RolloutUnguarded { why }
         }
-        SetupFault::FixedSettings(why) => Blocker::StopNeedsChange { why: why.into() },
+        SetupFault::UnknownServer(reason) => {
+            Blocker::RolloutUnguarded { why: format!("{reason}. {NAME_CONTAINER}") }
+        }
+        SetupFault::FixedSettings(cause, key) => {
+            let why = format!(
+                "{cause}. Mount one, or with spec.rollout, give the server the argument {}. No pod \
+                 gets that without your approval",
+                argument_for_raft(key)
+            );
+            Blocker::StopNeedsChange { why }
+        }
+        SetupFault::GossipArgument(key) => {
+            let why = format!(
+                "an argument of the server gives it {}, and wins over scylla.yaml. Change it to {} \
+                 in the pod template. With spec.rollout, no pod gets that without your approval",
+                key.setting(),
+                argument_for_raft(key)
+            );
+            Blocker::StopNeedsChange { why }
+        }
         SetupFault::FormerPlan => {
             let why = "the run was approved under a former release, whose plan did not move the \
                        schema. Remove spec.approvedRunID, and approve the plan again";
@@ -93,52 +109,7 @@ pub(crate) fn of_setup(fault: SetupFault) -> Blocker {
     }
 }
 
-pub(crate) fn of_commit(fault: &CommitFault, audience: Audience<'_>) -> String {
-    const UNKNOWN_RELEASE: &str = "the new images do not all name one release. Give each \
-                                   StatefulSet the same tag, such as 2026.2.5, or its pod \
-                                   template the annotation group0.dev/release";
-    const MOVE_FIRST: &str = "the new release needs a move to Raft first, and that needs restarts \
-                              on the present one. Revert the image, approve the move, and then \
-                              commit the image again";
-
-    match fault {
-        CommitFault::UnknownRelease => UNKNOWN_RELEASE.into(),
-        CommitFault::TooLateForRollback { target, oldest } => format!(
-            "it is too late for a rollback to {target}: every node that answers runs {oldest}, so \
-             the cluster may have enabled features without which no node starts. Commit {oldest} \
-             again. Only a backup leads back"
-        ),
-        CommitFault::NoUpgradePath { why, releases } => format!("{why} Commit {releases}"),
-        CommitFault::RollbackNeedsTables(target) => {
-            let cause = format!(
-                "ScyllaDB's guide restores the system tables in a rollback from {target}, and a \
-                 revert does not"
-            );
-            audience.overrule(&cause, Risk::NoRollback)
-        }
-        CommitFault::Cancelled => {
-            "spec.cancel is set. Unset it. To roll back, revert the commit".into()
-        }
-        CommitFault::MemberWithoutPod(node) => format!(
-            "the member {node} runs in none of the pods. A rollout needs all data centres in the \
-             StatefulSets of one Group0Upgrade"
-        ),
-        CommitFault::NeedsMoveFirst => MOVE_FIRST.into(),
-        CommitFault::EndsGossip(key) => format!(
-            "it would also end {}, which cannot be undone. Keep that setting for now",
-            key.setting()
-        ),
-        CommitFault::BadConfiguration(finding) => finding.message.clone(),
-        CommitFault::Hazard { hazard, file } => {
-            let hint = match hazard {
-                Hazard::UnknownKey { key, known } => meant(key, known.iter().cloned()),
-                _ => String::new(),
-            };
-            format!(
-                "{}.{hint} Correct scylla.yaml in {file}, or {}",
-                hazard::cause(hazard),
-                audience.accept(Risk::RiskySetting)
-            )
-        }
-    }
+fn argument_for_raft(key: GossipKey) -> String {
+    let allows_raft = key == GossipKey::Schema;
+    format!("--{} {allows_raft}", key.name().replace('_', "-"))
 }

@@ -3,6 +3,7 @@
 use super::{audience::Audience, client_plan, obstacle, pending, pod_obstacle};
 use crate::{
     dialect::scylla::{
+        cluster::release::Release,
         node::PlanInput,
         procedure::runner,
         upgrade::{
@@ -13,6 +14,7 @@ use crate::{
     model::{
         blocker::{Approval, Blocker},
         plan::RECONCILE_EVERY,
+        request::Target,
         text::counted,
     },
 };
@@ -95,6 +97,17 @@ fn one_line(cause: &Obstacle, audience: Audience<'_>) -> String {
         .map(|entry| entry.line().trim().to_owned())
         .collect();
     lines.join(" ")
+}
+
+/// Names the release that awaits an approval. It `is_reported` if no commit has named it.
+pub(crate) fn new_release(target: Target, former: Option<Release>, is_reported: bool) -> String {
+    match former {
+        Some(former) if is_reported => format!(
+            "{target}, although no commit names that release. To go back, commit the tag \
+             {former}. An approval gives {target} to all other pods"
+        ),
+        _ => target.to_string(),
+    }
 }
 
 /// Says why no client judges the change, if that is known.

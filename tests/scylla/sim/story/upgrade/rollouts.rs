@@ -5,7 +5,6 @@ use crate::sim::{
     server::{Family, SECOND, Topology, machine::File},
     world::World,
 };
-use group0_operator::engine::act::Platform as _;
 use group0_operator::{
     dialect::Observed,
     model::{
@@ -37,8 +36,8 @@ pub struct Git {
     /// Whether the template has the tag `latest`, and the pods that have it.
     is_latest: bool,
     on_latest: BTreeSet<Uuid>,
-    /// Whether `scylla.yaml` comes from no ConfigMap.
-    hides_file: bool,
+    /// Whether the servers read another `scylla.yaml` than that of the ConfigMap.
+    ignores_file: bool,
     /// Whether the disruption budget refuses the next eviction.
     refuses_eviction: bool,
 }
@@ -65,12 +64,8 @@ impl World<Upgrade> {
         if let Part::Known { value, .. } = &mut all.sets[0] {
             value.template_hash = next.into();
         }
-        for ((view, home), host) in all
-            .nodes
-            .values_mut()
-            .zip(all.reach.hosting.homes.values_mut())
-            .zip(&self.cluster.hosts)
-        {
+        let nodes = all.nodes.values_mut().zip(all.reach.hosting.homes.values_mut());
+        for (of, ((view, home), host)) in nodes.zip(&self.cluster.hosts).enumerate() {
             let (machine, own) = (&host.machine, host.machine.installed.unwrap().version());
             let own = if git.on_latest.contains(&host.id) { "latest" } else { own };
             if let Part::Known { value, .. } = &mut view.pod {
@@ -83,14 +78,13 @@ impl World<Upgrade> {
             let errors = self.story.errors.filter(|_| machine.loaded.contains_key(SETTING));
             let traffic =
                 builders::traffic(8_000, 4_000, errors.map(|it| ("write_timeout", 40 * it)));
-            let file = if git.hides_file {
-                Builder::default()
-            } else {
-                Builder::extending(home.inspection.take().unwrap())
+            let file = Builder::extending(home.inspection.take().unwrap());
+            let row = match machine.loaded.get(SETTING) {
+                Some(value) if !git.ignores_file => ["config", "float", value],
+                _ => ["default", "float", "0"],
             };
-            let inspection = file
-                .in_effect(self.now(), SETTING, ["default", "float", "0"])
-                .crashed_at(self.crashed_at(host));
+            let inspection =
+                file.in_effect(self.started(of), SETTING, row).crashed_at(self.crashed_at(host));
             *home = Builder::extending(home.clone())
                 .images(own, next)
                 .check(if is_unready { Err("its probe fails".into()) } else { Ok(()) })
@@ -394,29 +388,38 @@ fn the_cure_of_unready_pods_reaches_them_in_the_order_of_their_statefulset() {
     assert_eq!(world.story.stopped[3..], [0, 1, 2]);
 }
 
+/// All pods have the tag `latest`, which has moved to 2026.2. A setting has restarted one of them.
+fn after_moved_tag() -> (World<Upgrade>, Group0UpgradeStatus) {
+    let mut world = on_raft();
+    world.git().on_latest = world.cluster.hosts.iter().map(|host| host.id).collect();
+    world.git().is_latest = true;
+    world.expect_former_state();
+
+    world.git().image = Family::V2026_2;
+    world.commit(Commit::Setting);
+    let status = expect_question(&mut world);
+    (world, status)
+}
+
+fn expect_question(world: &mut World<Upgrade>) -> Group0UpgradeStatus {
+    let status = world.settle();
+    assert_eq!(status.blocked_by, "AwaitingApproval", "{}", status.message);
+    assert!(status.message.contains("commit the tag 2026.1.11"), "{}", status.message);
+    assert_eq!(world.git().reached.len(), 1);
+    status
+}
+
 #[test]
 fn a_tag_that_has_moved_reaches_one_pod_until_a_commit_names_a_release() {
     for (pinned, approvals) in [(Family::V2026_1, 0), (Family::V2026_2, 1)] {
-        let mut world = on_raft();
-        world.git().on_latest = world.cluster.hosts.iter().map(|host| host.id).collect();
-        world.git().is_latest = true;
-        world.expect_former_state();
-
-        let expect_halt = |world: &mut World<Upgrade>| {
-            let message = world.settle().message;
-            assert!(message.contains("Commit the tag 2026.1.11"), "{message}");
-            assert_eq!(world.git().reached.len(), 1);
-        };
-        world.git().image = Family::V2026_2;
-        world.commit(Commit::Setting);
-        expect_halt(&mut world);
+        let (mut world, _) = after_moved_tag();
 
         // Neither a new pod nor a revert brings the former release back.
         world.recreate(world.story.stopped[0]);
         world.pass(90 * SECOND);
-        expect_halt(&mut world);
+        expect_question(&mut world);
         world.write_file(0, &File::new());
-        expect_halt(&mut world);
+        expect_question(&mut world);
 
         world.git().is_latest = false;
         world.git().image = pinned;
@@ -428,17 +431,57 @@ fn a_tag_that_has_moved_reaches_one_pod_until_a_commit_names_a_release() {
 }
 
 #[test]
+fn a_reported_release_gets_its_snapshots_after_an_approval_and_a_kill_after_any_write() {
+    for writes in 0.. {
+        let (mut world, _) = after_moved_tag();
+        let first = world.story.stopped[0];
+        world.git().trap = Some((writes, false));
+
+        let end = world.settle_with_approvals();
+        assert_eq!(end.completed_release.as_deref(), Some("2026.2.5"), "{}", end.message);
+        assert_eq!((world.git().approvals, world.story.stopped.len()), (1, 3));
+        assert!((0..3).all(|of| of == first || world.story.snapshots.contains(&of)));
+
+        if world.git().trap.is_some() {
+            break;
+        }
+    }
+}
+
+#[test]
+fn a_further_commit_does_not_lead_past_the_approval_of_a_reported_release() {
+    let (mut world, asked) = after_moved_tag();
+    world.api.edit().approved_run_id = Some(asked.run_id);
+    world.configure(0, SETTING, Some(&"200".into()));
+
+    expect_question(&mut world);
+}
+
+#[test]
+fn a_setting_that_the_server_ignores_halts_the_rollout() {
+    let mut world = on_raft();
+    world.git().ignores_file = true;
+    world.commit(Commit::Setting);
+
+    for _ in 0..3 {
+        let message = world.settle().message;
+        assert!(message.contains("halted") && message.contains("not 100"), "{message}");
+    }
+    assert_eq!(world.story.stopped.len(), 1);
+
+    world.revert();
+    world.expect_former_state();
+}
+
+#[test]
 fn the_plan_names_what_a_rollout_does_not_cover() {
     for (commit, names_space) in [(Commit::Release, true), (Commit::BadSetting, false)] {
         let mut world = on_raft();
         world.commit(commit);
         let plan = world.settle().plan.join("\n");
-        assert!(plan.contains("not covered: a clean stop"), "{plan}");
-        assert_eq!(plan.contains("not covered: the free space"), names_space, "{plan}");
-    }
 
-    let mut world = guarded(on_gossip(Family::V2026_1, Family::V2026_1));
-    world.cluster.topology = Topology::Done(-600 * SECOND);
-    world.git().hides_file = true;
-    assert!(world.settle().plan.concat().contains("not covered: changes of scylla.yaml"));
+        assert!(plan.contains("not covered: the proof of a clean stop"), "{plan}");
+        assert_eq!(plan.contains("not covered: the free space"), names_space, "{plan}");
+        assert_eq!(plan.contains(&format!("pods differs in {SETTING}")), !names_space, "{plan}");
+    }
 }

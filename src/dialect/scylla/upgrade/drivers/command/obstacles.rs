@@ -22,7 +22,7 @@ use crate::{
         journal::{Action, Job, Maintenance, MaintenanceTask},
         observe::Part,
         outline::Entry,
-        request::{Goal, Origin, Target},
+        request::{Goal, Origin, Risk, Target},
         text::listed,
     },
 };
@@ -134,8 +134,13 @@ fn of_rest_api(view: &View<'_>) -> Option<CommandObstacle> {
 /// Says why this cluster must not get this release.
 fn of_jump(context: Context<'_>, target: Target) -> Option<CommandObstacle> {
     let former: BTreeSet<_> = context.releases().filter(|release| !target.is(*release)).collect();
-    if let Some(why) = former.iter().find_map(|release| target.refusal(*release)) {
-        return Some(CommandObstacle::NoUpgradePath(why));
+    for release in &former {
+        match (target.needs_consent(*release), target.refusal(*release)) {
+            (Some(_), _) if context.accepts(Risk::NewerRelease) => {}
+            (Some(why), _) => return Some(CommandObstacle::NewerRelease(why)),
+            (None, Some(why)) => return Some(CommandObstacle::NoUpgradePath(why)),
+            (None, None) => {}
+        }
     }
 
     // Patch levels may differ, but no cluster may run three series.

@@ -1,6 +1,10 @@
 //! Brings one commit, or its revert, to the pods.
 
-use super::{commit::Commit, drift::Drift, outlook, review};
+use super::{
+    commit::Commit,
+    drift::{Drift, ImageChange},
+    outlook, reports, review, settings,
+};
 use crate::{
     dialect::scylla::{
         cluster::view::View,
@@ -9,13 +13,13 @@ use crate::{
             context::Context,
             drivers::object,
             policy::{pods, scylla_operator},
-            reason::{Pending, wait::Wait},
+            reason::{Pending, pod::CommitFault, wait::Wait},
             steps::{verify::Verify, views::AwaitViews},
         },
     },
     model::{
         crd::Phase,
-        journal::{Action, Ended, Ledger, Work},
+        journal::{Action, Ended, Ledger, Turn, TurnStage, Work},
         plan::Plan,
         request::{Goal, Origin, Request},
     },
@@ -40,10 +44,10 @@ pub(crate) fn decide(
     if is_recent && job.undoes.is_none() {
         return Err(Wait::on(Pending::RestOfCommit));
     }
-    if let Some(fault) = review::fault(context, view, drift) {
+    if let Some(fault) = review::fault(context, view, drift, ledger) {
         return Err(Wait::refused(fault));
     }
-    review::settings(context, view, drift, ledger)?;
+    settings::review(context, view, drift, ledger)?;
 
     // Each move is a run of its own, with its own approval.
     let request = Request {
@@ -62,8 +66,42 @@ pub(crate) fn decide(
 
     let (mut run, returning) = progress::update(context);
     run.migration.owes_views |= context.install_moves_views();
+    let context = Context { run: &run, returning: &returning, ..context };
 
-    Ok(next(Context { run: &run, returning: &returning, ..context }, job.goal, drift, ledger))
+    let compared = ledger.compared.clone();
+    let unread = settings::compare(context, view, drift, ledger);
+    let has_compared = ledger.compared != compared;
+
+    let mut plan = match before_move(context, drift) {
+        Some(wait) => object::wait(context, Phase::Rolling, wait),
+        None => next(context, job.goal, drift, ledger),
+    };
+
+    // Each reconcile reads the files that the steps ask for, so only these pods need a reading.
+    if has_compared || !unread.is_empty() {
+        plan.reconcile_at = plan.reconcile_at.min(context.now() + settings::READ_AFTER);
+    }
+    plan.report.guidance.needs.machines = unread;
+    Ok(plan)
+}
+
+/// Keeps the next pod from stopping once a changed one has shown that the change ends gossip. After
+/// the trial of that pod, the next reconcile begins a move.
+fn before_move(context: Context<'_>, drift: &Drift) -> Option<Wait> {
+    let is_on_trial = |turn: &Turn| matches!(turn.stage, TurnStage::Restarting | TurnStage::Failed);
+    if drift.is_managed
+        || !reports::ends_gossip(context, drift)
+        || context.run.turns().any(is_on_trial)
+    {
+        return None;
+    }
+
+    // A move brings no image, and cures no failed pod.
+    if drift.image != ImageChange::Same || context.run.turns().any(|turn| turn.is_suspect) {
+        return Some(Wait::refused(CommitFault::EndsGossip(context.gossip_key())));
+    }
+
+    Some(Wait::default().lasting(SignedDuration::ZERO))
 }
 
 fn next(context: Context<'_>, goal: Goal, drift: &Drift, ledger: &mut Ledger) -> Plan {
@@ -113,6 +151,7 @@ fn finish(context: Context<'_>, drift: &Drift, ledger: &mut Ledger) -> Plan {
         is_rollback: context.is_rollback(),
     });
     drift.record_as_former(ledger);
+    ledger.forget_run();
 
     let mut run = context.run.clone();
     run.job = None;

@@ -11,12 +11,14 @@ use crate::{
             },
             drivers::{jobs, object},
             reason::wait::Wait,
+            wording::status,
         },
     },
     model::{
         blocker::Approval,
-        journal::{Job, Turn, TurnStage},
-        request::Goal,
+        coverage::Check,
+        journal::{Job, Ledger, Turn, TurnStage},
+        request::{Goal, Target},
     },
 };
 
@@ -25,10 +27,14 @@ pub(crate) struct Commit;
 impl Mandate for Commit {
     fn approve(&self, context: Context<'_>, subject: Subject) -> Result<(), Wait> {
         match subject {
-            Subject::Restart => object::require_window(context),
-            Subject::LastNode(target) => object::require_approval(context, |run_id| {
-                Approval::Release { run_id, release: target.to_string() }
-            }),
+            Subject::Restart => {
+                // The commit has not asked for this release, so it approves no pod.
+                if let Some(target) = ledger(context).and_then(|ledger| ledger.reported) {
+                    approve_release(context, target)?;
+                }
+                object::require_window(context)
+            }
+            Subject::LastNode(target) => approve_release(context, target),
             Subject::GossipKey | Subject::TopologyMove | Subject::SchemaVersion => {
                 object::require_approval(context, |run_id| Approval::Run { run_id })
             }
@@ -67,5 +73,30 @@ impl Mandate for Commit {
         if turn.stage != TurnStage::Restarting && active.job.chosen.contains(&turn.host) {
             effect.miss.get_or_insert_with(|| "its pod lacks the change".into());
         }
+
+        // The driver compares each restarted server with the baseline of its rack.
+        if matches!(turn.stage, TurnStage::Restarting | TurnStage::Failed)
+            && active.context.covers(Check::SettingsInEffect)
+            && let Some(ledger) = ledger(active.context)
+            && active.context.node(turn.host).is_some_and(|pod| ledger.baseline(pod.rack).is_some())
+            && let Some(process) = active.process(turn.host)
+        {
+            match ledger.comparison(turn.host, process) {
+                Some(compared) => effect.miss = effect.miss.take().or(compared.miss.clone()),
+                None => effect.is_unread = true,
+            }
+        }
     }
+}
+
+/// Returns the ledger as the last reconcile has left it.
+fn ledger(context: Context<'_>) -> Option<&Ledger> {
+    Some(&context.input.journal.rollout.as_ref()?.ledger)
+}
+
+fn approve_release(context: Context<'_>, target: Target) -> Result<(), Wait> {
+    let is_reported = ledger(context).is_some_and(|ledger| ledger.reported.is_some());
+    let release = status::new_release(target, context.releases().min(), is_reported);
+
+    object::require_approval(context, |run_id| Approval::Release { run_id, release })
 }

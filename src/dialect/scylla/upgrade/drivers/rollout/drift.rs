@@ -8,7 +8,8 @@ use crate::{
         upgrade::{
             checks::inspections,
             context::Context,
-            reason::{Pending, wait::Wait},
+            policy::scylla_operator,
+            reason::{Pending, pod::SetupFault, wait::Wait},
         },
     },
     model::{
@@ -20,10 +21,6 @@ use crate::{
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
-/// The stored hash of a file that comes from no ConfigMap that we can read. Only the template of
-/// such a rack is guarded.
-const UNSEEN_FILE: &str = "";
-
 #[derive(Default)]
 pub(crate) struct Drift {
     /// Changes with every template and file. Under scylla-operator, only the release counts.
@@ -34,6 +31,8 @@ pub(crate) struct Drift {
     pub outdated: Batch,
     pub current: Batch,
     pub image: ImageChange,
+    /// The release of `image`, if only the changed pods tell it.
+    pub reported: Option<Target>,
     pub is_managed: bool,
 }
 
@@ -52,6 +51,12 @@ impl Drift {
     pub fn record_as_former(&self, ledger: &mut Ledger) {
         ledger.former.clone_from(&self.wanted);
         ledger.former_keys.clone_from(&self.keys);
+    }
+
+    /// Whether a rack had no file that we could see, when all pods last had the wanted state.
+    pub fn had_unseen_file(ledger: &Ledger) -> bool {
+        !ledger.former.is_empty()
+            && ledger.former.split(' ').any(|hash| hash == Ledger::UNSEEN_FILE)
     }
 
     /// Returns the keys of this file that the pods lack, and those that no file has any more.
@@ -99,6 +104,11 @@ pub(crate) fn read(
     for rack in 0..input.spec.cluster_ref.stateful_sets.len() {
         sets.push(input.set_of(rack).map_err(Wait::on)?);
     }
+
+    let mut layouts = context.hosting().layouts().into_iter().flat_map(|all| all.pods.values());
+    if let Some(reason) = layouts.find_map(|layout| layout.next.as_ref().err()) {
+        return Err(Wait::on(SetupFault::UnknownServer(reason.clone())));
+    }
     if sets.iter().any(|set| !set.settled) || homes.len() < context.cluster_size() {
         return Err(Wait::on(Pending::StatefulSets));
     }
@@ -114,7 +124,7 @@ pub(crate) fn read(
             hashes.push(file.fingerprint());
             drift.keys.extend(file.hashed_keys().map(|(_, hashed)| hashed));
         } else {
-            hashes.push(UNSEEN_FILE.into());
+            hashes.push(Ledger::UNSEEN_FILE.into());
         }
     }
     drift.wanted = format!("{} {}", input.template_hash(), hashes.join(" "));
@@ -158,19 +168,18 @@ fn image_change(context: Context<'_>) -> ImageChange {
 fn of_scylla_operator(context: Context<'_>, view: &View<'_>) -> Drift {
     let mut drift = Drift { is_managed: true, ..Drift::default() };
 
-    // Images that name no release show no upgrade that we could hold.
-    let targets = context
-        .hosting()
-        .homes
-        .values()
-        .flat_map(|home| [home.image.target(), home.image.next_target()]);
+    let release = |pod| scylla_operator::release(context.input, pod);
+    let homes = context.hosting().homes.iter();
+    let targets = homes.flat_map(|(pod, home)| [release(pod), home.image.next_target()]);
+
+    // Without any release, nothing shows an upgrade that we could hold.
     let Some(newest) = targets.flatten().max_by_key(|target| target.release()) else {
         return drift;
     };
     drift.wanted = newest.to_string();
 
     for member in &view.members {
-        if let Some(target) = context.home(member.host_id).and_then(|home| home.image.target()) {
+        if let Some(target) = context.node(member.host_id).and_then(release) {
             drift.add(member.host_id, target == newest);
         }
     }

@@ -2,14 +2,18 @@
 //! own.
 //!
 //! [`drift`] finds the outdated pods, [`stage`] says whether a run goes on, and [`runs`] begins the
-//! next. [`review`] refuses a bad commit, and [`change`] brings a good one to the pods.
+//! next. [`review`] refuses a bad commit, and [`change`] brings a good one to the pods. The
+//! [`reports`] and the [`settings`] of the changed pods correct what the manifest has claimed.
 
 mod change;
 mod commit;
 mod drift;
 mod outlook;
+mod owner;
+mod reports;
 mod review;
 mod runs;
+mod settings;
 mod stage;
 
 use super::{object, raft_move};
@@ -56,11 +60,7 @@ pub(crate) fn decide(context: Context<'_>, field: &RolloutSpec) -> Plan {
     // A wait keeps what this reconcile has recorded so far.
     let mut run = context.run.clone();
     let mut plan = match next(context, &mut ledger, &mut run) {
-        Ok(mut plan) => {
-            // Each reconcile reads the files that the steps ask for.
-            plan.report.guidance.needs.machines.clear();
-            plan
-        }
+        Ok(plan) => plan,
         Err(wait) => object::wait(Context { run: &run, ..context }, Phase::Preflight, wait),
     };
 
@@ -109,14 +109,15 @@ fn next(context: Context<'_>, ledger: &mut Ledger, run: &mut RunState) -> Result
     }
 
     let view = context.view.ok_or_else(|| object::findings(context))?;
-    let drift = drift::read(context, view, ledger)?;
+    let mut drift = drift::read(context, view, ledger)?;
+    reports::add_release(context, &mut drift, ledger);
     runs::notice_spec(context, &drift, ledger, run);
 
     let stage = Stage::of(ledger.work, context.input.journal);
-    let transition =
-        stage.transition(drift.wanted != ledger.wanted, runs::due(context, &drift, ledger));
+    let due = runs::due(context, &drift, ledger);
+    let transition = stage.transition(runs::is_new_commit(context, &drift, ledger, due), due);
     if transition == Transition::FinishMove {
-        return Ok(raft_move::decide(Context { run, ..context }));
+        return Ok(continue_move(Context { run, ..context }));
     }
 
     if !transition.leads_to_change() && drift.outdated.is_empty() {
@@ -128,6 +129,7 @@ fn next(context: Context<'_>, ledger: &mut Ledger, run: &mut RunState) -> Result
         Transition::Idle => {
             ledger.work = Work::Nothing;
             ledger.wanted.clone_from(&drift.wanted);
+            ledger.forget_run();
             run.job = None;
 
             let mut plan = object::wait(
@@ -136,7 +138,6 @@ fn next(context: Context<'_>, ledger: &mut Ledger, run: &mut RunState) -> Result
                 object::findings(context),
             );
             plan.report.outlook.extend(outlook::clean_up(run));
-            plan.report.outlook.extend(outlook::unseen_files(context, &drift));
             Ok(plan)
         }
         Transition::Begin(work) => {
@@ -148,12 +149,20 @@ fn next(context: Context<'_>, ledger: &mut Ledger, run: &mut RunState) -> Result
             Ok(plan)
         }
         Transition::ContinueMove | Transition::FinishMove => {
-            review::settings(context, view, &drift, ledger)?;
-            Ok(raft_move::decide(Context { run, ..context }))
+            settings::review(context, view, &drift, ledger)?;
+            Ok(continue_move(Context { run, ..context }))
         }
         Transition::ContinueChange => {
             runs::update(context, view, &drift, ledger, run);
             change::decide(Context { run, ..context }, view, &drift, ledger)
         }
     }
+}
+
+fn continue_move(context: Context<'_>) -> Plan {
+    let mut plan = raft_move::decide(context);
+
+    // Each reconcile reads the files that the steps ask for.
+    plan.report.guidance.needs.machines.clear();
+    plan
 }

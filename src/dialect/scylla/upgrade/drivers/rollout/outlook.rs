@@ -38,17 +38,25 @@ pub(crate) fn of_change(context: Context<'_>, drift: &Drift, ledger: &Ledger) ->
     if !keys.is_empty() {
         lines.push(format!("scylla.yaml changes in {}", listed(&Vec::from_iter(keys))));
     }
+    if !ledger.other_keys.is_empty() {
+        let keys = listed(&Vec::from_iter(&ledger.other_keys));
+        lines.push(format!("system.config of the restarted pods differs in {keys}"));
+    }
 
     if let Some(target) = job.target()
         && let Some(oldest) = context.releases().min()
     {
         lines.push(format!("each pod gets {target}, after the snapshot group0-{}", job.tag()));
         lines.extend(caveats::of_jump(oldest, target.release()).map(ToString::to_string));
-        lines.push("the last pod waits for approval, because it ends the rollback".into());
+        lines.push(match drift.reported {
+            Some(_) => {
+                "the next pod waits for approval, because no commit names that release".into()
+            }
+            None => "the last pod waits for approval, because it ends the rollback".into(),
+        });
     }
 
     lines.extend(Platform::Pods.gaps(job.installs()));
-    lines.extend(unseen_files(context, drift));
     if !job.watch.has_baseline()
         && let Some(why) = status::without_clients(context)
     {
@@ -56,26 +64,6 @@ pub(crate) fn of_change(context: Context<'_>, drift: &Drift, ledger: &Ledger) ->
     }
 
     lines
-}
-
-/// Names the racks whose `scylla.yaml` cannot be found. We see no change of it, and so guard none.
-pub(crate) fn unseen_files(context: Context<'_>, drift: &Drift) -> Option<String> {
-    let mut sets = Vec::new();
-    for (rack, set) in context.input.spec.cluster_ref.stateful_sets.iter().enumerate() {
-        let has_pods = context.hosting().homes.keys().any(|pod| pod.rack == rack);
-        if has_pods && drift::file_of(context, rack).is_none() {
-            sets.push(set);
-        }
-    }
-    if sets.is_empty() || drift.is_managed {
-        return None;
-    }
-
-    Some(format!(
-        "not covered: changes of scylla.yaml in {}, because the operator finds no ConfigMap with \
-         it. Put its checksum into an annotation of the pod template",
-        listed(&sets)
-    ))
 }
 
 pub(crate) fn clean_up(run: &RunState) -> Option<String> {

@@ -1,33 +1,23 @@
 //! Refuses a commit from which a pod is known not to return. The rules are those of machines.
 
-use super::drift::{Drift, ImageChange};
+use super::{
+    drift::{Drift, ImageChange},
+    owner, reports,
+};
 use crate::{
     dialect::scylla::{
-        cluster::{
-            facts::{Facts, Migration},
-            view::View,
-        },
+        cluster::{facts::Migration, view::View},
         roll,
-        roll::hazards::Change,
-        settings::values,
         upgrade::{
             context::Context,
             reason::{
-                Pending,
-                pod::{CommitFault, SetupFault},
+                pod::{CommitFault, SetupFault, Spread, Undo},
                 wait::Wait,
             },
         },
     },
-    model::{
-        finding::Code,
-        journal::Ledger,
-        observe::{Inspection, Part},
-        request::Risk,
-    },
+    model::{journal::Ledger, observe::Part, request::Risk},
 };
-use k8s_openapi::jiff::SignedDuration;
-use std::collections::BTreeMap;
 
 /// Fails if Kubernetes or scylla-operator would spread a change without asking.
 pub(crate) fn setup(context: Context<'_>, drift: &Drift) -> Result<(), Wait> {
@@ -64,19 +54,6 @@ pub(crate) fn is_new_series(context: Context<'_>, drift: &Drift) -> bool {
     }
 }
 
-/// Whether the restarts of the outdated pods would take the key that keeps gossip from the last
-/// node.
-pub(crate) fn ends_gossip(context: Context<'_>, drift: &Drift) -> bool {
-    let key = context.gossip_key();
-    let loses_key = |facts: &Facts| {
-        drift.outdated.contains(&facts.host_id)
-            && context.file(facts.host_id).is_some_and(|file| !key.is_in(file, facts))
-    };
-
-    let mut holders = context.facts().filter(|facts| key.holds(facts)).peekable();
-    holders.peek().is_some() && holders.all(loses_key)
-}
-
 /// Says why the pods must not get the wanted image.
 pub(crate) fn image_fault(context: Context<'_>, drift: &Drift) -> Option<CommitFault> {
     let oldest = context.releases().min()?;
@@ -89,7 +66,11 @@ pub(crate) fn image_fault(context: Context<'_>, drift: &Drift) -> Option<CommitF
     if target.release() < oldest {
         return Some(CommitFault::TooLateForRollback { target, oldest });
     }
-    if let Some(obstacle) = target.obstacle(oldest) {
+    if let Some(why) = target.needs_consent(oldest) {
+        if !context.accepts(Risk::NewerRelease) {
+            return Some(CommitFault::NewerRelease(why));
+        }
+    } else if let Some(obstacle) = target.obstacle(oldest) {
         let releases = obstacle.releases.unwrap_or_else(|| oldest.to_string());
         return Some(CommitFault::NoUpgradePath { why: obstacle.text, releases });
     }
@@ -101,9 +82,14 @@ pub(crate) fn image_fault(context: Context<'_>, drift: &Drift) -> Option<CommitF
 }
 
 /// Says why the present change may reach no further pod.
-pub(crate) fn fault(context: Context<'_>, view: &View<'_>, drift: &Drift) -> Option<CommitFault> {
+pub(crate) fn fault(
+    context: Context<'_>,
+    view: &View<'_>,
+    drift: &Drift,
+    ledger: &Ledger,
+) -> Option<CommitFault> {
     if let Some(fault) = image_fault(context, drift) {
-        return Some(fault);
+        return Some(with_spread(context, drift, fault));
     }
     if context.input.spec.cancel {
         return Some(CommitFault::Cancelled);
@@ -119,98 +105,50 @@ pub(crate) fn fault(context: Context<'_>, view: &View<'_>, drift: &Drift) -> Opt
     }
 
     if is_new_series(context, drift) && has_move_left(context) {
-        return Some(CommitFault::NeedsMoveFirst);
+        return Some(with_spread(context, drift, CommitFault::NeedsMoveFirst));
     }
-    if ends_gossip(context, drift) {
+    if reports::manifest_ends_gossip(context, drift) {
         return Some(CommitFault::EndsGossip(context.gossip_key()));
     }
+    if let Some(fault) = stop_hook(context, view, drift) {
+        return Some(fault);
+    }
 
-    None
+    // The former user has had the files before.
+    let is_revert = drift.wanted == ledger.former && drift.reported.is_none();
+    if is_revert { None } else { owner::change(context, drift).map(CommitFault::OtherOwner) }
 }
 
-/// Judges the file of each rack by one of its servers, once in a run.
-pub(crate) fn settings(
-    context: Context<'_>,
-    view: &View<'_>,
-    drift: &Drift,
-    ledger: &mut Ledger,
-) -> Result<(), Wait> {
-    // The former values of a revert have worked before.
-    if ledger.has_checked_settings || drift.is_managed || drift.wanted == ledger.former {
-        return Ok(());
+/// Adds the pods that have a refused release already.
+fn with_spread(context: Context<'_>, drift: &Drift, fault: CommitFault) -> CommitFault {
+    let (ImageChange::To(target), Some(former)) = (drift.image, context.releases().min()) else {
+        return fault;
+    };
+    if drift.current.is_empty() || target.release() <= former {
+        return fault;
     }
 
-    let mut findings = context.verdict.findings.iter();
-    if let Some(finding) = findings.find(|finding| finding.code == Code::BadConfiguration) {
-        return Err(Wait::refused(CommitFault::BadConfiguration(finding.clone())));
-    }
+    let pods = context.nodes(drift.current.clone()).into_iter().map(|pod| pod.name).collect();
+    let undo = if drift.is_managed { Undo::Impossible } else { Undo::Commit };
+    CommitFault::AfterSpread(fault.into(), Spread { pods, former, undo })
+}
 
-    // The last server of each rack counts. It should be one that no earlier commit has changed.
-    let mut serving: Vec<_> =
-        drift.outdated.iter().filter(|host| roll::process(view, **host).is_some()).collect();
-    serving.sort_by_key(|host| {
-        context.run.job.as_ref().is_none_or(|job| !job.former.contains_key(host))
-    });
-    let samples: BTreeMap<_, _> = serving
-        .into_iter()
-        .filter_map(|host| context.node(*host))
-        .map(|pod| (pod.rack, pod.clone()))
+/// Finds a hook that would decommission a serving node at its stop, or its successor at the next.
+fn stop_hook(context: Context<'_>, view: &View<'_>, drift: &Drift) -> Option<CommitFault> {
+    let serving =
+        drift.outdated.iter().copied().filter(|host| roll::process(view, *host).is_some());
+    let pods = context.nodes(serving);
+    let layouts = || pods.iter().filter_map(|pod| Some((pod, context.hosting().layout(pod)?)));
+
+    let hooks: Vec<_> = layouts()
+        .filter_map(|(pod, layout)| Some((pod.name.clone(), layout.decommissioning_container()?)))
         .collect();
-
-    for inspection in samples.values().filter_map(|pod| context.hosting().inspection(pod)) {
-        judge_file(context, drift, ledger, inspection)
-            .map_err(|wait| wait.needing(samples.values().cloned()))?;
+    if let Some((_, container)) = hooks.first() {
+        let pods = hooks.iter().map(|(pod, _)| pod.clone()).collect();
+        return Some(CommitFault::StopHook { container: (*container).into(), pods });
     }
 
-    ledger.has_checked_settings = true;
-    Ok(())
-}
-
-fn judge_file(
-    context: Context<'_>,
-    drift: &Drift,
-    ledger: &Ledger,
-    inspection: &Inspection,
-) -> Result<(), Wait> {
-    // A file that cannot be found must not keep a new template from the pods.
-    let Some(file) = inspection.file() else {
-        return Ok(());
-    };
-    let changed = drift.changed_keys(file, ledger);
-    if changed.is_empty() {
-        return Ok(());
-    }
-
-    let Some(server) = &inspection.in_effect else {
-        return Err(Wait::on(Pending::SystemConfig).lasting(SignedDuration::from_secs(1)));
-    };
-    if context.accepts(Risk::RiskySetting) {
-        return Ok(());
-    }
-
-    // The former file is gone, but the server still has its values.
-    let mut before = file.keys.clone();
-    for key in changed.keys() {
-        before.remove(key);
-        if let Some([source, _, value]) = server.rows.get(key)
-            && source == "config"
-        {
-            before.insert(key.clone(), values::parsed(value));
-        }
-    }
-
-    // A new image may know further keys, and Git shows the keys that a map loses.
-    let change = Change::new(&before, &changed);
-    let unknown_key =
-        if drift.image == ImageChange::Same { change.unknown_key(server) } else { None };
-    let hazard = unknown_key
-        .or_else(|| change.without_effect(server, false))
-        .or_else(|| change.danger(context.request.access.connection, true));
-
-    match hazard {
-        Some(hazard) => {
-            Err(Wait::refused(CommitFault::Hazard { hazard, file: file.place.clone() }))
-        }
-        None => Ok(()),
-    }
+    let container =
+        layouts().find_map(|(_, layout)| layout.next.as_ref().ok()?.decommissioning_container())?;
+    Some(CommitFault::NewStopHook(container.into()))
 }

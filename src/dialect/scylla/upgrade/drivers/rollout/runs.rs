@@ -2,7 +2,7 @@
 
 use super::{
     drift::{Drift, ImageChange},
-    review,
+    reports, review,
 };
 use crate::{
     dialect::scylla::{
@@ -94,7 +94,7 @@ pub(crate) fn due(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Work 
     }
 
     let moves_first = if drift.image == ImageChange::Same {
-        drift.outdated.is_empty() || review::ends_gossip(context, drift)
+        drift.outdated.is_empty() || reports::ends_gossip(context, drift)
     } else {
         // A restart for the move would bring the new image.
         let key = context.gossip_key();
@@ -113,6 +113,20 @@ pub(crate) fn due(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Work 
     } else {
         Work::Change
     }
+}
+
+/// A change that turns out to be a new release, or a move to Raft, counts as another commit. So it
+/// gets the checks of that kind of run, and no earlier approval covers it.
+pub(crate) fn is_new_commit(
+    context: Context<'_>,
+    drift: &Drift,
+    ledger: &Ledger,
+    due: Work,
+) -> bool {
+    let becomes_move =
+        ledger.work == Work::Change && due == Work::Move && reports::ends_gossip(context, drift);
+
+    drift.wanted != ledger.wanted || drift.reported != ledger.reported || becomes_move
 }
 
 /// Prepares the next run.
@@ -137,6 +151,8 @@ pub(crate) fn begin(
     ledger.work = work;
     ledger.wanted.clone_from(&drift.wanted);
     ledger.has_checked_settings = false;
+    ledger.forget_run();
+    ledger.reported = drift.reported;
 
     Ok(())
 }
@@ -152,7 +168,7 @@ fn new_job(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Job {
     if drift.image != ImageChange::Same {
         job.former_release = jobs::oldest_release(context);
     }
-    if drift.wanted == ledger.former && !drift.is_managed {
+    if drift.wanted == ledger.former && !drift.is_managed && drift.reported.is_none() {
         job.undoes = match drift.image {
             ImageChange::To(target) => Some(Goal::Release(target)),
             ImageChange::Same | ImageChange::ToUnknown => Some(Goal::Restart),

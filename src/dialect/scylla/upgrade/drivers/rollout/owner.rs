@@ -1,0 +1,59 @@
+//! Refuses a template whose server would run as a user who does not own the data.
+//!
+//! ScyllaDB refuses each file of another owner, unless it runs as root (`utils/directories.cc`).
+//! So `fsGroup` does not help.
+
+use super::drift::{Drift, ImageChange};
+use crate::{
+    dialect::scylla::{
+        cluster::release::{Behavior, Release},
+        observation::answers,
+        upgrade::{
+            context::Context,
+            reason::pod::{Account, OwnerChange},
+        },
+    },
+    model::{observe::User, request::Risk},
+};
+
+pub(crate) fn change(context: Context<'_>, drift: &Drift) -> Option<OwnerChange> {
+    if context.accepts(Risk::OtherUser) {
+        return None;
+    }
+
+    // Only a node that serves proves that its user may have the files.
+    drift.outdated.iter().find_map(|host| {
+        let pod = context.node(*host)?;
+        let running = answers::running_release(context.input, pod)?;
+        let layout = context.hosting().layout(pod)?;
+        let (present, next) = (layout.present.as_ref().ok()?, layout.next.as_ref().ok()?);
+
+        let next_release = match drift.image {
+            ImageChange::To(target) => target.release(),
+            ImageChange::Same | ImageChange::ToUnknown => running,
+        };
+        let from = account(present.user, running);
+        let to = account(next.user, next_release);
+        if from == to || to == Account::Id(0) || next.changes_owner {
+            return None;
+        }
+
+        Some(OwnerChange {
+            namespace: layout.namespace.clone(),
+            set: layout.set.clone(),
+            from,
+            to,
+            image: next.image.clone(),
+            mounts: next.data_mounts.clone(),
+        })
+    })
+}
+
+/// An image of another maker may have any user. Its operator then accepts the risk.
+fn account(user: User, release: Release) -> Account {
+    match user {
+        User::Id(id) => Account::Id(id),
+        User::OfImage if release >= Behavior::UnprivilegedImage.since() => Account::Scylla,
+        User::OfImage => Account::Id(0),
+    }
+}

@@ -1,0 +1,29 @@
+//! `status.protection`.
+
+use kube::KubeSchema;
+use serde::{Deserialize, Serialize};
+
+/// One thing that spec.rollout guards, or one gap in that.
+#[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
+pub struct Protection {
+    /// images, settings, clients, drains, recovery, or everything.
+    #[schemars(length(max = 16))]
+    pub subject: String,
+    /// False for a gap. A subject can have several.
+    pub guarded: bool,
+    /// What is guarded, or what is not.
+    #[schemars(length(max = 1024))]
+    pub message: String,
+    /// How to close the gap.
+    #[schemars(length(max = 1024))]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cure: Option<String>,
+}
+
+impl Protection {
+    /// Returns its verdict for a list.
+    pub(crate) fn line(&self) -> String {
+        let verdict = if self.guarded { "guarded" } else { "not guarded" };
+        format!("{verdict}: {}: {}", self.subject, self.message)
+    }
+}
