@@ -7,7 +7,7 @@ from types import SimpleNamespace
 from typing import Any
 from uuid import UUID
 
-from database import GOSSIP_KEY, LEADER_KEY, RAFT_KEY, RELEASE, REPLACE_KEY, TIMEOUT_KEY, Database, Node
+from database import GOSSIP_KEY, LEADER_KEY, NEWER_RELEASE, RAFT_KEY, RELEASE, REPLACE_KEY, TIMEOUT_KEY, Database, Node
 from plane import Json
 from scenes import SCENES, replay
 
@@ -26,6 +26,8 @@ def scene(database: Database, node: Node) -> Any:
         return load(f"{RELEASE}/{'healthy-gossip-a' if database.on_gossip else 'healthy-3-a'}")
     if node.release == "5.4.9":
         return load(f"5.4.9/{'majority-lost' if database.has_group else 'without-raft'}")
+    if node.release == NEWER_RELEASE:
+        return load("2026.2.5/founded-without-raft")
     return load("6.2.3/never-moved" if database.on_gossip else f"{node.release}/founded-without-raft")
 
 
@@ -41,7 +43,10 @@ def gossip_status(node: Node) -> str:
 
 def setting(node: Node, row: Json) -> Json:
     defaults = {GOSSIP_KEY: "false", RAFT_KEY: "true", LEADER_KEY: str(UUID(int=0)), REPLACE_KEY: "", "authenticator": "AllowAllAuthenticator"}
-    if (name := row["name"]) not in defaults:
+    if (name := row["name"]) in (TIMEOUT_KEY, "cluster_name") and name in node.settings:
+        value = node.settings[name]
+        return row | {"source": "config", "value": value if name == TIMEOUT_KEY else json.dumps(value)}
+    if name not in defaults:
         return row | {"value": row["value"].replace(RECORDED_NODE, node.address)}
     value = node.settings.get(name, defaults[name])
     return row | {"source": "config" if name in node.settings else "default", "value": value if row["type"] == "bool" else json.dumps(value)}
@@ -60,7 +65,9 @@ def rows(database: Database, node: Node, table: str, recorded: list[Json]) -> li
         case "scylla_local":
             return [it | {"value": node.stored_group} if it["key"] == "raft_group0_id" else it for it in recorded]
         case "config":
-            known = {it["name"]: it for it in recorded} | {TIMEOUT_KEY: {"name": TIMEOUT_KEY, "source": "default", "type": "integer", "value": "2000"}}
+            known = {it["name"]: it for it in recorded} | {
+                TIMEOUT_KEY: {"name": TIMEOUT_KEY, "source": "default", "type": "integer", "value": "2000"},
+                "cluster_name": {"name": "cluster_name", "source": "default", "type": "string", "value": '""'}}
             return [setting(node, it) for it in known.values()]
         case "group0_history":
             return [{"state_id": database.history}]

@@ -9,6 +9,8 @@ from sandbox import Sandbox
 GOSSIP_KEY, LEADER_KEY, REPLACE_KEY = "force_gossip_topology_changes", "recovery_leader", "replace_node_first_boot"
 RAFT_KEY, TIMEOUT_KEY = "consistent_cluster_management", "write_request_timeout_in_ms"
 FOUNDERS, RELEASE = 3, "2026.1.11"
+# The table of jumps does not have this series.
+NEWER_RELEASE = "2027.1.0"
 
 
 def time_id() -> str:
@@ -65,6 +67,8 @@ class Database:
         return up[0] if 2 * len(up) > len(voters) else None
 
     def refusal(self, address: str, node: Node | None, settings: dict[str, str]) -> str | None:
+        if settings.get("cluster_name", "test") != "test":
+            return "Saved cluster name test != configured name"
         if settings.get(GOSSIP_KEY) == "true" and self.has_tablets_feature:
             return "Feature 'TABLETS' was previously enabled in the cluster"
         if settings.get(REPLACE_KEY) and address in settings["seeds"].split(","):
@@ -148,4 +152,4 @@ class Database:
         elif path.endswith("/exclude_node"):
             self.excluded += given["hosts"].split(",")
         else:
-            self.demand(re.search("repair|snapshots|sync_point", path), f"an unexpected request: {path}")
+            self.demand(re.search("repair|snapshots|sync_point|drain", path), f"an unexpected request: {path}")

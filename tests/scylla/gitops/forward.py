@@ -1,4 +1,4 @@
-"""Serves a kubelet's port-forwarding, with the WebSocket protocol v4.channel.k8s.io."""
+"""Serves a kubelet's logs, and its port-forwarding with the WebSocket protocol v4.channel.k8s.io."""
 import base64
 import hashlib
 import re
@@ -52,11 +52,14 @@ def relay(link: ssl.SSLSocket, target: socket.socket) -> None:
             return
 
 
-def serve(tls: ssl.SSLContext, address_of: Callable[[str], str], plain: socket.socket) -> None:
+def serve(tls: ssl.SSLContext, address_of: Callable[[str], str], plain: socket.socket, log_of: Callable[[str], str] = lambda _: "") -> None:
     with tls.wrap_socket(plain, server_side=True) as link:
         head = ""
         while not head.endswith("\r\n\r\n"):
             head += (read(link, 1) + read(link, link.pending())).decode()
+        if (asked := re.match(r"GET /containerLogs/[^/]+/([^/]+)", head)) and (log := log_of(asked[1]).encode()):
+            link.sendall(b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s" % (len(log), log))
+            return
         if not (wanted := re.match(r"(?is)GET /portForward/[^/]+/([^?]+)\?ports?=(\d+).*Sec-WebSocket-Key: (\S+)", head)):
             link.sendall(b"HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\n")
             return

@@ -48,7 +48,7 @@ class Kubelet:
         # The API server does not verify a kubelet's certificate, so any will do.
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(box.plane.certificate, box.plane.certificate.with_suffix(".key"))
-        Listener(box, (self.host, PORT), partial(forward.serve, tls, self.address))
+        Listener(box, (self.host, PORT), partial(forward.serve, tls, self.address, log_of=self.log))
         box.watch("pods", self.notice)
         box.background(self.run)
         box.background(self.keep_nodes_ready)
@@ -102,14 +102,23 @@ class Kubelet:
         if box.plane.request("POST", box.path(f"pods/{name}/binding"), {"metadata": {"name": name, "uid": uid}, "target": {"name": node}})[0] != 201:
             return
         self.before_start(name)
-        if (release := self.pods[name]["spec"]["containers"][0]["image"].rpartition(":")[2]) == ABSENT:
+        if (release := self.release(name)) == ABSENT:
             box.call("PATCH", f"pods/{name}/status", {"status": {"containerStatuses": [
                 {"name": "scylla", "image": "", "imageID": "", "ready": False, "restartCount": 0, "state": {"waiting": {"reason": "ErrImagePull"}}}]}})
             return
         self.running[name] = Container(uid, now())
-        self.servers.start(self.address(name), claim["metadata"]["uid"], box.call("GET", "configmaps/settings")["data"]["scylla.yaml"], release)
+        self.servers.start(self.address(name), claim["metadata"]["uid"], self.settings(name), release)
         self.starts.append(name)
         self.report(name, self.running[name])
+
+    def release(self, pod: str) -> str:
+        return str(self.pods[pod]["spec"]["containers"][0]["image"].rpartition(":")[2])
+
+    def settings(self, _: str) -> str:
+        return str(self.box.call("GET", "configmaps/settings")["data"]["scylla.yaml"])
+
+    def log(self, _: str) -> str:
+        return ""
 
     def report(self, name: str, container: Container) -> None:
         is_ready = self.servers.is_ready(self.address(name)) and "readinessProbe" not in self.pods[name]["spec"]["containers"][0]
@@ -117,9 +126,12 @@ class Kubelet:
             gates = [it for it in self.pods[name]["status"].get("conditions", []) if "/" in it["type"]]
             status, _ = self.box.plane.request("PATCH", self.box.path(f"pods/{name}/status"), {"metadata": {"uid": container.uid}, "status": {
                 "phase": "Running", "podIP": self.address(name), "conditions": [*gates, {"type": "Ready", "status": str(is_ready), "lastTransitionTime": now()}],
-                "containerStatuses": [{"name": "scylla", "image": "scylla", "imageID": "", "ready": is_ready, "restartCount": 0,
-                                       "state": {"running": {"startedAt": container.started}}}]}})
+                "containerStatuses": [{"name": it["name"], "image": "scylla", "imageID": "", "ready": is_ready, "restartCount": 0,
+                                       "state": self.state(name, container)} for it in self.pods[name]["spec"]["containers"]]}})
             container.is_ready = is_ready if status == 200 else None
+
+    def state(self, _: str, container: Container) -> Json:
+        return {"running": {"startedAt": container.started}}
 
     def await_ready(self, count: int = 3) -> None:
         self.box.until(f"{count} ready pods", lambda: sum(bool(it.is_ready) for it in list(self.running.values())) == count, 240)

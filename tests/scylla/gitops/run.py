@@ -17,6 +17,7 @@ from collections.abc import Callable
 
 sys.dont_write_bytecode = True
 import evictions  # noqa: E402
+import layout_stories  # noqa: E402
 import moves  # noqa: E402
 import recoveries  # noqa: E402
 import roles  # noqa: E402
@@ -25,7 +26,7 @@ from plane import Plane, control_plane  # noqa: E402
 from sandbox import Sandbox  # noqa: E402
 
 # The longest stories come first.
-STORIES = rollouts.STORIES + moves.STORIES + recoveries.STORIES + evictions.STORIES + roles.STORIES
+STORIES = rollouts.STORIES + moves.STORIES + recoveries.STORIES + layout_stories.STORIES + evictions.STORIES + roles.STORIES
 # A story needs the most processor time for its setup.
 SECONDS_BETWEEN_STARTS = 4
 # With more stories on two busy cores, the API server answers too late for the operators to keep their Leases.

@@ -32,12 +32,15 @@ def printed_annotation(text: str) -> str:
 
 
 class World:
+    kubelet_type: Callable[..., Kubelet] = Kubelet
+    git_type: Callable[..., Git] = Git
+
     def __init__(self, box: Sandbox, spec: Json, settings: str = "", tool: list[str] = FLUX, release: str = RELEASE) -> None:
         self.box, self.line = box, ""
         self.object: Json = {}
         self.database = Database(box, on_gossip=GOSSIP_KEY in settings or release == "5.4.9")
         self.servers = SimulatedServers(self.database)
-        self.kubelet, self.release, self.git = Kubelet(box, self.servers), Release(box), Git(box, spec, settings, tool, release)
+        self.kubelet, self.release, self.git = self.kubelet_type(box, self.servers), Release(box), self.git_type(box, spec, settings, tool, release)
         self.servers.after_write = self.git.after_write
         self.kubelet.before_start = lambda pod: self.git.after_write(f"the scheduling of {pod}")
         box.watch("group0upgrades", self.notice)
