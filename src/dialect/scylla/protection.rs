@@ -171,8 +171,8 @@ fn release_gap(pod: &Pod<'_>) -> Option<Gap> {
             "{cause}. A restart can give one pod a new release without a snapshot. The next pod \
              then waits for your approval"
         ),
-        "Give the image the tag of its whole release. Beside a digest, keep the annotation \
-         group0.dev/release of the pod template up to date."
+        "Give the image the tag of its whole release. Beside a digest or a tag of your own, keep \
+         the annotation group0.dev/release of the pod template up to date."
             .into(),
     ))
 }
