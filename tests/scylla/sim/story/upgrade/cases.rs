@@ -95,6 +95,15 @@ fn one_approval_leads_from_gossip_to_the_next_release() {
 }
 
 #[test]
+fn a_series_that_is_newer_than_the_table_needs_a_consent() {
+    let mut world = on_raft(3);
+    let line = "upgrade --to 2027.1 --install $RELEASE --dry-run";
+
+    expect(&mut world, line, 1, "First install a newer group0");
+    expect(&mut world, &format!("{line} --accept newer-release"), 0, "2027.1");
+}
+
+#[test]
 fn no_revert_leaves_the_gossip_key() {
     with_each_revert(|| calm_world(0, (3, 3)), World::move_to_raft, 3);
     with_each_revert(in_pods, World::follow_pods, 1);
