@@ -42,13 +42,16 @@ class Database:
     def __init__(self, namespace, image, program):
         self.namespace, self.image = namespace, image
         self.plugin = [program, "kubectl", "-n", namespace]
-        self.set = "db" if namespace.endswith(("plain", "seeded", "old", "usual", "lasting")) else "db-dc-a"
+        self.set = "db" if namespace.endswith(("plain", "seeded", "old", "usual", "lasting", "foreign")) else "db-dc-a"
         self.pods = [f"{self.set}-{ordinal}" for ordinal in range(5 if namespace.endswith("five") else 3)]
         self.racks = "abc" if namespace.endswith("racks") else "a"
         if len(self.racks) > 1:
             self.pods = [f"db-dc-{rack}-0" for rack in self.racks]
         self.lost, self.shown = self.pods[:2], None
-        self.access = ["--credentials-secret", "login"]
+        is_foreign = namespace.endswith("foreign")
+        self.container = "database" if is_foreign else "scylla"
+        self.dc = "datacenter1" if is_foreign else "dc"
+        self.access = [] if is_foreign else ["--credentials-secret", "login"]
         self.is_old = namespace.endswith("old")
 
     def kubectl(self, *words, given=None):
@@ -73,7 +76,7 @@ class Database:
         return until("the status", probe, 1800)
 
     def inside(self, pod, script):
-        return self.kubectl("exec", pod, "-c", "scylla", "--", "bash", "-c", script)
+        return self.kubectl("exec", pod, "-c", self.container, "--", "bash", "-c", script)
 
     def configure(self, text=""):
         self.settings = changed(text, SETTINGS)
@@ -129,7 +132,7 @@ class Database:
 
     @contextlib.contextmanager
     def client(self, pod=None, limit=120):
-        if self.namespace.endswith("usual"):
+        if self.namespace.endswith(("usual", "foreign")):
             # No port-forward reaches the pod's IP. This route is in the network namespace of kind's engine.
             status = self.get(f"pod/{pod or self.pods[2]}")["status"]
             run("ip", "route", "replace", status["podIP"], "via", status["hostIP"])
@@ -155,7 +158,7 @@ class Database:
             # Earlier releases cannot recover tablets.
             usual = TABLETS if release >= [2025, 2] else "'enabled': false"
             for name, copies, tablets in ("shop", 3, usual), ("single", 1, usual), ("ring", 2, "'enabled': false"):
-                client.cql(f"CREATE KEYSPACE IF NOT EXISTS {name} WITH replication = {{'class': 'NetworkTopologyStrategy', 'dc': {copies}}} "
+                client.cql(f"CREATE KEYSPACE IF NOT EXISTS {name} WITH replication = {{'class': 'NetworkTopologyStrategy', '{self.dc}': {copies}}} "
                            + ("" if release < [6] else f"AND tablets = {{{tablets}}}"))
                 client.cql(f"CREATE TABLE IF NOT EXISTS {name}.rows (id int PRIMARY KEY)")
                 write(client, f"{name}.rows", range(ROWS), "ALL")

@@ -30,7 +30,7 @@ def application(database):
                         errors[pod] += 1
 
     first = connect(database, database.pods[0], 120)
-    first.cql("CREATE KEYSPACE IF NOT EXISTS shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc': 3}")
+    first.cql(f"CREATE KEYSPACE IF NOT EXISTS shop WITH replication = {{'class': 'NetworkTopologyStrategy', '{database.dc}': 3}}")
     first.cql("DROP TABLE IF EXISTS shop.rows")
     first.cql("CREATE TABLE shop.rows (id int PRIMARY KEY)")
     with ThreadPoolExecutor() as pool:
