@@ -12,9 +12,11 @@ pub(crate) const SIGNS: [&str; 8] = [
     "Aborting",
     "Segmentation fault",
     "process exited",
-    // supervisord, in the official image.
-    "exited: scylla ",
+    SUPERVISED_END,
 ];
+
+/// What supervisord logs in the official image.
+const SUPERVISED_END: &str = "exited: scylla ";
 
 /// The most lines that an error quotes.
 const QUOTED_MAX: usize = 12;
@@ -42,20 +44,38 @@ pub(crate) fn last_end(lines: &[String]) -> Option<(&String, &[String])> {
     Some((&ended[at], &around[..around.len().min(QUOTED_MAX)]))
 }
 
+/// Returns the error of the last process that has ended.
+pub(crate) fn cause(lines: &[String]) -> Option<String> {
+    let (error, around) = last_end(lines)?;
+    if !error.contains(SUPERVISED_END) {
+        return Some(error.clone());
+    }
+
+    // supervisord names no cause, so the server's last words must do.
+    let before: Vec<_> = around.iter().take_while(|line| *line != error).cloned().collect();
+    tail(&before).or_else(|| Some(error.clone()))
+}
+
 /// Returns the last lines as one, for a log without any sign of the server's end. An entry point may
 /// fail before the server starts.
 pub(crate) fn tail(lines: &[String]) -> Option<String> {
     const LINES: usize = 3;
     const LINE_CHARS_MAX: usize = 150;
+    // These repeat the server's arguments, which may have a secret.
+    const ECHOES: [&str; 2] = ["command used:", "parsed command line options:"];
 
     // The kubelet answers with this text once the container is gone.
     if lines.last()?.starts_with("unable to retrieve container logs") {
         return None;
     }
 
-    let last = &lines[lines.len().saturating_sub(LINES)..];
-    let last: Vec<_> = last.iter().map(|line| shortened(line.trim(), LINE_CHARS_MAX)).collect();
-    Some(last.join(" | "))
+    let last: Vec<_> = lines[lines.len().saturating_sub(LINES)..]
+        .iter()
+        .filter(|line| !ECHOES.iter().any(|echo| line.contains(echo)))
+        .map(|line| shortened(line.trim(), LINE_CHARS_MAX))
+        .collect();
+
+    (!last.is_empty()).then(|| last.join(" | ").trim_end_matches('.').to_owned())
 }
 
 /// Returns the last end of the server that supervisord has not expected. Each line begins with Kubernetes' time.
@@ -90,4 +110,18 @@ fn only_an_unexpected_end_of_the_server_is_a_crash() {
     ] {
         assert_eq!(of(harmless), None);
     }
+}
+
+#[test]
+fn under_supervisord_the_cause_is_the_last_words_of_the_server() {
+    let log = "Scylla version 2026.1.11 starting ...
+parsed command line options: [password: secret]
+error: unrecognised option '--no-such-option=1'
+
+Try --help.
+2026-01-01 00:00:07,499 WARN exited: scylla (exit status 2; not expected)
+2026-01-01 00:00:08,508 INFO spawned: 'scylla' with pid 46";
+
+    let expected = "error: unrecognised option '--no-such-option=1' | Try --help";
+    assert_eq!(cause(&lines(log)).unwrap(), expected);
 }

@@ -131,8 +131,8 @@ async fn last_error(
         // The error only explains a failure that is known already, so a log may be missing.
         let Ok(text) = pods.logs(name, &parameters).await else { continue };
         let lines = log::lines(&text);
-        if let Some((error, _)) = log::last_end(&lines) {
-            return Some(error.clone());
+        if let Some(error) = log::cause(&lines) {
+            return Some(error);
         }
         tail = log::tail(&lines).or(tail);
     }
