@@ -171,40 +171,11 @@ pub async fn delete<K>(objects: &Api<K>, name: &str, uid: Option<&str>) -> Resul
 where
     K: Clone + DeserializeOwned + Debug,
 {
-    delete_within(objects, name, uid, None).await
-}
-
-/// Gives a pod that ends already a shorter grace period.
-pub(super) async fn shorten_grace(
-    pods: &Api<Pod>,
-    name: &str,
-    uid: &str,
-    seconds: i64,
-) -> Result<(), Failure> {
-    // With 0, the pod would vanish while its containers still run.
-    let seconds = u32::try_from(seconds.max(1)).unwrap_or(u32::MAX);
-    delete_within(pods, name, Some(uid), Some(seconds)).await
-}
-
-async fn delete_within<K>(
-    objects: &Api<K>,
-    name: &str,
-    uid: Option<&str>,
-    grace_period_seconds: Option<u32>,
-) -> Result<(), Failure>
-where
-    K: Clone + DeserializeOwned + Debug,
-{
     let preconditions = kube::api::Preconditions {
         uid: uid.map(Into::into),
         ..kube::api::Preconditions::default()
     };
-    let parameters = DeleteParams {
-        preconditions: Some(preconditions),
-        grace_period_seconds,
-        ..DeleteParams::default()
-    };
-
+    let parameters = DeleteParams { preconditions: Some(preconditions), ..DeleteParams::default() };
     match objects.delete(name, &parameters).await {
         Err(Error::Api(status)) if status.code == 404 => Ok(()),
         result => done(result),

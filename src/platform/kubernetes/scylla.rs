@@ -237,20 +237,12 @@ impl Nodes {
         self.measurements.probe(self.access.as_deref().ok()?, route).await
     }
 
-    /// Drains a node, and then runs `afterwards`. A long drain goes on in the background.
-    pub async fn drain(
-        &mut self,
-        node: &PodName,
-        action: &Action,
-        afterwards: impl Future<Output = Result<(), Failure>> + Send + 'static,
-    ) -> Result<(), Failure> {
+    /// Drains a node. A long drain goes on in the background.
+    pub async fn drain(&mut self, node: &PodName, action: &Action) -> Result<(), Failure> {
         let access = self.access.clone().map_err(Failure::Refused)?;
         let route = self.followed.get(node).map_err(Failure::Refused)?.way.route.clone();
 
-        let work = async move {
-            access.drain(&route).await?;
-            afterwards.await
-        };
+        let work = async move { access.drain(&route).await };
         match self.job.follow(action, work).await {
             Err(Failure::Running) => Ok(()),
             outcome => outcome,

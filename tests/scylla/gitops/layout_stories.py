@@ -191,7 +191,6 @@ def layout_that_swallows_the_signal(box):
 
     assert box.until("an eviction", grace) == [900]
     box.until("a drain", lambda: "/storage_service/drain" in world.servers.writes, 180)
-    box.until("the pod's own grace period", lambda: grace() != [900])
     world.kubelet.delays_stops = False
     complete(world)
 

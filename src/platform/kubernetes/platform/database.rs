@@ -25,8 +25,6 @@ use kube::{Api, api::ListParams};
 
 /// ScyllaDB's image and scylla-operator give a node this time to stop.
 const DRAIN_SECONDS: i64 = 900;
-/// Kubernetes' default.
-const GRACE_SECONDS: i64 = 30;
 
 impl KubernetesPlatform {
     /// Observes the nodes of a ScyllaDB cluster, and the objects around their pods.
@@ -82,6 +80,8 @@ impl KubernetesPlatform {
     ///
     /// A script between the kubelet and the server can swallow the signal to stop. The planner
     /// repeats the eviction while such a node serves, and the node then gets a request to drain.
+    /// Its pod stays to the end of the grace period, because the kubelet does not shorten a stop
+    /// that has begun.
     pub(super) async fn evict_database(
         &mut self,
         action: &Action,
@@ -91,20 +91,15 @@ impl KubernetesPlatform {
     ) -> Result<(), Failure> {
         let pod = self.reader.pod(&node.name).map_err(Failure::Refused)?;
         let pod = pod.filter(|pod| pod.metadata.uid.as_deref() == Some(uid));
-        let spec = pod.as_ref().and_then(|pod| pod.spec.as_ref());
-        let own_seconds =
-            spec.and_then(|spec| spec.termination_grace_period_seconds).unwrap_or(GRACE_SECONDS);
-
-        let pods = self.pods();
-        if pod.is_none_or(|pod| pod.metadata.deletion_timestamp.is_none()) {
-            let seconds = Some(own_seconds.max(DRAIN_SECONDS));
-            return requests::evict_within(&pods, &node.name, uid, version, seconds).await;
+        if pod.as_ref().is_some_and(|pod| pod.metadata.deletion_timestamp.is_some()) {
+            return self.scylla.drain(node, action).await;
         }
 
-        // Once its node is drained, the pod needs no more than its own time.
-        let (name, uid) = (node.name.clone(), uid.to_owned());
-        let end = async move { requests::shorten_grace(&pods, &name, &uid, own_seconds).await };
-        self.scylla.drain(node, action, end).await
+        let spec = pod.as_ref().and_then(|pod| pod.spec.as_ref());
+        let own_seconds = spec.and_then(|spec| spec.termination_grace_period_seconds);
+        let seconds = own_seconds.max(Some(DRAIN_SECONDS));
+
+        requests::evict_within(&self.pods(), &node.name, uid, version, seconds).await
     }
 
     /// Sets a key for the next start of this node, or removes it.
