@@ -19,10 +19,10 @@ def gaps(protection):
     return {(it["subject"], it["message"], it["cure"]) for it in protection if not it["guarded"]}
 
 
-def read_gaps(world, check=("group0-operator", "check")):
+def read_gaps(world):
     """The status, the plugin and `check` agree. Returns the subjects with a gap."""
     status = world.until("what is guarded", lambda it: condition(it, "RecoveryPossible") in ("True", "False") and it.get("protection"))["status"]
-    checked = world.box.plane.attempt(*check, "--namespace", world.box.name, "-o", "json")
+    checked = world.box.plane.attempt("group0-operator", "check", "--namespace", world.box.name, "-o", "json")
     [cluster] = json.loads(checked.stdout)["clusters"]
     assert gaps(cluster["protection"]) == gaps(status["protection"]), (cluster["protection"], status["protection"])
 
@@ -155,7 +155,8 @@ def layout_with_two_candidates(box):
 
     world.commit(cluster={"container": "db"})
     complete(world)
-    assert read_gaps(world, check=("kubectl-group0", "check")) == set()
+    assert not gaps(world.until("a possible recovery", lambda it: condition(it, "RecoveryPossible") == "True")["status"]["protection"])
+    expect(world.plugin("check"), "recovery guarded")
 
 
 def layout_whose_server_ignores_the_file(box):

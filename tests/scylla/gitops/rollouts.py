@@ -43,6 +43,9 @@ def rollout_of_the_whole_route(box):
     approve(world, "schema moves")
     complete(world, "5.4.9")
     for release in ROUTE:
+        if release == "2026.1.11":
+            # This image has another user than the former ones.
+            world.git.container = {"securityContext": {"runAsUser": 0}}
         commit(world, release=release)
         approve(world, "last pod")
         if release == "6.0.4":
