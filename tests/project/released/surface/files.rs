@@ -200,10 +200,9 @@ fn labels(text: &str) -> Items {
 
 /// Reads the paths from the source, because the operator serves them only in Kubernetes.
 fn operator_paths() -> Items {
-    super::programs::literals(&["src/platform/kubernetes"])
-        .into_iter()
-        .filter(|text| text.starts_with('/'))
-        .collect()
+    // In other files, such a text is a JSON pointer or the path of a file.
+    let servers = ["src/platform/kubernetes/serve.rs", "src/platform/kubernetes/webhook/server.rs"];
+    super::programs::literals(&servers).into_iter().filter(|text| text.starts_with('/')).collect()
 }
 
 fn alerts(text: &str) -> Items {
