@@ -4,7 +4,7 @@
 use crate::{
     operator::Operator,
     plugin::Person,
-    scene::{SET, Scene, is_true},
+    scene::{SET, Scene},
 };
 use group0_node::cql::client::{Answer, CqlClient};
 use group0_operator::model::crd::{Group0Upgrade, Group0UpgradeStatus, NodeStatus};
@@ -46,8 +46,12 @@ async fn prepare(scene: &Scene, topology: Topology) -> Group0UpgradeStatus {
     scene
         .upgrade(json!({"clusterRef": {"dialect": "ScyllaDB"}, "recovery": {"carryOut": true, "skipRepair": true}}))
         .await;
+
+    // The seed is the address of pod 0. That pod survives here, but the status cannot know that.
     let waits = |status: &Group0UpgradeStatus| {
-        status.blocked_by == "AwaitingApproval" && is_true(status, "RecoveryPossible")
+        let possible = status.conditions.iter().find(|it| it.type_ == "RecoveryPossible");
+        status.blocked_by == "AwaitingApproval"
+            && possible.is_some_and(|it| it.message.starts_with("The seeds name db-0"))
     };
     let waiting = scene.until("to wait for approval", waits).await;
     if topology == Topology::OnGossip {

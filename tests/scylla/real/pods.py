@@ -104,7 +104,8 @@ class Story:
                      "scylla": {"credentialsSecretRef": "login", "skipNameCheck": True}}
         api.kubectl(user.name, "apply", "-f", "-", given={
             "apiVersion": "group0.dev/v1alpha1", "kind": "Group0Upgrade", "metadata": {"name": "db"}, "spec": {"clusterRef": reference}})
-        until("the rehearsal", lambda: any((it["type"], it["status"]) == ("RecoveryPossible", "True") for it in self.status().get("conditions", [])))
+        until("the rehearsal", lambda: any(it["type"] == "RecoveryPossible" and (it["status"] == "True" or it["message"].startswith("The seeds name"))
+                                           for it in self.status().get("conditions", [])))
 
     def recover(self, loss: Loss) -> None:
         """The operator is killed at each kind of task, and a person deletes the first claim."""
