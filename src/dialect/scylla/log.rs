@@ -15,7 +15,7 @@ pub(crate) const SIGNS: [&str; 8] = [
     SUPERVISED_END,
 ];
 
-/// What supervisord logs in the official image.
+/// The text with which supervisord reports the server's end in the official image.
 const SUPERVISED_END: &str = "exited: scylla ";
 
 /// The most lines that an error quotes.

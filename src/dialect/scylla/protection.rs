@@ -23,7 +23,7 @@ pub(crate) struct Setup {
     /// Whether the eviction webhook guards the namespace.
     pub webhook: Reading<bool>,
     pub clients: Clients,
-    /// What the operator's login or a node's release lacks for a recovery.
+    /// The reason why the operator's login or a node's release prevents a recovery.
     pub unprepared: Option<String>,
 }
 
@@ -46,7 +46,7 @@ struct Pod<'a> {
     running: Option<Release>,
 }
 
-/// What is not guarded, and the cure for that.
+/// A missing protection, and its cure.
 struct Gap(String, String);
 
 /// Returns a line for each gap, and one for each subject that has none. `findings` are those of
@@ -317,6 +317,12 @@ fn drain_gaps(pods: &[Pod<'_>], webhook: &Reading<bool>) -> Vec<Gap> {
 fn recovery_gaps(pods: &[Pod<'_>], findings: &[ExplainedFinding], setup: &Setup) -> Vec<Gap> {
     if pods.iter().all(|pod| pod.running.is_none()) {
         return vec![Gap("no node answers".into(), "`kubectl group0 health` says why.".into())];
+    }
+
+    // Without a majority, `health` looks for no obstacle, so their absence proves nothing.
+    if findings.iter().any(|finding| finding.code == Code::QuorumLost) {
+        let cure = "`kubectl group0 recover --dry-run` shows the plan, or each obstacle.";
+        return vec![Gap("the majority is lost already".into(), cure.into())];
     }
 
     let mut gaps = Vec::new();

@@ -134,6 +134,7 @@ def try_recovery(world):
     world.refusals = []
     world.box.watch("group0upgrades", lambda _, it: remember_refusals(world, it))
     lose_majority(world)
+    world.until("no promise in the outage", lambda it: "the majority is lost already" in json.dumps(it.get("protection")), 30)
 
     if world.git.layout.name in ("arguments", "copied"):
         recover_by_printed_commands(world)

@@ -1,4 +1,4 @@
-//! What would keep a recovery in pods from running, whichever nodes are lost.
+//! Finds the obstacles to a recovery in pods that apply whichever nodes are lost.
 //!
 //! The recovery refuses for these reasons. `health` and the condition `RecoveryPossible` name the
 //! same ones while the cluster is whole.
