@@ -119,13 +119,20 @@ impl Builder<Inspection> {
     setters! {
         service: Option<Service>,
         claim: Option<String>,
+        release: Option<String>,
         shows_crashes_since: Option<Timestamp>,
     }
 
-    /// The process has started at this time, and `system.config` has this source, type and value of one setting.
+    /// The process has started at this time, and `system.config` has this source, type and value of a further setting.
     pub fn in_effect(mut self, started: Timestamp, setting: &str, row: [&str; 3]) -> Self {
-        let rows = BTreeMap::from([(setting.to_owned(), row.map(Into::into))]);
-        self.0.in_effect = Some(InEffect { started, rows });
+        let values = self.0.in_effect.get_or_insert(InEffect { started, rows: BTreeMap::new() });
+        values.rows.insert(setting.to_owned(), row.map(Into::into));
+        self
+    }
+
+    /// The server has ended at this time, and its service manager does not start it again.
+    pub fn failed_at(mut self, at: Timestamp, error: &str) -> Self {
+        self.0.mishap = Some(Mishap { at, is_crash: false, text: error.into() });
         self
     }
 

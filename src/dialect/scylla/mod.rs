@@ -18,7 +18,7 @@ pub(crate) mod health;
 mod heartbeats;
 pub(crate) mod log;
 mod node;
-mod observation;
+pub(crate) mod observation;
 pub(crate) mod procedure;
 mod profile;
 pub(crate) mod protection;

@@ -87,7 +87,7 @@ pub(in crate::dialect::scylla) fn remote_answer(
     }
 }
 
-pub(in crate::dialect::scylla) fn survey(input: &PlanInput<'_>) -> Survey {
+pub(crate) fn survey(input: &PlanInput<'_>) -> Survey {
     let mut survey = Survey { at: input.now, nodes: nodes(input), ..Survey::default() };
     let answering = survey.nodes.iter().filter(|node| node.answer.is_ok());
     let answering: BTreeSet<_> = answering.filter_map(|node| node.host_id).collect();
@@ -212,10 +212,7 @@ fn add_signs(survey: &mut Survey, Signs { failures, probes, pulses, .. }: Signs)
 }
 
 /// Returns the view with the replicas, as far as these are current.
-pub(in crate::dialect::scylla) fn view<'a>(
-    input: &'a PlanInput<'_>,
-    survey: &'a Survey,
-) -> Option<View<'a>> {
+pub(crate) fn view<'a>(input: &'a PlanInput<'_>, survey: &'a Survey) -> Option<View<'a>> {
     let details =
         input.observed.nodes.values().filter_map(|it| input.fresh(&it.node).ok()?.details.as_ref());
     let placement = details

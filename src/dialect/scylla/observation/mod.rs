@@ -2,7 +2,7 @@
 //! [`answers`] of the nodes, their [`addresses`], and the [`hosts`] in the pods.
 
 pub(super) mod addresses;
-pub(super) mod answers;
+pub(crate) mod answers;
 pub(super) mod hosts;
 
 use super::{container::CONTAINER, node::PlanInput, procedure::commands::Commands};

@@ -1,6 +1,7 @@
 //! What a story supplies to the world, and the two checks that each story must pass.
 
 mod advice;
+mod history;
 mod leader;
 mod recovery;
 mod topology;

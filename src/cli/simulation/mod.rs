@@ -1,6 +1,10 @@
 //! Runs the commands for machines in a simulated world, with their own options, driver, planner and journal.
 //! Only the connections are left out. It is no part of the released API.
 
+mod operator;
+
+pub use operator::{Webhook, measurements};
+
 use super::{
     check::{args::Lost, ssh::Warnings},
     driver::{console::Console, drive, inherited, recovery::Recovery, roll::Rolling},

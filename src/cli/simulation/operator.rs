@@ -1,0 +1,102 @@
+//! Lets a simulated Kubernetes ask the eviction webhook, and take the measurements of a plan.
+
+use crate::{
+    dialect::{
+        Observed,
+        scylla::{
+            ScyllaNode,
+            eviction::{Eviction, Grant, Stops, Successor},
+            observation::answers,
+        },
+    },
+    model::{
+        crd::Group0Upgrade,
+        hosts::{Cluster, Liveness},
+        input::PlanInput,
+        observe::{Inspection, PodName, PodState},
+        plan::Plan,
+    },
+};
+use k8s_openapi::jiff::Timestamp;
+use std::{collections::BTreeSet, time::Duration};
+
+/// Returns the length of the count of clients for which a plan asks, and the pods whose
+/// `system.config` it needs.
+pub fn measurements(plan: &Plan) -> (Option<Duration>, BTreeSet<PodName>) {
+    let needs = &plan.report.guidance.needs;
+    (needs.traffic, needs.machines.clone())
+}
+
+/// The rules and the grants of the webhook. It reads the cluster as the operator does.
+#[derive(Default)]
+pub struct Webhook {
+    grants: Vec<Grant>,
+}
+
+impl Webhook {
+    /// Fails with the reason why this pod must not be evicted.
+    pub fn judge(
+        &mut self,
+        object: &Group0Upgrade,
+        observed: &Observed,
+        pod: &PodName,
+        now: Timestamp,
+    ) -> Result<(), String> {
+        let Observed::Scylla(observed) = observed else {
+            return Ok(());
+        };
+
+        let spec = &object.spec;
+        let stored = object.status.as_ref().and_then(|status| status.journal.as_deref());
+        let journal = &stored.cloned().unwrap_or_default();
+        let removed = &BTreeSet::new();
+        let cluster = &Cluster::new(&Liveness { spec, observed, journal, now, removed });
+
+        let input = PlanInput { spec, observed, journal, now, cluster };
+        self.answer(&Eviction { object, pod: &pod.name }, &input, pod)
+    }
+
+    fn answer(
+        &mut self,
+        eviction: &Eviction<'_>,
+        input: &PlanInput<'_, ScyllaNode>,
+        name: &PodName,
+    ) -> Result<(), String> {
+        let Some(pod) = input.pod(name).filter(|pod| pod.state != PodState::Ending) else {
+            return Ok(());
+        };
+
+        if eviction.guards_changes() {
+            let set = input.set_of(name.rack).map_err(|blocker| blocker.to_string())?;
+            let file = input.observed.reach.hosting.inspection(name).and_then(Inspection::file);
+
+            eviction.of_change(&Successor {
+                of: pod.uid.clone(),
+                keeps_template: pod.template_hash == set.template_hash,
+                template: set.template_hash.clone(),
+                file: file.ok_or("its file is unknown")?.fingerprint(),
+            })?;
+        }
+        if let Some(answer) = eviction.at_once(pod.state == PodState::Running, input.now) {
+            return answer;
+        }
+
+        let survey = answers::survey(input);
+        let view = answers::view(input, &survey).ok_or("no node answers")?;
+
+        let mut deleted = BTreeSet::new();
+        for name in input.observed.nodes.keys() {
+            if input.pod(name).is_some_and(|pod| pod.state == PodState::Ending) {
+                deleted.insert(name.name.clone());
+            }
+        }
+
+        let stops = Stops { began: input.now, deleted: &deleted, grants: &self.grants };
+        if let Some(grant) = eviction.judge(&view, &stops)? {
+            self.grants.retain(|earlier| earlier.host != grant.host);
+            self.grants.push(grant);
+        }
+
+        Ok(())
+    }
+}

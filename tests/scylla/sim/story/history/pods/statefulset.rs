@@ -1,0 +1,173 @@
+//! Our belief about the controller of a StatefulSet with `OnDelete`, its kubelets, and its budget.
+//! `tests/scylla/gitops` plays the same histories against the real controllers.
+
+use crate::sim::{
+    server::{Millis, SECOND},
+    story::history::{
+        Team,
+        git::Revision,
+        script::{FOUNDERS, Flaw},
+    },
+    world::World,
+};
+use std::collections::{BTreeMap, BTreeSet};
+
+const CREATION_TAKES: Millis = 3 * SECOND;
+const BACK_OFF: Millis = 10 * SECOND;
+/// supervisord gives a server up after so many failed starts.
+const SUPERVISED_STARTS: u32 = 4;
+
+pub struct Pod {
+    pub uid: u64,
+    /// The template and the `scylla.yaml` at its creation.
+    pub revision: Revision,
+    /// When it was created, or its container has last started.
+    pub since: Millis,
+    pub has_started: bool,
+    next_start: Option<Millis>,
+    failed_starts: u32,
+    /// When its server gets the signal, and when the pod is gone.
+    pub end: Option<(Millis, Millis)>,
+}
+
+#[derive(Default)]
+pub struct StatefulSet {
+    pub replicas: usize,
+    pub pods: BTreeMap<usize, Pod>,
+    /// The ordinals that fail a probe, for a cause outside of Git.
+    pub unready: BTreeSet<usize>,
+    created: u64,
+}
+
+impl StatefulSet {
+    /// Returns the pods of the founders, which have run for a long time.
+    pub fn founded(revision: &Revision) -> Self {
+        let mut set = Self { replicas: FOUNDERS, ..Self::default() };
+        for of in 0..FOUNDERS {
+            let pod = set.create(of, revision, -1_000 * SECOND);
+            (pod.has_started, pod.next_start) = (true, None);
+        }
+        set
+    }
+
+    fn create(&mut self, of: usize, revision: &Revision, now: Millis) -> &mut Pod {
+        self.created += 1;
+        self.pods.entry(of).or_insert(Pod {
+            uid: self.created,
+            revision: revision.clone(),
+            since: now,
+            has_started: false,
+            next_start: (!revision.has(Flaw::AbsentImage)).then_some(now + CREATION_TAKES),
+            failed_starts: 0,
+            end: None,
+        })
+    }
+}
+
+impl World<Team> {
+    /// Says why a pod is not Ready. A deleted one is Ready until its server stops.
+    pub(super) fn readiness(&self, of: usize) -> Result<(), String> {
+        let set = &self.story.set;
+        let pod = set.pods.get(&of).ok_or("the pod is missing")?;
+
+        if pod.revision.has(Flaw::CrashingSidecar) {
+            return Err("the container agent waits with CrashLoopBackOff".into());
+        }
+        if !self.serves(of) || set.unready.contains(&of) {
+            return Err("the container scylla does not pass its readiness probe".into());
+        }
+
+        Ok(())
+    }
+
+    pub(super) fn is_ending(&self, of: usize) -> bool {
+        self.story.set.pods.get(&of).is_some_and(|pod| pod.end.is_some())
+    }
+
+    pub(super) fn is_available(&self, of: usize) -> bool {
+        self.readiness(of).is_ok() && !self.is_ending(of)
+    }
+
+    pub(super) fn would_create(&self, of: usize) -> bool {
+        !self.story.history.start.is_ordered || (0..of).all(|earlier| self.is_available(earlier))
+    }
+
+    /// The budget lets one pod be unavailable, and has the default policy for unhealthy pods.
+    pub(super) fn budget_allows(&self, of: usize) -> bool {
+        let set = &self.story.set;
+        let is_pending = set.pods.get(&of).is_none_or(|pod| !pod.has_started);
+        let others = (0..set.replicas).filter(|other| *other != of);
+
+        !self.story.history.start.has_budget
+            || is_pending
+            || others.into_iter().all(|other| self.is_available(other))
+    }
+
+    pub(super) fn delete_pod(&mut self, of: usize) {
+        let signal = self.now + self.dice.pick(&[0, 0, 0, 15]) * SECOND;
+        let gone = signal + self.dice.pick(&[1, 3, 20]) * SECOND;
+
+        if let Some(pod) = self.story.set.pods.get_mut(&of) {
+            pod.end.get_or_insert((signal, gone));
+        }
+    }
+
+    /// The kubelet or supervisord starts a crashed server again.
+    pub(super) fn await_restart(&mut self, of: usize) {
+        let is_supervised = self.story.history.start.is_supervised;
+        let Some(pod) = self.story.set.pods.get_mut(&of).filter(|pod| pod.has_started) else {
+            return;
+        };
+
+        // A node that waits for its join stays in its start.
+        let is_member = of < self.cluster.hosts.len();
+        let gives_up = is_supervised && is_member && pod.failed_starts >= SUPERVISED_STARTS;
+        pod.next_start = (!gives_up).then_some(self.now + BACK_OFF);
+    }
+
+    pub(super) fn run_statefulset(&mut self) {
+        for of in 0..=FOUNDERS {
+            if self.story.set.pods.contains_key(&of) {
+                self.run_kubelet(of);
+            } else if of < self.story.set.replicas && self.would_create(of) {
+                self.story.set.create(of, &self.story.git.head, self.now);
+                self.story.servers[of].crashed_at = None;
+            }
+        }
+    }
+
+    fn run_kubelet(&mut self, of: usize) {
+        let now = self.now;
+        let is_supervised = self.story.history.start.is_supervised;
+        let pod = self.story.set.pods.get_mut(&of).unwrap();
+
+        if let Some((signal, gone)) = pod.end {
+            if now >= signal {
+                self.stop_server(of, true);
+            }
+            if now >= gone {
+                self.story.set.pods.remove(&of);
+            }
+            return;
+        }
+
+        if pod.next_start.take_if(|at| *at <= now).is_none() {
+            return;
+        }
+        if !pod.has_started || !is_supervised {
+            pod.since = now;
+        }
+        pod.has_started = true;
+
+        let revision = pod.revision.clone();
+        let outcome = self.start_server(of, &revision);
+        let pod = self.story.set.pods.get_mut(&of).unwrap();
+        if outcome.is_ok() {
+            pod.failed_starts = 0;
+        } else {
+            pod.failed_starts += 1;
+            self.story.servers[of].crashed_at = Some(now);
+            self.await_restart(of);
+        }
+    }
+}

@@ -1,0 +1,58 @@
+//! Plays drawn histories, and the short ones that have once broken a rule.
+
+use super::{play, rules::Rule, script::History};
+use std::{collections::BTreeMap, env, fmt::Write as _};
+
+/// The lines of a log that a report shows.
+const LOG_LINES: usize = 40;
+/// A report shrinks so many histories for each broken rule.
+const EXAMPLES: usize = 3;
+
+fn broken_rule(history: &History, is_in_pods: bool) -> Option<Rule> {
+    play(history, is_in_pods).story.violation.map(|violation| violation.rule)
+}
+
+/// Tells a history, with the end of its log and the rule that it breaks.
+fn told(history: &History, is_in_pods: bool) -> String {
+    let team = play(history, is_in_pods).story;
+
+    let mut text = format!("{history}{}\n", serde_json::json!(history));
+    for (second, line) in &team.log[team.log.len().saturating_sub(LOG_LINES)..] {
+        writeln!(text, "  {second:6} {line}").unwrap();
+    }
+    if let Some(violation) = team.violation {
+        writeln!(text, "breaks {:?}: {}", violation.rule, violation.evidence).unwrap();
+    }
+    text
+}
+
+fn assert_drawn_histories_hold(is_in_pods: bool) {
+    let number = |name, usual: u64| env::var(name).map_or(usual, |text| text.parse().unwrap());
+    let first = number("GROUP0_SCYLLA_FIRST_SEED", 0);
+    let count = number("GROUP0_SCYLLA_SEEDS", 150);
+
+    let mut failures = BTreeMap::<Rule, Vec<u64>>::new();
+    for seed in first..first + count {
+        if let Some(rule) = broken_rule(&History::draw(seed), is_in_pods) {
+            failures.entry(rule).or_default().push(seed);
+        }
+    }
+
+    for (rule, seeds) in &failures {
+        for seed in seeds.iter().take(EXAMPLES) {
+            let fails = |history: &History| broken_rule(history, is_in_pods) == Some(*rule);
+            println!("{}", told(&History::draw(*seed).shrunk(fails), is_in_pods));
+        }
+    }
+    assert!(failures.is_empty(), "of {count} histories, these break a rule: {failures:?}");
+}
+
+#[test]
+fn drawn_histories_hold_in_pods() {
+    assert_drawn_histories_hold(true);
+}
+
+#[test]
+fn drawn_histories_hold_on_machines() {
+    assert_drawn_histories_hold(false);
+}
