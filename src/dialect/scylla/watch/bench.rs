@@ -93,7 +93,7 @@ impl Cluster {
 #[ignore = "a benchmark"]
 fn false_halts_and_missed_harm() {
     // The thresholds were tuned on lower seeds.
-    let (first, count) = (1_000, 100);
+    let (first, count) = (2_000, 100);
     println!("requests/s  harmless rolls halted  harms ended at node 1  mean wait a node");
     for (rate, row) in [5.0, 50.0, 500.0, 5_000.0, 20_000.0].into_iter().zip(0..) {
         let (mut halted, mut caught, mut waited) = (0, 0, 0.0);

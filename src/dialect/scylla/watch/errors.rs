@@ -4,7 +4,10 @@ use super::{
     sample::{Pair, Place, Reading, Role, Sample, Sign, Subject, Sum},
     share::{Share, of_millionths, to_millionths},
 };
-use crate::model::{journal::watch::Harm, text::listed};
+use crate::model::{
+    journal::watch::{Group, Harm},
+    text::listed,
+};
 
 /// Drivers cause these errors when they connect to a new process, and handle them by themselves.
 pub(super) const OF_ANY_RESTART: [&str; 3] = ["unprepared", "is_bootstrapping", "protocol_error"];
@@ -13,7 +16,7 @@ const OF_STATEMENTS: [&str; 6] =
     ["invalid", "syntax_error", "unauthorized", "authentication", "already_exists", "config_error"];
 
 /// A pass rules out a rise of this size.
-const HARMFUL: f64 = 0.05;
+pub(super) const HARMFUL: f64 = 0.05;
 /// A rise counts from half of the former share on, within these limits. An old baseline needs the upper one.
 const MARGIN: [f64; 2] = [0.01, 0.03];
 /// For how many units of time a rise may last. A rise of time-outs below each size may be a cold cache, and gets more.
@@ -76,9 +79,14 @@ impl Sample<'_> {
             if subject.role == Role::Untouched { &place.changed } else { &place.untouched };
         let former = self.former(place, own, any);
         let mut ratio = former.ratio();
-        // The baseline had errors on all nodes, which have gone.
+        // The baseline had errors on all nodes, which have gone from the untouched ones. If they have gone
+        // from the changed ones alone, the change is their cure, and the others must wait for it.
         let (now, before) = (control.now.failed(any), self.former(place, control, any));
-        if before.evidence_above(now) >= CLEAR && (ratio - before.ratio()).abs() < ratio / 3.0 {
+        if matches!(subject.role, Role::OnTrial | Role::Changed)
+            && self.watch.accepted.errors.is_empty()
+            && before.evidence_above(now) >= CLEAR
+            && (ratio - before.ratio()).abs() < ratio / 3.0
+        {
             ratio *= now.ratio() / before.ratio();
         }
         // An application may have begun to send wrong statements to nodes with and without the change.
@@ -92,8 +100,26 @@ impl Sample<'_> {
         let accepted = self.watch.accepted.errors.iter().map(|(kind, rise)| {
             self.rise(subject, |it| it == kind).min(LEEWAY * of_millionths(*rise))
         });
-        former
-            .at(ratio + drift.min(own.now.failed(is_of_statement).ratio()) + accepted.sum::<f64>())
+        let excused = drift.min(own.now.failed(is_of_statement).ratio()) + accepted.sum::<f64>();
+        former.at(ratio + excused.max(self.rise_of_peers(subject)))
+    }
+
+    /// Returns the rise on the other nodes that are as changed or untouched as this one. They are judged
+    /// together, with far more requests. Alone, one of many nodes would exceed the margin by chance.
+    fn rise_of_peers(&self, Subject { group, place, own, role, .. }: &Subject<'_>) -> f64 {
+        let side = match (group, role) {
+            (Group::Node(_), Role::Untouched) => &place.untouched,
+            (Group::Node(_), Role::OnTrial | Role::Changed) => &place.changed,
+            _ => return 0.0,
+        };
+
+        let (all, own) = (side.now.failed(any), own.now.failed(any));
+        let peers = Share::new(all.part - own.part, all.whole - own.whole);
+        if peers.whole < own.whole {
+            return 0.0;
+        }
+
+        (peers.ratio() - self.former(place, side, any).ratio()).max(0.0)
     }
 
     pub fn errors(&self, subject: &Subject<'_>) -> Reading {
