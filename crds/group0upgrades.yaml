@@ -492,9 +492,9 @@ spec:
                 nullable: true
                 properties:
                   accept:
-                    description: >-
-                      The risks that a refusal or a halt has named, each as RISK@RUN. An entry holds
-                      for that run only.
+                    description: |-
+                      The risks that a refusal or a halt has named, each as RISK@RUN. An entry holds for that run only.
+                      urgent@RUN drops the window, the pauses and the counts of clients, and keeps the quorums.
                     items:
                       maxLength: 100
                       pattern: ^[a-z-]+@.+$
@@ -508,6 +508,19 @@ spec:
                       need the updateStrategy OnDelete. Under scylla-operator, hold its rollout by the readiness
                       gate group0.dev/rollout. This includes roll.enabled.
                     type: boolean
+                  requireClients:
+                    description: |-
+                      Stop no second pod before clients have tested the change. Without clients, the run waits
+                      for them, or for the entry unwatched@RUN in accept.
+                    type: boolean
+                  revision:
+                    description: |-
+                      Wait until each pod template has this value in its annotation group0.dev/revision. Change
+                      both with each commit, so that Helm and kstatus do not take an earlier status for the result.
+                    maxLength: 253
+                    minLength: 1
+                    nullable: true
+                    type: string
                   snapshotOnlySystem:
                     default: false
                     description: Leave your own tables out of the snapshot before a new release.
@@ -607,6 +620,11 @@ spec:
                   When the cancelled run ended. For the dialect Group0, consistent_cluster_management had been removed
                   from all nodes.
                 format: date-time
+                nullable: true
+                type: string
+              change:
+                description: "With spec.rollout: what the present run changes in the pods."
+                maxLength: 1024
                 nullable: true
                 type: string
               completedAt:
@@ -865,6 +883,13 @@ spec:
                       description: When the run or the recovery started.
                       format: date-time
                       type: string
+                    unwatched:
+                      description: >-
+                        Why no client has tested the change of a rollout. Absent if clients have, and
+                        for a rollback.
+                      maxLength: 1024
+                      nullable: true
+                      type: string
                     waitingForProofMillis:
                       description: >-
                         The part of schemaChangesOffMillis that passed before every lost host counted
@@ -1064,6 +1089,15 @@ spec:
                       - leader
                       - voter
                       type: object
+                    ready:
+                      description: "With spec.rollout: whether the pod is Ready."
+                      nullable: true
+                      type: boolean
+                    release:
+                      description: "With spec.rollout: the release that the node reports. Absent while it does not answer."
+                      maxLength: 80
+                      nullable: true
+                      type: string
                     restarts:
                       default: 0
                       description: How often the operator has restarted the node to end a stall.
@@ -1659,6 +1693,11 @@ spec:
                 - action
                 - why
                 type: object
+              unwatched:
+                description: "With spec.rollout: why no client tests the present change, once a pod has passed with it."
+                maxLength: 1024
+                nullable: true
+                type: string
             type: object
         required:
         - spec

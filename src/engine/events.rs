@@ -3,7 +3,7 @@
 use crate::model::{
     act::Event,
     blocker::Blocker,
-    crd::{Group0Upgrade, Group0UpgradeStatus, HealthFinding, HealthStatus},
+    crd::{Group0Upgrade, Group0UpgradeStatus, HealthFinding, HealthStatus, Run},
     finding::{Code, Severity},
     plan::Plan,
 };
@@ -55,26 +55,48 @@ fn health_events(plan: &Plan, before: &Group0UpgradeStatus) -> Vec<Event> {
     new.filter_map(warning).chain(ended).collect()
 }
 
-/// Marks the approval, the point of no return and the end of a run on ScyllaDB.
+/// Marks the course of a run on ScyllaDB: its change, its approval, its point of no return and its end.
 pub(super) fn milestones(object: &Group0Upgrade, now: &Group0UpgradeStatus) -> Vec<Event> {
     let (Some(before), Some(_)) = (&object.status, &now.health) else { return Vec::new() };
-    let (run, mut all) = (&now.run_id, Vec::new());
-    let awaits = |it: &Group0UpgradeStatus| {
-        it.conditions.iter().any(|it| it.type_ == "AwaitingApproval" && it.status == "True")
+    let run = &now.run_id;
+
+    let mut events = Vec::new();
+    let mut add = |reason, is_warning, message| {
+        events.push(Event { reason, pod: None, message, is_warning });
+    };
+
+    if let Some(change) = &now.change
+        && before.run_id != *run
+    {
+        add("RolloutBegan", false, format!("run {run} brings the pods {change}"));
+    }
+    if let Some(why) = &now.unwatched
+        && before.unwatched.is_none()
+    {
+        add("RolloutUnwatched", true, format!("no client tests the change of run {run}: {why}"));
+    }
+
+    let awaits = |status: &Group0UpgradeStatus| {
+        status.conditions.iter().any(|it| it.type_ == "AwaitingApproval" && it.status == "True")
     };
     if let Some(user) = object.approvals().get(run)
         && awaits(before)
         && !awaits(now)
     {
-        all.push(("Approved", format!("run {run} is approved by {user}")));
+        add("Approved", false, format!("run {run} is approved by {user}"));
     }
     if before.point_of_no_return_at.is_none() && now.point_of_no_return_at.is_some() {
-        all.push(("PointOfNoReturn", format!("run {run} can no longer be undone")));
+        add("PointOfNoReturn", false, format!("run {run} can no longer be undone"));
     }
-    let ended =
-        now.history.iter().filter(|it| before.history.iter().all(|old| old.run_id != it.run_id));
-    all.extend(ended.map(|it| ("RunEnded", format!("run {} has ended: {}", it.run_id, it.result))));
-    all.into_iter()
-        .map(|(reason, message)| Event { reason, pod: None, message, is_warning: false })
-        .collect()
+
+    let is_new = |ended: &&Run| before.history.iter().all(|old| old.run_id != ended.run_id);
+    for ended in now.history.iter().filter(is_new) {
+        let result = format!("run {} has ended: {}", ended.run_id, ended.result);
+        match &ended.unwatched {
+            Some(why) => add("RunEnded", true, format!("{result}. No client has tested it: {why}")),
+            None => add("RunEnded", false, result),
+        }
+    }
+
+    events
 }

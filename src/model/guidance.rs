@@ -7,7 +7,7 @@ use super::{
     outline::{Entry, Section},
     request::{Origin, Scope, Target},
 };
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// Guides the next observation on every platform, and the output of a command.
@@ -19,9 +19,17 @@ pub struct Guidance {
     pub(crate) news: Vec<String>,
     /// The plan of a recovery that awaits its approval, without the commands.
     pub(crate) brief: Vec<String>,
-    /// What `spec.rollout` guards. Only this field is for the status: `Report` is released, and so
-    /// gains none.
+    /// What `spec.rollout` guards. This field and the next are for the status: `Report` is released,
+    /// and so gains none.
     pub(crate) protection: Vec<Protection>,
+    pub(crate) pods: BTreeMap<PodName, RolloutPod>,
+}
+
+/// One pod on the screen of a rollout.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct RolloutPod {
+    pub release: Option<String>,
+    pub is_ready: Option<bool>,
 }
 
 /// The facts that the next observation must have. Each of them puts load on the servers.

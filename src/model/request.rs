@@ -49,6 +49,8 @@ pub(crate) struct Request {
     pub before_last: BeforeLast,
     /// How long the first changed node must serve clients before a second one stops.
     pub watch: SignedDuration,
+    /// Whether no second node stops before clients have tested the change, or a person has consented.
+    pub requires_clients: bool,
     /// The user's command that judges a node.
     pub check: Option<String>,
     /// Whether snapshots leave the user's tables out.
@@ -79,6 +81,18 @@ pub(crate) struct Intent {
 impl Request {
     pub fn origin(&self) -> Origin {
         self.undoes.unwrap_or(if self.is_upgrade { Origin::Upgrade } else { Origin::Roll })
+    }
+
+    /// Drops the pauses and the counts of clients, if the run is urgent. The gate stays as it is.
+    pub fn with_urgency(mut self) -> Self {
+        if self.accepted.contains(&Risk::Urgent) {
+            self.pause = Some(SignedDuration::ZERO);
+            self.between_stops = SignedDuration::ZERO;
+            self.watch = SignedDuration::ZERO;
+            self.accepted.extend([Risk::ClientErrors, Risk::Unwatched]);
+        }
+
+        self
     }
 
     pub fn intent(&self) -> Intent {
@@ -149,12 +163,15 @@ pub(crate) enum Risk {
     OtherPackages,
     NoRollback,
     NewerRelease,
-    /// Only pods have it.
+    EarlierPatch,
+    NoSnapshot,
+    Urgent,
     OtherUser,
+    Unwatched,
 }
 
 impl Risk {
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 18] = [
         Self::ClientErrors,
         Self::Crash,
         Self::UncleanStop,
@@ -168,8 +185,16 @@ impl Risk {
         Self::OtherPackages,
         Self::NoRollback,
         Self::NewerRelease,
+        Self::EarlierPatch,
+        Self::NoSnapshot,
+        Self::Urgent,
         Self::OtherUser,
+        Self::Unwatched,
     ];
+
+    pub const fn is_only_of_pods(self) -> bool {
+        matches!(self, Self::OtherUser | Self::Unwatched)
+    }
 
     /// Its word after `--accept`.
     pub const fn name(self) -> &'static str {
@@ -187,7 +212,11 @@ impl Risk {
             Self::OtherPackages => "other-packages",
             Self::NoRollback => "no-rollback",
             Self::NewerRelease => "newer-release",
+            Self::EarlierPatch => "earlier-patch",
+            Self::NoSnapshot => "no-snapshot",
+            Self::Urgent => "urgent",
             Self::OtherUser => "other-user",
+            Self::Unwatched => "unwatched",
         }
     }
 }
@@ -322,6 +351,8 @@ pub(crate) enum Consistency {
 pub(crate) struct Scope {
     pub steps: BTreeSet<&'static str>,
     pub hosts: BTreeSet<Uuid>,
+    /// The hosts that did not answer when the plan was shown.
+    pub down: BTreeSet<Uuid>,
     /// The order of the hosts in each step that restarts some.
     pub orders: BTreeMap<&'static str, Vec<Uuid>>,
     /// Whether the person has also agreed to the restart that ends the way back.

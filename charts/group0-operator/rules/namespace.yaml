@@ -14,8 +14,8 @@
 - apiGroups: [apps]
   resources: [controllerrevisions]
   verbs: [list, watch]
-# To write the epoch on a pod, so that a late eviction fails, and to delete lost pods after a
-# recovery.
+# To write the epoch on a pod, so that a late eviction fails, to delete lost pods after a
+# recovery, and to restart an unready pod that a disruption budget holds.
 - apiGroups: [""]
   resources: [pods]
   verbs: [list, watch, patch, delete]

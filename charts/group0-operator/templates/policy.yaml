@@ -80,6 +80,9 @@ spec:
         oldObject != null && variables.spec.?rollout.?snapshotOnlySystem.orValue(false) &&
         !variables.old.?rollout.?snapshotOnlySystem.orValue(false)
         ? 'rollout.snapshotOnlySystem' : '',
+        variables.spec.?rollout.hasValue() && variables.old.?rollout.?requireClients.orValue(false) &&
+        !variables.spec.rollout.?requireClients.orValue(false)
+        ? 'rollout.requireClients' : '',
         variables.old.?mode.orValue('') == 'Supervised' && variables.spec.?mode.orValue('') != 'Supervised'
         ? 'mode' : '',
         variables.spec.?recovery.?mode.orValue('') == 'Automatic' && variables.old.?recovery.?mode.orValue('') != 'Automatic'

@@ -14,6 +14,7 @@ pub mod find;
 pub mod pods;
 pub mod recovery;
 pub mod report;
+mod rollouts;
 mod saved;
 pub(crate) mod search;
 mod settings;

@@ -4,6 +4,7 @@
 
 use super::{
     find::{self, AT_ONCE, Located},
+    rollouts,
     shell::Shell,
 };
 use crate::{
@@ -307,6 +308,7 @@ impl Namespace {
             }
         }
 
+        rollouts::add(&self.client, &self.name, &mut facts).await;
         facts
     }
 

@@ -16,6 +16,7 @@ mod place;
 mod presence;
 mod recover;
 pub mod report;
+mod rollout;
 pub mod screen;
 mod status;
 pub mod view;

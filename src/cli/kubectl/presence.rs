@@ -1,51 +1,13 @@
-//! Finds out whether an operator runs. It writes no status while nothing changes, so only its Lease tells.
+//! Warns of a status that no operator keeps up to date.
 
 use super::{place::Cluster, view::View};
-use crate::model::{crd::Group0Upgrade, error::api_error_text, text::printable};
-use k8s_openapi::{
-    api::coordination::v1::Lease,
-    jiff::{SignedDuration, Timestamp},
-};
-use kube::Api;
-use std::time::Duration;
+use crate::{model::crd::Group0Upgrade, platform::kubernetes::presence::absence};
+use k8s_openapi::jiff::Timestamp;
 
-/// A Lease lasts 10 s, and another replica then takes it.
-const RECENT: SignedDuration = SignedDuration::from_secs(15);
-/// The leader renews it every 2 s.
-const RENEWED_WITHIN: Duration = Duration::from_secs(3);
-
-/// Says why the status of this object may be out of date. `None` also for an operator of a former release.
+/// Says why the status of this object may be out of date.
 pub(super) async fn doubt(cluster: &Cluster, object: &Group0Upgrade) -> Option<String> {
-    let lease = object.status.as_ref()?.operator_lease.as_ref()?;
-    let (namespace, name) = lease.split_once('/')?;
-    let leases = Api::<Lease>::namespaced(cluster.client.clone(), namespace);
-    let renewal = async || {
-        let spec = leases.get_opt(name).await?.and_then(|it| it.spec).unwrap_or_default();
-        let is_held = spec.holder_identity.is_some_and(|it| !it.is_empty());
-        Ok::<_, kube::Error>(spec.renew_time.filter(|_| is_held).map(|it| it.0))
-    };
-    let why = match renewal().await {
-        Ok(Some(at)) if Timestamp::now().duration_since(at).abs() < RECENT => return None,
-        Ok(first) => {
-            // The clocks may differ, so only a Lease that stands still counts.
-            tokio::time::sleep(RENEWED_WITHIN).await;
-            if renewal().await.is_ok_and(|it| it > first) {
-                return None;
-            }
-            format!("no operator renews the Lease {lease}")
-        }
-        Err(kube::Error::Api(status)) if status.code == 403 => {
-            format!(
-                "you may not read the Lease {lease}: the operator is uninstalled, or leaseReaders \
-                 of its chart lacks your group"
-            )
-        }
-        Err(error) => format!("the Lease {lease} cannot be read: {}", api_error_text(&error)),
-    };
-    Some(printable(&format!(
-        "this status may be out of date, and nothing may act on the spec, because {why}. Check \
-         the operator's pods in the namespace {namespace}"
-    )))
+    let why = absence(&cluster.client, object).await?;
+    Some(format!("this status may be out of date, and nothing may act on the spec, because {why}"))
 }
 
 /// Returns the view, with that doubt.

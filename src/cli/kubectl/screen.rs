@@ -5,6 +5,7 @@ pub use crate::model::text::span;
 use super::{
     advice::{self, Advice},
     change::declarations,
+    rollout::Rollout,
     view::{NodesDone, View, Wait},
 };
 use crate::{
@@ -26,6 +27,16 @@ const LABEL: usize = 11;
 
 /// One upgrade on one screen.
 pub fn text(view: &View, now: Timestamp, layout: Layout) -> String {
+    with_rollout(view, None, now, layout)
+}
+
+/// The same with the change of a rollout, and with the table of its pods.
+pub(super) fn with_rollout(
+    view: &View,
+    rollout: Option<&Rollout>,
+    now: Timestamp,
+    layout: Layout,
+) -> String {
     let phase = if view.lacks_operator {
         layout.colours.paint(Style::Bad, &format!("{}, NO OPERATOR SEEN", view.phase))
     } else if view.lacks_quorum {
@@ -39,6 +50,9 @@ pub fn text(view: &View, now: Timestamp, layout: Layout) -> String {
     });
     let mut text = format!("{title}  {phase}{since}\n");
     text += &field("cluster", &cluster(view), layout);
+    for (label, value) in rollout.into_iter().flat_map(Rollout::fields) {
+        text += &field(label, &value, layout);
+    }
     if let Some(progress) = &view.progress {
         text += &field("progress", &format!("{}{}", bar(progress), estimate(view, now)), layout);
     }
@@ -77,7 +91,13 @@ pub fn text(view: &View, now: Timestamp, layout: Layout) -> String {
     for doubt in &view.doubts {
         text += &field("note", doubt, layout);
     }
-    text + &nodes(view, now)
+
+    match rollout {
+        Some(rollout) => {
+            text + "\n" + &lines(&Rollout::HEADING, rollout.rows(view, now).into_iter())
+        }
+        None => text + &nodes(view, now),
+    }
 }
 
 /// The steps to come, and the plan of the present or the last recovery.

@@ -3,7 +3,9 @@
 use super::{
     args::{Format, StatusArguments},
     place::Cluster,
-    presence, screen,
+    presence,
+    rollout::Rollout,
+    screen,
     view::View,
 };
 use crate::{
@@ -66,13 +68,15 @@ struct Shown {
     view: View,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     protection: Vec<Protection>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rollout: Option<Rollout>,
 }
 
 impl Shown {
     fn of(view: View, object: &Group0Upgrade) -> Self {
         let protection =
             object.status.iter().flat_map(|status| status.protection.clone()).collect();
-        Self { view, protection }
+        Self { view, protection, rollout: object.status.as_ref().and_then(Rollout::of) }
     }
 }
 
@@ -82,7 +86,7 @@ fn formatted(shown: &Shown, now: Timestamp, format: Format) -> Result<String, Er
     }
 
     let layout = Layout::of_stdout();
-    let mut text = screen::text(&shown.view, now, layout);
+    let mut text = screen::with_rollout(&shown.view, shown.rollout.as_ref(), now, layout);
     if !shown.protection.is_empty() {
         text += "\n";
         text += &terminal::protection(&shown.protection, layout.width);

@@ -136,7 +136,7 @@ impl View {
                 .collect(),
             stall: status.stall.as_ref().map(|stall| stall.class.clone()),
             evidence: status.stall.as_ref().map(|stall| stall.evidence.clone()),
-            stalls_at: status.deadline_at.as_ref().map(|at| at.0).filter(|at| *at > now),
+            stalls_at: stalls_at(&status).filter(|at| *at > now),
             result,
             advice: advice::of(object, now),
             lacks_operator: false,
@@ -144,6 +144,13 @@ impl View {
             nodes: status.nodes.iter().map(node).collect(),
         }
     }
+}
+
+/// A halt counts as a stall at once.
+fn stalls_at(status: &Group0UpgradeStatus) -> Option<Timestamp> {
+    let is_stalled =
+        status.conditions.iter().any(|it| it.type_ == "Stalled" && it.status == "True");
+    status.deadline_at.as_ref().map(|at| at.0).filter(|_| !is_stalled)
 }
 
 fn wait(status: &Group0UpgradeStatus) -> Option<Wait> {
@@ -186,7 +193,7 @@ fn progress(status: &Group0UpgradeStatus, dialect: Dialect) -> Option<NodesDone>
     let (done, total) = status.progress.split_once('/')?;
     let is_final = status.point_of_no_return_at.is_some() || status.phase == Phase::Complete;
     let means = if status.journal.as_ref().is_some_and(|it| it.rolls_out()) {
-        "have the change"
+        "have passed with the change"
     } else {
         profile(dialect).done_means[usize::from(is_final)]
     };

@@ -103,6 +103,7 @@ pub(in crate::cli) struct Options {
     #[arg(long, value_name = "COMMAND", value_parser = command)]
     check: Option<String>,
     /// Go on in spite of a risk that a refusal or a halt has named. Can be given several times.
+    /// `urgent` drops --pause and --watch, and keeps the quorums.
     #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = risks())]
     accept: Vec<Risk>,
     /// After the first node, stop as many nodes of one rack together as keep every quorum. A new release

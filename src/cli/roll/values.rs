@@ -39,7 +39,7 @@ pub(in crate::cli) fn moment(text: &str) -> Result<Timestamp, &'static str> {
 }
 
 pub(in crate::cli) fn risks() -> impl TypedValueParser<Value = Risk> {
-    let of_machines = Risk::ALL.into_iter().filter(|risk| *risk != Risk::OtherUser);
+    let of_machines = Risk::ALL.into_iter().filter(|risk| !risk.is_only_of_pods());
 
     PossibleValuesParser::new(of_machines.map(Risk::name))
         .try_map(|name| Risk::ALL.into_iter().find(|it| it.name() == name).ok_or("no such risk"))

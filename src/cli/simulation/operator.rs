@@ -18,7 +18,10 @@ use crate::{
     },
 };
 use k8s_openapi::jiff::Timestamp;
-use std::{collections::BTreeSet, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 /// Returns the length of the count of clients for which a plan asks, and the pods whose
 /// `system.config` it needs.
@@ -85,13 +88,17 @@ impl Webhook {
         let view = answers::view(input, &survey).ok_or("no node answers")?;
 
         let mut deleted = BTreeSet::new();
+        let mut uids = BTreeMap::new();
         for name in input.observed.nodes.keys() {
-            if input.pod(name).is_some_and(|pod| pod.state == PodState::Ending) {
+            let Some(pod) = input.pod(name) else { continue };
+            uids.insert(name.name.clone(), pod.uid.clone());
+            if pod.state == PodState::Ending {
                 deleted.insert(name.name.clone());
             }
         }
 
-        let stops = Stops { began: input.now, deleted: &deleted, grants: &self.grants };
+        let stops =
+            Stops { began: input.now, deleted: &deleted, uids: &uids, grants: &self.grants };
         if let Some(grant) = eviction.judge(&view, &stops)? {
             self.grants.retain(|earlier| earlier.host != grant.host);
             self.grants.push(grant);

@@ -146,6 +146,21 @@ impl InEffect {
         given.map(|(key, [.., value])| format!("{key}={}", hash(value))).collect()
     }
 
+    /// Whether the server has each number and each switch of this file, and no further one from a file.
+    pub(super) fn has_numbers_of(&self, file: &Configuration) -> bool {
+        let mut wanted = Settings::new();
+        for (key, [source, kind, _]) in &self.rows {
+            let is_comparable = matches!(kind.as_str(), "integer" | "float" | "double" | "bool")
+                && matches!(source.as_str(), "config" | "default")
+                && !NOT_ROLLED_OUT.contains(&key.as_str());
+            if is_comparable {
+                wanted.insert(key.clone(), file.keys.get(key).map(ToString::to_string));
+            }
+        }
+
+        self.miss(&wanted).is_none()
+    }
+
     /// Says which of these changes the server certainly lacks. It respells texts, lists and maps, so only
     /// their source is judged.
     pub(super) fn miss(&self, settings: &Settings) -> Option<String> {

@@ -19,7 +19,7 @@ use crate::model::{
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// The API server ends a request within a minute. The rest allows for the clocks of two replicas.
@@ -31,16 +31,25 @@ pub(crate) struct Grant {
     pub host: Uuid,
     /// The start of the process that may stop.
     pub process: Option<Timestamp>,
+    /// The UID of its pod. A former release has stored none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pod: Option<String>,
     pub at: Timestamp,
 }
 
 impl Grant {
-    /// Whether a view whose reading has begun at this time may lack the stop.
-    fn is_open(&self, view: &View<'_>, began: Timestamp) -> bool {
+    /// Whether this view may lack the stop.
+    fn is_open(&self, view: &View<'_>, stops: &Stops<'_>) -> bool {
+        let Some(member) = view.member(self.host) else {
+            return false;
+        };
+
+        // A server that was down has no process, so only its pod shows that it was replaced.
         let has_restarted = self.process.is_some() && roll::process(view, self.host) > self.process;
-        view.member(self.host).is_some()
-            && !has_restarted
-            && began.duration_since(self.at) < RESERVED_FOR
+        let uids = self.pod.as_ref().zip(stops.uids.get(&member.node));
+        let is_replaced = uids.is_some_and(|(granted, present)| granted != present);
+
+        !has_restarted && !is_replaced && stops.began.duration_since(self.at) < RESERVED_FOR
     }
 }
 
@@ -65,6 +74,8 @@ pub(crate) struct Stops<'a> {
     /// When the reading of pods and nodes has begun.
     pub began: Timestamp,
     pub deleted: &'a BTreeSet<String>,
+    /// The UID of each pod, by its name.
+    pub uids: &'a BTreeMap<String, String>,
     pub grants: &'a [Grant],
 }
 
@@ -173,8 +184,7 @@ impl Eviction<'_> {
         if member.state.is_dead() {
             return Ok(None);
         }
-        let granted =
-            stops.grants.iter().filter(|it| it.is_open(view, stops.began)).map(|it| it.host);
+        let granted = stops.grants.iter().filter(|it| it.is_open(view, stops)).map(|it| it.host);
         let deleted =
             view.members.iter().filter(|it| stops.deleted.contains(&it.node)).map(|it| it.host_id);
         let hosts: BTreeSet<_> = granted.chain(deleted).chain([member.host_id]).collect();
@@ -184,6 +194,7 @@ impl Eviction<'_> {
             return Ok(Some(Grant {
                 host: member.host_id,
                 process: roll::process(view, member.host_id),
+                pod: stops.uids.get(self.pod).cloned(),
                 at: view.survey.at,
             }));
         }

@@ -94,6 +94,25 @@ pub(crate) fn supervised_crash(log: &str) -> Option<Mishap> {
     })
 }
 
+/// Returns that crash only if supervisord has not started the server since, and never will.
+pub(crate) fn final_crash(log: &str) -> Option<Mishap> {
+    let (_, rest) = log.rsplit_once("gave up: scylla entered FATAL state")?;
+    if rest.contains("spawned: 'scylla'") { None } else { supervised_crash(log) }
+}
+
+#[test]
+fn a_crash_is_final_once_supervisord_has_given_up() {
+    let crash = "2026-01-01T00:00:07Z 2026-01-01 00:00:07,499 WARN exited: scylla (exit status 1; \
+                 not expected)\n";
+    let end = "2026-01-01T00:00:08Z 2026-01-01 00:00:08,499 INFO gave up: scylla entered FATAL \
+               state, too many start retries too quickly\n";
+    let start = "2026-01-01T00:09:00Z 2026-01-01 00:09:00,499 INFO spawned: 'scylla' with pid 9\n";
+
+    assert!(final_crash(&[crash, end].concat()).is_some());
+    assert_eq!(final_crash(crash), None);
+    assert_eq!(final_crash(&[crash, end, start].concat()), None);
+}
+
 #[test]
 fn only_an_unexpected_end_of_the_server_is_a_crash() {
     let of = |line| {

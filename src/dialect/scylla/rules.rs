@@ -71,7 +71,15 @@ impl Rules for ScyllaNode {
         due::leave_to_plugin(input, &mut plan);
         writers::report(input, &mut plan);
         plan.report.guidance.protection = report::protection(input, &survey, &health.findings);
+        plan.report.guidance.pods = report::pods(input);
         plan.report.health = Some(status);
+
+        // No work is left, but nobody must take that for a cluster that works.
+        if plan.report.phase == Phase::Complete
+            && report::has_quorum(&plan, input.observed) == Some(false)
+        {
+            plan.report.phase = Phase::Stalled;
+        }
         plan.report.without_effect = ignored_fields::without_effect(input.spec);
         plan
     }

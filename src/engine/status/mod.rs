@@ -94,6 +94,10 @@ fn of_report(
         ..Group0UpgradeStatus::default()
     };
     status.release = cluster.release.clone().or_else(|| before.release.clone());
+    if let Some(rollout) = &plan.journal.rollout {
+        status.change = rollout.ledger.change.as_deref().map(bounded);
+        status.unwatched = rollout.ledger.unwatched.as_deref().map(bounded);
+    }
     if status.phase == Phase::Complete
         && plan.journal.rollout.as_ref().is_some_and(|it| it.ledger.work == Work::Nothing)
     {
@@ -195,12 +199,12 @@ fn run(plan: &Plan, now: Timestamp) -> Option<Run> {
 
 fn rollout(plan: &Plan) -> Option<Run> {
     let last = plan.journal.rollout.as_ref()?.ledger.ended.as_ref()?;
-    Some(entry(
-        &last.run_id,
-        last.started_at,
-        last.at,
-        if last.is_rollback { "RolledBack" } else { "RolledOut" },
-    ))
+    let result = if last.is_rollback { "RolledBack" } else { "RolledOut" };
+
+    Some(Run {
+        unwatched: last.unwatched.as_deref().map(bounded),
+        ..entry(&last.run_id, last.started_at, last.at, result)
+    })
 }
 
 fn entry(run_id: &str, started_at: Timestamp, ended_at: Timestamp, result: &str) -> Run {
@@ -209,6 +213,7 @@ fn entry(run_id: &str, started_at: Timestamp, ended_at: Timestamp, result: &str)
         started_at: Time(started_at),
         ended_at: Time(ended_at),
         result: result.into(),
+        unwatched: None,
         approved_by: String::new(),
         overridden: Vec::new(),
         plan_hash: String::new(),
@@ -240,7 +245,11 @@ fn message(plan: &Plan) -> String {
     match plan.report.phase {
         Phase::Cancelled => "no node has the setting consistent_cluster_management any more".into(),
         Phase::Complete if plan.journal.rollout.is_some() => {
-            "no rollout and no move is left: the operator waits for the next change".into()
+            let text = "no rollout and no move is left: the operator waits for the next change";
+            match rollout(plan).and_then(|run| run.unwatched) {
+                Some(why) => bounded(&format!("{text}. No client has tested the last one: {why}")),
+                None => text.into(),
+            }
         }
         Phase::Complete => "every node has completed the upgrade and belongs to the same group 0: \
                             the operator has nothing left to do"

@@ -48,6 +48,10 @@ fn one(plan: &Plan, name: &PodName, node: &NodeReport, old: Option<&NodeStatus>)
         None => status.raft.iter_mut().for_each(|raft| raft.leader = false),
     }
     (status.step, status.since) = (node.step.clone(), node.since.map(Time));
+    let shown = plan.report.guidance.pods.get(name);
+    status.release = shown.and_then(|pod| pod.release.clone());
+    status.ready = shown.and_then(|pod| pod.is_ready);
+
     let is_named =
         |why: &Blocker| why.finding().is_some_and(|(_, nodes)| nodes.contains(&name.name));
     let blocked = plan.report.blockers.iter().find(|why| why.node() == Some(name) || is_named(why));

@@ -20,10 +20,20 @@ pub struct RolloutSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(max = 86400))]
     pub watch_seconds: Option<u32>,
+    /// Stop no second pod before clients have tested the change. Without clients, the run waits
+    /// for them, or for the entry unwatched@RUN in accept.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub require_clients: bool,
+    /// Wait until each pod template has this value in its annotation group0.dev/revision. Change
+    /// both with each commit, so that Helm and kstatus do not take an earlier status for the result.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253))]
+    pub revision: Option<String>,
     /// Leave your own tables out of the snapshot before a new release.
     #[serde(default)]
     pub snapshot_only_system: bool,
     /// The risks that a refusal or a halt has named, each as RISK@RUN. An entry holds for that run only.
+    /// urgent@RUN drops the window, the pauses and the counts of clients, and keeps the quorums.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32), inner(length(max = 100), regex(pattern = CONSENT)))]
     pub accept: Vec<String>,

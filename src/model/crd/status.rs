@@ -195,6 +195,12 @@ pub struct Group0UpgradeStatus {
     /// With spec.rollout: the annotation group0.dev/revision of all pods, while no rollout and no move is left.
     #[schemars(length(max = 253))]
     pub completed_revision: Option<String>,
+    /// With spec.rollout: what the present run changes in the pods.
+    #[schemars(length(max = 1024))]
+    pub change: Option<String>,
+    /// With spec.rollout: why no client tests the present change, once a pod has passed with it.
+    #[schemars(length(max = 1024))]
+    pub unwatched: Option<String>,
     /// With spec.rollout: what is guarded, and each gap with its cure.
     #[schemars(length(max = 32))]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

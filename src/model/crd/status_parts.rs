@@ -77,6 +77,11 @@ pub struct NodeStatus {
     /// server's name for a state between both.
     #[schemars(length(max = 64))]
     pub topology_state: Option<String>,
+    /// With spec.rollout: the release that the node reports. Absent while it does not answer.
+    #[schemars(length(max = 80))]
+    pub release: Option<String>,
+    /// With spec.rollout: whether the pod is Ready.
+    pub ready: Option<bool>,
     /// Whether the pod has the setting consistent_cluster_management. Absent if that is not known.
     pub flag: Option<bool>,
     /// The node's role in group 0. Absent if it has no group.
@@ -424,6 +429,10 @@ pub struct Run {
     /// Complete or Cancelled for a move, RolledOut or RolledBack for a rollout, Recovered or Withdrawn for a recovery.
     #[schemars(length(max = 64))]
     pub result: String,
+    /// Why no client has tested the change of a rollout. Absent if clients have, and for a rollback.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 1024))]
+    pub unwatched: Option<String>,
     /// The user who approved with the kubectl plugin, or unknown after a plain patch. Empty if no
     /// approval was needed.
     #[serde(default)]

@@ -32,6 +32,9 @@ pub(crate) struct Job {
     pub early: BTreeSet<Uuid>,
     /// The oldest release before the roll.
     pub former_release: Option<String>,
+    /// The number of features that the cluster had enabled then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub former_features: Option<usize>,
     /// The hosts that had a later patch level of that series, with that release.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub former_releases: BTreeMap<Uuid, String>,
@@ -55,6 +58,7 @@ impl Job {
             corrected: Vec::new(),
             early: BTreeSet::new(),
             former_release: None,
+            former_features: None,
             former_releases: BTreeMap::new(),
             undoes: None,
             watch: Watch::default(),

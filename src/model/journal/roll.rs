@@ -46,6 +46,9 @@ pub(crate) struct Turn {
     /// Whether it has failed after its stop in an earlier turn.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_suspect: bool,
+    /// Whether it was down or not Ready before its stop, and before any change of a roll.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_unwell: bool,
     /// The last sign that its start advances, and when that was first seen.
     #[serde(skip)]
     pub advance: Option<(String, Timestamp)>,

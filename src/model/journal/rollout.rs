@@ -62,6 +62,14 @@ pub(crate) struct Ledger {
     /// The keys in which a restarted server differs from its baseline.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub other_keys: BTreeSet<String>,
+    /// What this run changes, for people.
+    pub change: Option<String>,
+    /// Why no client tests this change, once a pod has passed with it.
+    pub unwatched: Option<String>,
+    /// The number of features that the cluster had enabled when it last ran each patch level of its
+    /// series.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub features: BTreeMap<String, usize>,
 }
 
 /// The comparison of one restarted server with the settings that it should have.
@@ -91,6 +99,12 @@ pub(crate) struct Loaded {
     pub process: Option<Timestamp>,
     /// Its hash. `None` if the file has changed around that start.
     pub file: Option<String>,
+    /// Whether that hash is a guess, because the server was down when this object first saw it.
+    #[serde(default, rename = "isUnchecked", skip_serializing_if = "std::ops::Not::not")]
+    pub is_unchecked: bool,
+    /// The release that the node has last reported, unless it may have started with another since.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub release: Option<String>,
 }
 
 /// The last rollout that has reached all pods.
@@ -101,6 +115,9 @@ pub(crate) struct Ended {
     pub started_at: Timestamp,
     pub at: Timestamp,
     pub is_rollback: bool,
+    /// Why no client has tested its change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unwatched: Option<String>,
 }
 
 impl Hash for Rollout {
@@ -112,6 +129,8 @@ impl Hash for Rollout {
 impl Ledger {
     /// The stored hash of a file that comes from no ConfigMap that we can read.
     pub const UNSEEN_FILE: &str = "";
+    /// The same of a file of which we know only that it differs from the present one.
+    pub const OTHER_FILE: &str = "other";
 
     pub fn baseline(&self, rack: usize) -> Option<&BTreeSet<String>> {
         self.baselines.iter().find(|(pod, _)| pod.rack == rack).map(|(_, keys)| keys)
@@ -127,18 +146,34 @@ impl Ledger {
         self.baselines.clear();
         self.compared.clear();
         self.other_keys.clear();
+        self.change = None;
+        self.unwatched = None;
     }
 
-    /// Records the server of a pod, while its rack has the file with this hash. Returns the hash of
-    /// the file that the server has read, if that is known.
+    /// Whether no reconcile has recorded the pods yet.
+    pub fn is_new(&self) -> bool {
+        self.files.is_empty()
+    }
+
+    /// Whether the server of this pod has read the present file, or one that is unknown.
+    pub fn may_have_file(&self, name: &PodName) -> bool {
+        let Some(loaded) = self.loaded.get(name) else {
+            return false;
+        };
+
+        loaded.file.is_none() || loaded.file.as_ref() == self.files.get(name.rack)
+    }
+
+    /// Records the server of a pod, while its rack has the file with this hash.
     pub fn record_server(
         &mut self,
         name: &PodName,
         uid: &str,
         process: Option<Timestamp>,
         hash: &str,
-    ) -> Option<&String> {
-        // In the first reconcile, the pods are taken to run with the present file.
+    ) -> &mut Loaded {
+        // In the first reconcile, the pods are taken to run with the present file until that is checked.
+        let is_unchecked = self.is_new();
         let is_steady = self.files.get(name.rack).is_none_or(|last| last == hash);
         let loaded = self.loaded.entry(name.clone()).or_default();
 
@@ -149,7 +184,13 @@ impl Ledger {
 
         if loaded.pod != uid {
             // A new pod has the file that was there before and after its creation.
-            *loaded = Loaded { pod: uid.into(), process, file: is_steady.then(|| hash.into()) };
+            *loaded = Loaded {
+                pod: uid.into(),
+                process,
+                file: is_steady.then(|| hash.into()),
+                is_unchecked,
+                release: loaded.release.take(),
+            };
         } else if process.is_some() && loaded.process != process {
             // A server that starts again in its pod may read either file, depending on the mount.
             loaded.process = process;
@@ -158,6 +199,6 @@ impl Ledger {
             }
         }
 
-        loaded.file.as_ref()
+        loaded
     }
 }

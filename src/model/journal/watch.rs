@@ -48,6 +48,10 @@ pub(crate) struct Watch {
     /// The baseline: the traffic of each host before the first stop.
     pub before: Tally,
     pub before_at: Option<Timestamp>,
+    /// Whether the baseline is being counted although nodes have the change, because the clients have
+    /// come late, or a node was down before.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_late: bool,
     /// Whether only statements count as requests. The baseline decides, because a new release may
     /// bring that counter.
     pub counts_statements: bool,

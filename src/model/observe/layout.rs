@@ -65,6 +65,9 @@ pub(crate) struct Server {
     pub has_command: bool,
     /// The annotation by which the template changes with its settings.
     pub checksum: Option<String>,
+    /// The annotation `group0.dev/revision`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revision: Option<String>,
     pub stop_hook: Reading<StopHook>,
     pub user: User,
     /// Whether an init container changes the owner of files.

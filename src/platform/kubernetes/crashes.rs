@@ -22,6 +22,8 @@ use tokio::time::timeout;
 const LOG_LINES: i64 = 5000;
 /// A node that is still unresponsive this long after a crash counts as down anyway.
 const CRASH_SECONDS: i64 = 300;
+/// Little is logged once supervisord has given the server up.
+const LAST_LINES: i64 = 200;
 /// The kubelet of an unresponsive pod may not answer either.
 const LOG_MAX: Duration = Duration::from_secs(2);
 
@@ -58,7 +60,7 @@ fn may_have_crashed(view: &NodeView) -> bool {
     view.node.known().is_none() && (pod.state == PodState::Running || pod.state.has_crashed())
 }
 
-/// Returns the last recent crash. No status of the pod shows one under supervisord.
+/// Returns the last crash, if it is recent or final. No status of the pod shows one under supervisord.
 pub(crate) async fn crash(pods: &Api<Pod>, pod: &Pod, container: String) -> Option<Mishap> {
     if let Some((at, code)) = last_failure(pod, &container)
         && Timestamp::now().duration_since(at).as_secs() <= CRASH_SECONDS
@@ -71,17 +73,23 @@ pub(crate) async fn crash(pods: &Api<Pod>, pod: &Pod, container: String) -> Opti
     }
 
     let name = pod.metadata.name.as_deref()?;
-    let parameters = LogParams {
-        container: Some(container),
-        since_seconds: Some(CRASH_SECONDS),
-        tail_lines: Some(LOG_LINES),
-        timestamps: true,
-        ..LogParams::default()
+    let read = async |since_seconds, lines| {
+        let parameters = LogParams {
+            container: Some(container.clone()),
+            since_seconds,
+            tail_lines: Some(lines),
+            timestamps: true,
+            ..LogParams::default()
+        };
+
+        // Without the log no crash is proven. The node then only counts as unresponsive.
+        timeout(LOG_MAX, pods.logs(name, &parameters)).await.ok()?.ok()
     };
 
-    // Without the log no crash is proven. The node then only counts as unresponsive.
-    let Ok(Ok(text)) = timeout(LOG_MAX, pods.logs(name, &parameters)).await else { return None };
-    log::supervised_crash(&text)
+    match log::supervised_crash(&read(Some(CRASH_SECONDS), LOG_LINES).await?) {
+        Some(crash) => Some(crash),
+        None => log::final_crash(&read(None, LAST_LINES).await?),
+    }
 }
 
 /// Adds the error in the log of each pod that has failed in a roll.

@@ -2,7 +2,7 @@
 //! Service and its machine.
 
 use super::{
-    layout::{self, Rack, command::CommandLine, image},
+    layout::{self, Rack, USERS_REVISION, command::CommandLine, image},
     machine::{Machine, lacks_address},
     network::Names,
     network::Network,
@@ -42,9 +42,6 @@ use std::{net::IpAddr, sync::Arc};
 /// The annotation of a StatefulSet with which a person vouches that the network plugin gives a new
 /// pod its former IP.
 const STABLE_POD_IPS: &str = "group0.dev/stable-pod-ips";
-
-/// The annotation of a pod template that `status.completedRevision` repeats.
-const USERS_REVISION: &str = "group0.dev/revision";
 
 /// Returns the IP of a pod, unless its successor will have the same.
 fn changing_address(set: &StatefulSet, pod: &Pod) -> Option<IpAddr> {

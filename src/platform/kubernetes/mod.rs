@@ -34,6 +34,7 @@ pub(crate) mod observed;
 mod platform;
 mod pod;
 mod preconditions;
+pub(crate) mod presence;
 mod readiness;
 #[doc(hidden)]
 pub mod replacement;

@@ -136,34 +136,74 @@ pub async fn set_template(
 /// counts a real eviction against the budget even if these preconditions fail, and the budget takes
 /// two minutes to recover. If the dry run fails, the function returns without evicting the pod.
 pub async fn evict(pods: &Api<Pod>, name: &str, uid: &str, version: u64) -> Result<(), Failure> {
-    evict_within(pods, name, uid, version, None).await
+    PodStop { pods, name, uid, version, grace_period_seconds: None }.evict().await
 }
 
-/// The same with this grace period in place of the pod's own.
-pub(super) async fn evict_within(
-    pods: &Api<Pod>,
-    name: &str,
-    uid: &str,
-    version: u64,
-    grace_period_seconds: Option<i64>,
-) -> Result<(), Failure> {
-    let preconditions =
-        Preconditions { uid: Some(uid.into()), resource_version: Some(version.to_string()) };
-    // `Api::evict` of kube 5.0 loses its preconditions.
-    let eviction = Eviction {
-        metadata: ObjectMeta { name: Some(name.into()), ..ObjectMeta::default() },
-        delete_options: Some(DeleteOptions {
-            preconditions: Some(preconditions),
-            grace_period_seconds,
-            ..DeleteOptions::default()
-        }),
-    };
-    let ask = async |dry_run| {
+/// The stop of the pod with this UID and version.
+pub(super) struct PodStop<'a> {
+    pub pods: &'a Api<Pod>,
+    pub name: &'a str,
+    pub uid: &'a str,
+    pub version: u64,
+    /// It takes the place of the pod's own.
+    pub grace_period_seconds: Option<i64>,
+}
+
+impl PodStop<'_> {
+    /// See [`evict`].
+    pub async fn evict(&self) -> Result<(), Failure> {
+        self.ask(true).await.map_err(|error| Failure::Refused(api_error_text(&error)))?;
+        done(self.ask(false).await)
+    }
+
+    /// Stops a pod that is not Ready, and so counts for no budget. By default, a budget that is used
+    /// up holds even such a pod, and with it the cure. `RollingUpdate` would delete it.
+    ///
+    /// The API server asks the webhooks before the budget, so those still decide.
+    pub async fn evict_unready(&self) -> Result<(), Failure> {
+        match self.ask(false).await {
+            Err(error) if is_of_budget(&error) => self.delete().await,
+            outcome => done(outcome),
+        }
+    }
+
+    async fn ask(&self, dry_run: bool) -> Result<Value, Error> {
+        // `Api::evict` of kube 5.0 loses its preconditions.
+        let eviction = Eviction {
+            metadata: ObjectMeta { name: Some(self.name.into()), ..ObjectMeta::default() },
+            delete_options: Some(DeleteOptions {
+                preconditions: Some(Preconditions {
+                    uid: Some(self.uid.into()),
+                    resource_version: Some(self.version.to_string()),
+                }),
+                grace_period_seconds: self.grace_period_seconds,
+                ..DeleteOptions::default()
+            }),
+        };
+
         let parameters = PostParams { dry_run, ..PostParams::default() };
-        pods.create_subresource::<_, Value>("eviction", name, &parameters, &eviction).await
-    };
-    ask(true).await.map_err(|error| Failure::Refused(api_error_text(&error)))?;
-    done(ask(false).await)
+        self.pods.create_subresource("eviction", self.name, &parameters, &eviction).await
+    }
+
+    async fn delete(&self) -> Result<(), Failure> {
+        let parameters = DeleteParams {
+            preconditions: Some(kube::api::Preconditions {
+                uid: Some(self.uid.into()),
+                resource_version: Some(self.version.to_string()),
+            }),
+            grace_period_seconds: self.grace_period_seconds.and_then(|it| it.try_into().ok()),
+            ..DeleteParams::default()
+        };
+
+        done(self.pods.delete(self.name, &parameters).await)
+    }
+}
+
+fn is_of_budget(error: &Error) -> bool {
+    let Error::Api(status) = error else { return false };
+    let mut causes = status.details.iter().flat_map(|details| &details.causes);
+
+    causes.any(|cause| cause.reason == "DisruptionBudget")
 }
 
 /// Deletes the object with this UID. It is a success if the object is already gone.

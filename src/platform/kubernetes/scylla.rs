@@ -28,10 +28,11 @@ use crate::{
     },
     model::{
         act::Failure,
-        crd::{ClusterRef, Group0Upgrade, MAX_NODES, ScyllaAccess},
+        crd::{ClusterRef, Group0Upgrade, MAX_NODES, Phase, ScyllaAccess},
         guidance::Needs,
-        journal::{Action, MaintenanceTask},
+        journal::{Action, MaintenanceTask, Preparation},
         observe::{Copied, HostId, Hosting, Part, PodName, Reach, RemoteNode},
+        request::Risk,
     },
 };
 use kube::{Api, Client};
@@ -52,6 +53,18 @@ pub(super) fn lacks_a_member(nodes: &BTreeMap<PodName, NodeView>) -> bool {
     let answers = || nodes.values().filter_map(|view| view.node.known()).map(|node| &node.facts);
     let cluster = main_cluster(answers(), &BTreeSet::new());
     answers().filter(|facts| belongs(facts, &cluster)).count() < nodes.len()
+}
+
+/// Whether the operator has nothing to do for this object, and its cluster is healthy.
+fn is_calm(object: &Group0Upgrade) -> bool {
+    object.status.as_ref().is_some_and(|status| {
+        let is_healthy =
+            status.conditions.iter().any(|it| it.type_ == "Healthy" && it.status == "True");
+
+        is_healthy
+            && (status.phase == Phase::Complete || object.spec.dry_run)
+            && object.metadata.generation == Some(status.observed_generation)
+    })
 }
 
 /// The connection to the node in a pod.
@@ -140,6 +153,7 @@ impl Nodes {
 
         let views = self.followed.views(cached);
         self.focus.update(object, views.values().filter_map(|view| view.node.known()));
+        self.focus.notice_calm(is_calm(object) && !lacks_a_member(&views));
         views
     }
 
@@ -247,6 +261,26 @@ impl Nodes {
             Err(Failure::Running) => Ok(()),
             outcome => outcome,
         }
+    }
+
+    /// Sends the requests that come before the stop of a node, in the run with this ID.
+    pub async fn prepare(
+        &mut self,
+        node: &PodName,
+        action: &Action,
+        work: Preparation,
+        run_id: String,
+    ) -> Result<(), Failure> {
+        let access = self.access.clone().map_err(Failure::Refused)?;
+        let route = self.followed.get(node).map_err(Failure::Refused)?.way.route.clone();
+
+        let requests = async move {
+            let accept =
+                |risk: Risk| format!("add {}@{run_id} to spec.rollout.accept", risk.name());
+            access.take_snapshot(&route, &work, accept).await?;
+            access.await_hints(&route, &work, accept).await
+        };
+        self.job.follow(action, requests).await
     }
 
     /// Takes the measurements that a plan has asked for.

@@ -17,6 +17,7 @@ eviction.consistency: {needs: [], to: [ONE]}
 eviction.ignoreKeyspaces: {needs: [], to: [shop]}
 pacing.bakeSeconds: {needs: [], to: 1}
 pacing.minSecondsBetweenNodes: {needs: [], to: 1}
+rollout.revision: {needs: [], to: two, from: {rollout: {enabled: true}}}
 window.days: {needs: [], to: [Monday], from: &window {window: {start: "01:00", end: "02:00"}}}
 window.end: {needs: [], to: "03:00", from: *window}
 window.start: {needs: [], to: "00:00", from: *window}
@@ -65,5 +66,6 @@ recovery.mode: {needs: [approve], to: Automatic}
 recovery.replaceLostNodes: {needs: [approve], to: true, from: {recovery: {replaceLostNodes: false}}}
 recovery.skipRepair: {needs: [approve], to: true}
 rollout.accept: {needs: [approve], to: [crash@run], from: *rollout}
+rollout.requireClients: {needs: [approve], to: false, from: {rollout: {enabled: true, requireClients: true}}}
 rollout.snapshotOnlySystem: {needs: [approve], to: true, from: *rollout}
 rollout.watchSeconds: {needs: [approve], to: 14, from: *rollout}

@@ -42,6 +42,12 @@ class Forms(ThreeNodes):
         self.expect(2, "a broken value", "roll", "--set", "ldap_bind_passwd=broken", *hooks)
         self.expect(0, "restarts first", "roll", "--rollback", "--dry-run", *hooks)
 
+    def test_a_stop_hook_may_fail_on_a_server_that_has_ended(self):
+        stop = "systemctl is-active scylla-server && systemctl stop scylla-server"
+        hooks = [*self.yes, *self.hook("--stop", stop), *self.hook("--start", "systemctl reset-failed; systemctl start scylla-server")]
+        self.expect(2, "has failed", "roll", "--set", "ldap_bind_passwd=broken", "--return-within", "15s", *hooks)
+        self.expect(0, "rollback is complete", "roll", "--rollback", *hooks)
+
     def test_an_alias_finds_an_api_on_the_private_address_and_a_wait_floods_no_log(self):
         machine = self.machines[0]
         machine.run(f"echo 'api_address: {machine.address}' >/etc/scylla/scylla.yaml; systemctl restart scylla-server;"

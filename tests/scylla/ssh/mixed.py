@@ -29,3 +29,9 @@ class Mixed(Changed):
         self.start_on(*["6.1.5"] * 3)
         self.upgrade(2, "--accept lost-hints", "6.2.3", "--return-within", "6s", "--prepare", "for n in $(seq 9); do echo $n; sleep 1; done")
         self.upgrade(0, "Repair all data", "6.2.3", "--accept", "lost-hints", "--stop-after", "1")
+
+    def test_a_failed_request_names_itself_and_its_consent(self):
+        self.write("hook.py", 'served.scene["rest"]["POST /hinted_handoff/sync_point"] = {address: [{"status": 500, "body": {"message": "std::runtime_error"}}] * 2}')
+        self.start_on(*["6.1.5"] * 3)
+        self.assertIn("--accept lost-hints", self.upgrade(2, "the request to deliver its hints has failed", "6.2.3"))
+        self.upgrade(0, "Repair all data", "6.2.3", "--accept", "lost-hints", "--stop-after", "1")

@@ -55,6 +55,7 @@ pages! {
     "scylladb/hold",
     "scylladb/large",
     "scylladb/layouts",
+    "scylladb/leave",
     "scylladb/packages",
     "scylladb/rollout",
     "scylladb/statefulset",

@@ -39,6 +39,7 @@ fn ended(run_id: &str, recovery: &Recovery) -> Option<Run> {
         started_at: Time(recovery.frozen_at),
         ended_at: Time(ended_at),
         result: if is_withdrawn { "Withdrawn" } else { "Recovered" }.into(),
+        unwatched: None,
         approved_by: String::new(),
         overridden: Vec::new(),
         plan_hash: plan_hash(&recovery.plan),

@@ -15,7 +15,7 @@ use crate::{
         journal::{Action, Job, Journal, MaintenanceTask as Task, TurnStage},
         observe::PodName,
         plan::Plan,
-        request::Goal,
+        request::{Goal, Risk},
     },
 };
 
@@ -109,7 +109,13 @@ fn may_stop(observed: &Observation, plan: &Plan, job: &Job, node: &PodName) -> b
                 let is_on_gossip = observed
                     .answers()
                     .all(|it| matches!(it.facts.topology, Migration::NotYet | Migration::Absent));
-                job.snapshots.contains(&turn.host)
+                let serves = observed.answers().any(|answer| answer.facts.host_id == turn.host);
+                let does_without = plan.journal.maintenance.as_ref().is_some_and(|run| {
+                    let accepted = &run.request.accepted;
+                    accepted.contains(&Risk::NoSnapshot)
+                        || (!serves && accepted.contains(&Risk::NoRollback))
+                });
+                (job.snapshots.contains(&turn.host) || does_without)
                     && (!must_move
                         || (is_on_gossip && target.starts_on_gossip())
                         || observed.answers().all(|it| it.facts.topology == Migration::Raft))

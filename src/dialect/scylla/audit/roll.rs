@@ -52,7 +52,10 @@ pub(in crate::dialect::scylla) fn stop(
     let broken = [
         (!hosts.iter().all(is_open), "to stop a node that is down, has had its turn, or has none"),
         (!those(TurnStage::Failed).is_empty(), "to stop a node although another has failed"),
-        (!away.is_empty() && !hosts.is_subset(&away), "to stop a node before the last one is back"),
+        (
+            any_serves && !away.is_empty() && !hosts.is_subset(&away),
+            "to stop a node before the last one is back",
+        ),
         (
             any_serves
                 && away.is_empty()

@@ -7,7 +7,7 @@ use crate::{
         journal::{Action, Journal, MaintenanceTask as Task, TurnStage},
         observe::PodName,
         plan::Plan,
-        request::Target,
+        request::{Risk, Target},
     },
 };
 
@@ -33,9 +33,17 @@ pub(super) fn permits(
         [Action::Maintain { task: Task::RaiseLogins { .. }, .. }] => owes_repair(&plan.journal),
         [Action::Recreate { node, uid, .. }] => {
             let away = plan.journal.roll.iter().flat_map(|it| it.in_stage(TurnStage::Restarting));
-            away.map(|it| it.pod.as_ref()).eq([Some(uid)])
+            let away: Vec<_> = away.map(|turn| turn.pod.as_ref()).collect();
+            let serves = observed.nodes.get(node).is_some_and(|view| view.node.known().is_some());
+
+            let consent = format!("{}@{}", Risk::EarlierPatch.name(), before.run_id);
+            let may_go_back = spec.rollout.iter().any(|field| field.accept.contains(&consent));
+
+            away.contains(&Some(uid))
+                && (away.len() == 1 || !serves || is_repeated(before, uid))
                 && !owes_repair(before)
                 && may_get_image(observed, node, is_approved, is_reported)
+                && !is_too_late(observed, node, may_go_back)
         }
         _ => false,
     }
@@ -70,9 +78,36 @@ fn may_get_image(
     let Some(target) = target else {
         return !image.changes || (is_approved && is_reported);
     };
-    let is_older =
-        |name: &PodName| running(name).is_some_and(|it| it < target.release() && !target.is(it));
-    let is_last = is_older(node) && !observed.nodes.keys().any(|it| it != node && is_older(it));
-    let is_too_late = observed.nodes.keys().filter_map(running).all(|it| it > target.release());
-    !image.changes || (!is_too_late && (is_approved || !is_last))
+    let is_older = |release: Option<Release>| {
+        release.is_some_and(|release| release < target.release() && !target.is(release))
+    };
+
+    // Only the image tells the release of a node that is down.
+    let own = running(node).or_else(|| image.release.as_ref()?.parse().ok());
+    let is_last =
+        is_older(own) && !observed.nodes.keys().any(|it| it != node && is_older(running(it)));
+    !image.changes || is_approved || !is_last
+}
+
+fn is_repeated(before: &Journal, uid: &String) -> bool {
+    let mut away = before.roll.iter().flat_map(|roll| roll.in_stage(TurnStage::Restarting));
+    away.any(|turn| turn.pod.as_ref() == Some(uid))
+}
+
+/// Whether a serving pod would get an older release than all nodes run. Within their series, a
+/// person may permit that.
+fn is_too_late(observed: &Observation, node: &PodName, may_go_back: bool) -> bool {
+    let image = observed.reach.hosting.homes.get(node).map(|home| &home.image);
+    let next = image.filter(|image| image.changes).and_then(|image| image.next_release.as_ref());
+    let Some(target) = next.and_then(|release| release.parse::<Target>().ok()) else {
+        return false;
+    };
+
+    let is_later = |release: Release| {
+        release > target.release() && !(may_go_back && release.series() == target.series)
+    };
+    let mut releases = observed.answers().filter_map(|answer| answer.facts.version.parse().ok());
+
+    observed.nodes.get(node).is_some_and(|view| view.node.known().is_some())
+        && releases.all(is_later)
 }

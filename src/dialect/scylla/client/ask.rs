@@ -63,6 +63,8 @@ pub struct Session {
     user: String,
     /// The commit index of a node that was asked only about itself.
     pub(super) commit_index: Option<i64>,
+    /// The number of enabled features when the node's facts were last read.
+    pub(super) features: Option<usize>,
     /// The hosts that gossip knew when it was last read.
     pub(super) gossip: Vec<Endpoint>,
     /// When this very node was asked for that list. Only then are its heartbeats evidence.
@@ -111,6 +113,7 @@ impl Access {
             is_rest_matched: false,
             user,
             commit_index: None,
+            features: None,
             gossip: Vec::new(),
             heard_at: None,
             directory: Directory::default(),
@@ -251,6 +254,7 @@ impl Session {
             has_unnamed_joiner = results.has_read_failure(questions.len() - 1);
         }
         let facts = Facts::read_partly(&answers, unread).map_err(ReadFailure::Refused)?;
+        self.features = feature_count(&answers);
         let is_ambiguous = facts.schema == Migration::Recovery
             && facts.group.is_none()
             && facts.has_raft_only_for_schema()
@@ -280,6 +284,7 @@ impl Session {
         let (answers, unread) = self.sort(&questions, &results, FIRST_ROWS)?;
         let mut facts = Facts::read_partly(&answers, unread).map_err(ReadFailure::Refused)?;
         self.commit_index = facts.commit_index;
+        self.features = feature_count(&answers);
         forget_others(&mut facts);
         self.match_rest(Some(facts.host_id)).await;
         Ok(facts)
@@ -419,6 +424,14 @@ impl Session {
 fn odd(why: &str) -> Api {
     let complaint = format!("its REST API gives no usable answer: {}", shortened(why, 200));
     Api { complaint: Some(complaint), ..Api::default() }
+}
+
+fn feature_count(answers: &Answers) -> Option<usize> {
+    let rows = answers.get(&Table::ScyllaLocal)?;
+    let row =
+        rows.iter().find(|row| row.get("key").is_some_and(|key| key == "enabled_features"))?;
+
+    Some(row.get("value")?.as_str()?.split(',').count())
 }
 
 /// Keeps only what a node says of itself. In a large cluster, the lists of all members from all

@@ -38,16 +38,6 @@ impl Job {
             Action::Maintain { task: MaintenanceTask::VersionSchema, .. } => {
                 return access.change_schema(route, ANY_CHANGE).await;
             }
-            Action::Maintain { task: MaintenanceTask::Prepare(work), .. } => {
-                let (access, route, work) = (access.clone(), route.clone(), work.clone());
-                let prepare = async move {
-                    if work.snapshot {
-                        access.snapshot(&route, &work.tag, &work.keyspaces).await?;
-                    }
-                    access.deliver_hints(&route, &work.hinted).await
-                };
-                return self.follow(action, prepare).await;
-            }
             Action::RecoverDatabase { task, .. } => task,
             other => return Err(Failure::Refused(format!("ScyllaDB has no request to {other}"))),
         };

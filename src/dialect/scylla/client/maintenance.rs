@@ -9,7 +9,9 @@ use super::{
 };
 use crate::{
     dialect::scylla::placement::AUTH,
-    model::{act::Failure, observe::InEffect, text::cql_string},
+    model::{
+        act::Failure, journal::Preparation, observe::InEffect, request::Risk, text::cql_string,
+    },
 };
 use cassandra_protocol::consistency::Consistency;
 use hyper::Method;
@@ -31,7 +33,46 @@ fn failed(statement: &str) -> impl Fn(CqlFailure) -> Failure {
     move |why| Failure::Refused(format!("`{statement}` has failed: {why}"))
 }
 
+/// Adds to the failure of a request its name, and the consent that does without it.
+fn named(request: &str, consent: &str, failure: Failure) -> Failure {
+    let text = |why| format!("{request} has failed: {why}. Remove the cause, or {consent}");
+
+    match failure {
+        Failure::Refused(why) => Failure::Refused(text(why)),
+        Failure::Unknown(why) => Failure::Unknown(text(why)),
+        other => other,
+    }
+}
+
 impl Access {
+    /// Takes the snapshot of a preparation, if it has one. `accept` words the consent to a risk.
+    pub(crate) async fn take_snapshot(
+        &self,
+        route: &Route,
+        work: &Preparation,
+        accept: impl Fn(Risk) -> String,
+    ) -> Result<(), Failure> {
+        if !work.snapshot {
+            return Ok(());
+        }
+
+        let consent = format!("{} to go on without snapshots", accept(Risk::NoSnapshot));
+        let outcome = self.snapshot(route, &work.tag, &work.keyspaces).await;
+        outcome.map_err(|failure| named("the request for its snapshot", &consent, failure))
+    }
+
+    /// The same for the delivery of its hints.
+    pub(crate) async fn await_hints(
+        &self,
+        route: &Route,
+        work: &Preparation,
+        accept: impl Fn(Risk) -> String,
+    ) -> Result<(), Failure> {
+        let consent = format!("{}, and repair all data afterwards", accept(Risk::LostHints));
+        let outcome = self.deliver_hints(route, &work.hinted).await;
+        outcome.map_err(|failure| named("the request to deliver its hints", &consent, failure))
+    }
+
     async fn patient_session(&self, route: &Route) -> Result<Session, Failure> {
         let access = Self { limit: self.limit.max(SCHEMA_MAX), ..self.clone() };
         access.open(route).await.map_err(|why| Failure::Refused(format!("{route}: {why}")))
@@ -103,11 +144,7 @@ impl Access {
     }
 
     /// Waits until the node has sent all hints that it has now for these peers.
-    pub(crate) async fn deliver_hints(
-        &self,
-        route: &Route,
-        peers: &[IpAddr],
-    ) -> Result<(), Failure> {
+    async fn deliver_hints(&self, route: &Route, peers: &[IpAddr]) -> Result<(), Failure> {
         const SYNC_POINT: &str = "/hinted_handoff/sync_point";
         // The id has a position for each peer and shard, and must fit into a URL.
         for some in peers.chunks(4) {
@@ -133,7 +170,7 @@ impl Access {
 
     /// Takes a snapshot of these keyspaces, or else of all. It replaces one with this tag, which a kill may have
     /// left half done.
-    pub(crate) async fn snapshot(
+    async fn snapshot(
         &self,
         route: &Route,
         tag: &str,

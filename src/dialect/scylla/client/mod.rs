@@ -11,6 +11,7 @@ pub mod cql;
 pub(crate) mod directory;
 pub(crate) mod error;
 mod gossip;
+mod idle;
 pub(crate) mod job;
 mod json;
 mod maintenance;

@@ -3,6 +3,7 @@
 use super::{
     ask::{Access, Session, forget_others},
     directory::Directory,
+    idle::LastAnswer,
     route::Route,
     sample::DISKS_MAX,
 };
@@ -53,6 +54,9 @@ const POLL_REMOTE_EVERY: Duration = Duration::from_secs(5);
 /// The time between two samples of a node for the health of its cluster.
 const SAMPLE_EVERY: Duration = Duration::from_secs(10);
 
+/// A cluster that has been calm for this time gets [cheaper polls](super::idle).
+const IDLE_AFTER: Duration = Duration::from_mins(1);
+
 /// One more than the proof of life needs.
 const LISTENERS: usize = 3;
 
@@ -89,6 +93,7 @@ pub struct Focus {
     /// The nodes of a large cluster that report heartbeats. Only an approved run and a recovery have any.
     listeners: Arc<Mutex<Vec<Uuid>>>,
     directory: Directory,
+    calm_since: Arc<Mutex<Option<Instant>>>,
 }
 
 impl Focus {
@@ -130,6 +135,17 @@ impl Focus {
             || journal.is_some_and(Journal::rolls_out);
         *self.reader.lock().unwrap_or_else(PoisonError::into_inner) =
             is_needed.then(|| furthest.map(|node| node.facts.host_id).unwrap_or_default());
+    }
+
+    /// Records whether the cluster is healthy, and has no work.
+    pub(crate) fn notice_calm(&self, is_calm: bool) {
+        let mut since = self.calm_since.lock().unwrap_or_else(PoisonError::into_inner);
+        *since = is_calm.then(|| since.unwrap_or_else(Instant::now));
+    }
+
+    fn is_idle(&self) -> bool {
+        let since = *self.calm_since.lock().unwrap_or_else(PoisonError::into_inner);
+        since.is_some_and(|since| since.elapsed() >= IDLE_AFTER) && self.get().is_none()
     }
 
     fn listens(&self, host: Uuid) -> bool {
@@ -206,6 +222,8 @@ struct Poll {
     samples: Samples,
     /// When the last of these was taken.
     sampled: Option<Instant>,
+    /// Only the node of an idle cluster has one.
+    idle: Option<LastAnswer>,
 }
 
 impl StatusSource<ScyllaNode> for Poll {
@@ -213,7 +231,14 @@ impl StatusSource<ScyllaNode> for Poll {
 
     async fn ask(&mut self) -> Result<ScyllaNode, ReadFailure> {
         let _turn = self.shared.quiet.clone().read_owned().await;
+        if let Some(node) = self.confirm_idle().await {
+            return Ok(node);
+        }
+
         let answer = self.poll().await;
+        let is_idle = self.shared.focus.is_idle();
+        self.idle = answer.as_ref().ok().filter(|_| is_idle).and_then(LastAnswer::of);
+
         let refuses = !matches!(answer, Ok(_) | Err(ReadFailure::Other(_)));
         self.refuses.0.store(refuses, Ordering::Relaxed);
         answer
@@ -245,7 +270,16 @@ impl Poll {
             rehearsed: None,
             samples: Samples::default(),
             sampled: None,
+            idle: None,
         }
+    }
+
+    async fn confirm_idle(&mut self) -> Option<ScyllaNode> {
+        let last = self.idle.as_mut().filter(|_| self.shared.focus.is_idle())?;
+        let (session, _) = self.session.as_mut()?;
+
+        self.heartbeats = HeartbeatLog::default();
+        last.confirm(session).await
     }
 
     async fn poll(&mut self) -> Result<ScyllaNode, ReadFailure> {
@@ -407,7 +441,8 @@ impl Poll {
             return;
         }
         // A sample from before an outage of the node says nothing about its progress now.
-        let earlier = self.samples.vitals.take().filter(|_| age < Some(3 * SAMPLE_EVERY));
+        let has_answered = self.idle.is_some() || age < Some(3 * SAMPLE_EVERY);
+        let earlier = self.samples.vitals.take().filter(|_| has_answered);
         // Without a majority a barrier only waits, and fills the node's log.
         let is_up = |host| facts.members.iter().any(|it| it.host_id == Some(host) && it.up);
         let mut vitals =

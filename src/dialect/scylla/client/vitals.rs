@@ -61,6 +61,7 @@ impl Session {
             fence_version: cell(1, "fence_version").and_then(Value::as_i64),
             transition: cell(1, "transition_state").and_then(Value::as_str).map(kept),
             leader: api.leader,
+            features: self.features,
             down: (!facts.lacks_gossip).then(|| down.collect()),
             joiners: joiners.chain(facts.has_unnamed_joiner.then(Uuid::nil)).collect(),
             ..Vitals::default()

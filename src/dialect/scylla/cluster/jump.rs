@@ -151,7 +151,7 @@ impl Target {
         if self.release() < from {
             return Some(format!(
                 "{self} is older than {from}, which a node runs. `upgrade --rollback` undoes \
-                 an unfinished upgrade."
+                 an unfinished upgrade, or the last one within a series."
             ));
         }
         Some(match self.obstacle(from)? {

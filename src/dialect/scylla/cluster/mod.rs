@@ -9,6 +9,7 @@ pub(crate) mod answer;
 pub(crate) mod caveats;
 pub(crate) mod details;
 pub(crate) mod disks;
+pub(crate) mod downgrade;
 pub(crate) mod fact;
 pub mod facts;
 pub(crate) mod gossip_key;

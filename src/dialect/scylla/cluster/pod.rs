@@ -17,6 +17,12 @@ pub(crate) struct PodFacts {
     /// The release of the image that its successor gets, if that is another image.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_release: Option<String>,
+    /// The number of features that the cluster had enabled when it last ran that release.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub former_features: Option<usize>,
+    /// Why nobody gives it the changed template of its StatefulSet, which has `OnDelete`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub neglect: Option<String>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_own_seed: bool,
     /// Whether its StatefulSet is a plain one, and recreates it only while the pods before it are ready.

@@ -92,6 +92,9 @@ pub(crate) struct Vitals {
     pub changing: Fact<[BTreeSet<IpAddr>; 2]>,
     /// Whether it leads a repair of vnodes. Only the REST API tells.
     pub repairs: Fact<bool>,
+    /// The number of features that the cluster has enabled.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub features: Option<usize>,
 }
 
 /// The result of a read barrier. A time-out proves nothing, and leaves it unread.

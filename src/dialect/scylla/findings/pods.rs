@@ -7,6 +7,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::cluster::{
+        downgrade::Downgrade,
         gossip_key::{GossipKey, disables_raft},
         impediments,
         jump::Target,
@@ -40,6 +41,7 @@ impl Cluster<'_> {
         let bad = files.into_iter().filter_map(|(file, pods)| self.bad_file(file, pods));
         bad.chain(machines.iter().filter_map(|(name, members)| self.shared_machine(name, members)))
             .chain(self.bad_images())
+            .chain(self.neglected_pods())
             .chain(self.recovery_obstacles())
             .collect()
     }
@@ -106,35 +108,61 @@ impl Cluster<'_> {
             .then(|| ExplainedFinding::new(Code::RecoveryObstacle, faults.join(" ")).remedy(remedy))
     }
 
-    fn bad_images(&self) -> Vec<ExplainedFinding> {
-        let mut all = BTreeMap::<_, Vec<_>>::new();
+    fn neglected_pods(&self) -> Vec<ExplainedFinding> {
+        let mut by_cause = BTreeMap::<_, Vec<_>>::new();
         for (name, pod) in &self.survey.pods {
-            if let Some(why) =
-                pod.next_release.as_ref().and_then(|it| self.bad_release(it.parse().ok()?))
-            {
-                all.entry(why).or_default().push(name.clone());
+            if let (Some(why), Some(layout)) = (&pod.neglect, &pod.layout) {
+                by_cause.entry((&layout.set, why)).or_default().push(name.clone());
             }
         }
-        let remedy = "Correct the image in the StatefulSet and its source. A pod that runs needs no restart.";
-        all.into_iter()
-            .map(|(why, pods)| {
-                named(Code::BadConfiguration, pods, why).remedy(remedy).cured_by(Cure::Stop)
-            })
-            .collect()
+
+        let remedy = "Let a Group0Upgrade with spec.rollout finish the change. Or revert it, or go \
+                      back to RollingUpdate: `group0-operator explain scylladb/leave` has the steps.";
+        let finding = |((set, why), pods)| {
+            let message = format!(
+                "The pod is outdated, and gets its change unchecked whenever it is deleted. The \
+                 StatefulSet {set} has OnDelete, and {why}."
+            );
+            named(Code::RunHalted, pods, message).remedy(remedy)
+        };
+        by_cause.into_iter().map(finding).collect()
     }
 
-    fn bad_release(&self, next: Target) -> Option<String> {
+    fn bad_images(&self) -> Vec<ExplainedFinding> {
+        let mut by_fault = BTreeMap::<_, Vec<_>>::new();
+        for (name, pod) in &self.survey.pods {
+            if let Some(fault) = self.bad_release(pod) {
+                by_fault.entry(fault).or_default().push(name.clone());
+            }
+        }
+
+        let remedy = "Correct the image in the StatefulSet and its source. A pod that runs needs no restart.";
+        let finding = |((why, may_allow), pods)| {
+            let cure = if may_allow { Cure::Stop } else { Cure::Other };
+            named(Code::BadConfiguration, pods, why).remedy(remedy).cured_by(cure)
+        };
+        by_fault.into_iter().map(finding).collect()
+    }
+
+    /// Says why the next image of this pod is bad, and whether `--allow` passes that.
+    fn bad_release(&self, pod: &PodFacts) -> Option<(String, bool)> {
+        let next: Target = pod.next_release.as_ref()?.parse().ok()?;
         let oldest: Release = self.facts().filter_map(|it| it.version.parse().ok()).min()?;
-        let why = if next.series < oldest.series() {
-            format!("It is too late for that: all nodes run {oldest} or later.")
-        } else if let Some(it) = next.obstacle(oldest).filter(|it| it.releases.is_some()) {
-            it.text
+        let image = format!("The pod template has an image of {next}");
+
+        if let Some(downgrade) = Downgrade::of(next, oldest, pod.former_features, self.view) {
+            let cause = downgrade.cause(next, oldest);
+            return Some((format!("{image}, and {cause}."), downgrade.is_open_to_consent()));
+        }
+
+        let why = if let Some(obstacle) = next.obstacle(oldest).filter(|it| it.releases.is_some()) {
+            obstacle.text
         } else if !next.starts_on_gossip() && self.reference.is_on_gossip() {
             "That release does not start while the topology is on gossip.".into()
         } else {
             return None;
         };
-        Some(format!("The pod template has an image of {next}. {why}"))
+        Some((format!("{image}. {why}"), true))
     }
 
     fn bad_file(&self, file: &NextFile, mut pods: Vec<String>) -> Option<ExplainedFinding> {

@@ -16,6 +16,7 @@ use super::{
     },
     findings::finding::ExplainedFinding,
     node::{NodeView, Observation, PlanInput, ScyllaNode},
+    observation::answers,
     protection::{self, Clients, Setup},
     recovery::steps::StepKind,
 };
@@ -23,7 +24,8 @@ use crate::model::{
     blocker::Blocker,
     crd::{NodeRaft, Protection, Run},
     finding::{Code, Severity},
-    journal::{DatabaseRecovery, TurnStage},
+    guidance::RolloutPod,
+    journal::{DatabaseRecovery, Turn, TurnStage},
     observe::{NodeFacts, Part, PodName},
     plan::Plan,
     quorum::Quorum,
@@ -31,7 +33,7 @@ use crate::model::{
     runbook::Deployment,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The characters of a plan's hash that name it in the history.
 const PLAN_NAME_CHARS: usize = 8;
@@ -50,7 +52,8 @@ pub(super) fn report(plan: &Plan, observed: &Observation) -> ClusterReport {
             .map(|it| it.turns.len() - it.in_stage(TurnStage::Done).count());
         open.map_or(0, |it| observed.nodes.len().saturating_sub(it))
     } else {
-        observed.answers().filter(|node| is_final(node)).count()
+        let cluster = main_cluster(observed.answers().map(|it| &it.facts), &plan.journal.own_hosts);
+        observed.answers().filter(|node| belongs(&node.facts, &cluster) && is_final(node)).count()
     };
     ClusterReport {
         release: ends
@@ -84,7 +87,7 @@ fn page(plan: &Plan, observed: &Observation) -> Option<&'static str> {
 }
 
 /// A voter that the operator cannot read counts if a node sees it up.
-fn has_quorum(plan: &Plan, observed: &Observation) -> Option<bool> {
+pub(super) fn has_quorum(plan: &Plan, observed: &Observation) -> Option<bool> {
     let all = || observed.all_answers().map(|node| &node.facts);
     let cluster = main_cluster(all(), &plan.journal.own_hosts);
     let own = observed.all_answers().filter(|it| belongs(&it.facts, &cluster));
@@ -101,27 +104,36 @@ fn has_quorum(plan: &Plan, observed: &Observation) -> Option<bool> {
     View::of(&survey)?.quorum().map(Quorum::is_majority)
 }
 
-/// Returns the state of a pod in the roll, until the move begins.
-fn in_roll(plan: &Plan, pod: &PodName) -> Option<&'static str> {
+/// Returns the turn of a pod in the roll, until the move begins.
+fn in_roll<'a>(plan: &'a Plan, pod: &PodName) -> Option<&'a Turn> {
     let journal = &plan.journal;
     let roll = journal.roll.as_ref().filter(|_| {
         journal.rolls_out() || journal.point_of_no_return_at.or(journal.cancelled_at).is_none()
     })?;
-    Some(match roll.turns.iter().find(|it| it.node == pod.name)?.stage {
+    roll.turns.iter().find(|turn| turn.node == pod.name)
+}
+
+const fn step_in_roll(turn: &Turn) -> &'static str {
+    match turn.stage {
         TurnStage::Waiting | TurnStage::Prepared => "awaiting restart",
+        TurnStage::Restarting if turn.back_at.is_some() => "on trial",
         TurnStage::Restarting => "restarting",
         TurnStage::Done => "restarted",
         TurnStage::Failed => "failed",
-    })
+    }
 }
 
-fn node(view: &NodeView, in_roll: Option<&str>) -> NodeReport {
+fn node(view: &NodeView, turn: Option<&Turn>) -> NodeReport {
     let node = view.node.known();
-    let in_roll = in_roll.filter(|it| node.is_some() || matches!(*it, "restarting" | "failed"));
-    let step = in_roll.map(str::to_owned).or(node.map(step)).or(view.pod_step().map(str::to_owned));
+    let turn = turn.filter(|turn| {
+        node.is_some() || matches!(turn.stage, TurnStage::Restarting | TurnStage::Failed)
+    });
+
+    let in_roll = turn.map(|turn| step_in_roll(turn).to_owned());
+    let step = in_roll.or(node.map(step)).or(view.pod_step().map(str::to_owned));
     NodeReport {
         step: step.unwrap_or_else(|| "unreachable".into()),
-        since: None,
+        since: turn.and_then(|turn| turn.back_at.or(turn.requested_at)),
         pod: view.pod.known().cloned(),
         answer: node.map(answer),
     }
@@ -194,6 +206,7 @@ fn ended(run_id: &str, recovery: &DatabaseRecovery) -> Option<Run> {
         started_at: Time(recovery.began_at),
         ended_at: Time(recovery.ended_at?),
         result: "Recovered".into(),
+        unwatched: None,
         approved_by: String::new(),
         overridden: Vec::new(),
         plan_hash: recovery.plan_hash.clone(),
@@ -201,6 +214,25 @@ fn ended(run_id: &str, recovery: &DatabaseRecovery) -> Option<Run> {
         schema_changes_off_millis: None,
         waiting_for_proof_millis: None,
     })
+}
+
+/// Returns the release and the readiness of each pod, if the object has `spec.rollout`.
+pub(super) fn pods(input: &PlanInput<'_>) -> BTreeMap<PodName, RolloutPod> {
+    let mut pods = BTreeMap::new();
+    if input.spec.enabled_rollout().is_none() {
+        return pods;
+    }
+
+    for (name, home) in &input.observed.reach.hosting.homes {
+        let release = answers::running_release(input, name).map(|release| release.to_string());
+
+        // The check leaves our own gate out.
+        let is_held = home.is_admitted == Some(false);
+        let is_ready = home.check.as_ref().map(|check| check.is_ok() && !is_held);
+        pods.insert(name.clone(), RolloutPod { release, is_ready });
+    }
+
+    pods
 }
 
 /// Says what `spec.rollout` guards.

@@ -2,7 +2,7 @@
 //! [`follow`] and [`next`] for each reading, and [`begin`] before each stop.
 //!
 //! A request to stop names the process that it means, so a late or a repeated one hits no other. No
-//! further node stops until that process has a successor.
+//! further node that serves stops until that process has a successor.
 
 pub(super) mod diff;
 pub(crate) mod ending;
@@ -67,6 +67,12 @@ pub(crate) fn unstopped(roll: &Roll, view: &View<'_>) -> Batch {
     roll.in_stage(TurnStage::Restarting).filter(is_due).map(|turn| turn.host).collect()
 }
 
+/// Whether the next stop is that of nodes that do not serve anyway.
+pub(crate) fn cures_node_that_is_down(view: &View<'_>, options: &RollOptions) -> bool {
+    let hosts = &options.stranded;
+    !hosts.is_empty() && hosts.iter().all(|host| process(view, *host).is_none())
+}
+
 pub(crate) fn next(roll: &Roll, view: &View<'_>, options: &RollOptions) -> Next {
     if roll.has(TurnStage::Failed) {
         return Next::Failed;
@@ -78,14 +84,17 @@ pub(crate) fn next(roll: &Roll, view: &View<'_>, options: &RollOptions) -> Next 
     let away = roll.hosts_in(TurnStage::Restarting);
     if !away.is_empty() {
         let again = unstopped(roll, view);
-        if again.is_empty() {
-            return Next::Wait;
+        if !again.is_empty() {
+            return match Chooser::new(roll, view, options).permit(&away) {
+                Ok(()) => Next::Stop(again),
+                Err(objections) => Next::Refused(objections),
+            };
         }
 
-        return match Chooser::new(roll, view, options).permit(&away) {
-            Ok(()) => Next::Stop(again),
-            Err(objections) => Next::Refused(objections),
-        };
+        // The last node may need the vote of another that is down, so that one need not wait.
+        if !cures_node_that_is_down(view, options) {
+            return Next::Wait;
+        }
     }
 
     let batch = match Chooser::new(roll, view, options).batch() {

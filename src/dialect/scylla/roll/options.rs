@@ -86,6 +86,8 @@ pub(crate) struct RollOptions {
 /// The hosts that go before others in a new order. Each field counts more than the next.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Preference {
+    /// Those whose pod is not Ready, in their order. The change may be their cure.
+    pub unready: Vec<Uuid>,
     /// Those of the data centre to which the run is limited.
     pub inside: BTreeSet<Uuid>,
     /// Those with an earlier form of the change. A bad change does no new harm there.

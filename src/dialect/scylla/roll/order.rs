@@ -1,5 +1,5 @@
 //! Chooses the nodes that stop next: rack after rack, with the leader of group 0 last, because its
-//! stop costs an election. A node that has failed goes first, and an approved order holds.
+//! stop costs an election. A node that is unready or has failed goes first, and an approved order holds.
 //! Otherwise the first node is one with clients.
 
 use super::{
@@ -30,6 +30,7 @@ use uuid::Uuid;
 /// The place of a node in the order. Each field counts more than the next, and `false` goes first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
+    unready_position: usize,
     has_not_failed: bool,
     approved_position: usize,
     is_outside_limit: bool,
@@ -47,7 +48,7 @@ pub(crate) fn upcoming<'a>(
     view: &'a View<'_>,
     options: &RollOptions,
 ) -> Vec<&'a Member> {
-    let Preference { inside, stale, first, busy } = &options.preference;
+    let Preference { unready, inside, stale, first, busy } = &options.preference;
 
     let open = roll.turns.iter().filter(|turn| turn.stage != TurnStage::Done);
     let mut left: Vec<_> = open.filter_map(|turn| Some((turn, view.member(turn.host)?))).collect();
@@ -57,6 +58,7 @@ pub(crate) fn upcoming<'a>(
     let busy_data_centers: BTreeSet<_> =
         busy.iter().filter_map(|host| Some(&view.member(*host)?.data_center)).collect();
     let rank = |turn: &Turn, member: &Member, canary: Option<Uuid>| Rank {
+        unready_position: unready.iter().take_while(|host| **host != turn.host).count(),
         has_not_failed: !turn.is_suspect,
         approved_position: options.order.iter().take_while(|host| **host != turn.host).count(),
         is_outside_limit: !inside.contains(&turn.host),
@@ -214,8 +216,8 @@ impl<'a> Chooser<'a> {
                 None => String::new(),
             };
             let message = format!(
-                "{} belongs to the roll, and cannot be read{cause}. Bring it back: a roll starts \
-                 no node that is down.",
+                "{} belongs to the roll, and cannot be read{cause}. Bring it back: no other \
+                 node stops before that.",
                 turn.node
             );
             ruling.object(Ground::Unhealthy, message);

@@ -1,11 +1,11 @@
 //! Counts the clients before the first stop.
 
 use super::{
-    errors::{CLEAR, any, is_of_statement},
+    errors::{CLEAR, HARMFUL, any, is_of_statement},
     sample::{Count, Pace, Role, Sum},
-    share::real,
+    share::{real, to_millionths},
 };
-use crate::model::journal::watch::{Tally, Trial, Verdict, Watch};
+use crate::model::journal::watch::{Harm, Tally, Trial, Verdict, Watch};
 
 /// The requests of a baseline without errors, and of one with some.
 const REQUESTS: [u64; 2] = [300, 2_000];
@@ -36,11 +36,47 @@ pub(super) fn add(
     } else {
         pace.unit().min(super::COUNT_FOR[1])
     };
-    if trial.counted_at.duration_since(trial.began_at) >= time {
-        Verdict::Pass
-    } else {
-        Verdict::Wait("their requests are counted before the first change".into())
+
+    // The errors of a node that has just started may fade, as those of a cold cache do.
+    let early_harm = early_harm(watch, count, nodes);
+    let time = if early_harm.is_some() { time.max(pace.unit() * 4) } else { time };
+    if trial.counted_at.duration_since(trial.began_at) < time {
+        return Verdict::Wait("their requests are counted before the next change".into());
     }
+
+    let Some((text, harm)) = early_harm else {
+        return Verdict::Pass;
+    };
+    watch.seen = Some(harm);
+    Verdict::Fail(text)
+}
+
+/// Finds a node that has the change already, and clearly more errors than the untouched ones.
+fn early_harm(watch: &Watch, count: &Tally, nodes: &[Count<'_>]) -> Option<(String, Harm)> {
+    let with_role = |role: Role| nodes.iter().filter(move |node| node.role == role);
+    let untouched = Sum::of(with_role(Role::Untouched).filter_map(|node| count.get(&node.host)));
+    let usual = untouched.failed(any);
+    if usual.whole == 0.0 || !watch.accepted.errors.is_empty() {
+        return None;
+    }
+
+    with_role(Role::Changed).find_map(|node| {
+        let own = Sum::of(count.get(&node.host));
+        let failed = own.failed(any);
+        if failed.ratio() < usual.ratio() + HARMFUL || failed.evidence_above(usual) < CLEAR {
+            return None;
+        }
+
+        let text = format!(
+            "{} has the change, and its clients get more errors: {failed} have failed; on the \
+             untouched nodes, {usual}",
+            node.name
+        );
+        let share = |(kind, count): (&&str, &f64)| {
+            ((*kind).to_owned(), to_millionths(count / own.requests))
+        };
+        Some((text, Harm { errors: own.errors.iter().map(share).collect(), ..Harm::default() }))
+    })
 }
 
 /// A node that has the change already may suffer from it. It gets the share of errors of the untouched nodes.

@@ -42,6 +42,17 @@ impl Watch {
         self.before.values().any(|it| it.requests > 0)
     }
 
+    /// Whether the count of the baseline has ended without any request.
+    pub fn has_empty_baseline(&self) -> bool {
+        let has_passed = self.trial.as_ref().is_some_and(|trial| trial.verdict == Verdict::Pass);
+        has_passed && !self.has_baseline()
+    }
+
+    /// Whether clients have used a changed node, and nobody has waived their verdict.
+    pub fn has_tested(&self) -> bool {
+        !self.proven.is_empty() && self.accepted.unjudged.is_empty()
+    }
+
     /// Tolerates the harm of the last halt from now on, but no more.
     pub fn accept(&mut self) {
         self.accepted.include(self.seen.take().unwrap_or_default());

@@ -173,6 +173,16 @@ fn lasting_errors_halt_wherever_they_show() {
 }
 
 #[test]
+fn a_change_that_cures_errors_halts_nothing() {
+    expect(None, |of, at| (500.0, 0.0, when(of >= at.changed, 1.0)));
+    expect(None, |of, at| (20.0, 0.0, when(of >= at.changed, 0.3)));
+    // The clients of the untouched nodes repeat each failed request.
+    expect(None, |of, at| {
+        (100.0 + when(of >= at.changed, 900.0), 0.0, when(of >= at.changed, 0.9))
+    });
+}
+
+#[test]
 fn few_requests_and_heartbeats_prove_nothing() {
     expect(Some((1, "more errors")), |of, at| (0.5, when(of < at.changed, 0.05), 0.0));
     expect(Some((4, "more errors")), |of, at| {

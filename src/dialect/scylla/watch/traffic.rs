@@ -1,7 +1,8 @@
 //! Notices clients that stay away. They cause no error on any server.
 
 use super::{
-    sample::{Place, Reading, Role, Sample, Sign, Subject},
+    errors::any,
+    sample::{Pair, Place, Reading, Role, Sample, Sign, Subject, Sum},
     share::{Share, of_millionths, real, to_millionths},
 };
 use crate::model::journal::watch::{Group, Harm};
@@ -17,6 +18,8 @@ const OF_FINISHED_NODE: f64 = 0.3;
 const OF_CHANGED_NODES: f64 = 0.5;
 /// The least part of its quietest traffic that a data centre must have.
 const OF_DATA_CENTER: f64 = 0.2;
+/// From this share of failed requests on, their repetitions distort the traffic.
+const AILING: f64 = 0.25;
 /// Fewer requests do not show that clients are back.
 const REQUESTS_MIN: f64 = 10.0;
 /// The evidence for a difference. It is high, because each node is compared with the same baseline many times.
@@ -29,6 +32,15 @@ struct Kept {
     evidence: f64,
     /// Its share of its data centre, now and before.
     shares: Option<[Share; 2]>,
+}
+
+impl Pair<'_> {
+    /// Whether many requests failed before, and no fewer succeed now. Clients repeat failed requests, so a cured node
+    /// gets fewer than its peers.
+    fn is_cured(&self) -> bool {
+        let successes = |sum: &Sum<'_>| sum.per_minute * (1.0 - sum.failed(any).ratio());
+        self.before.failed(any).ratio() >= AILING && successes(&self.now) >= successes(&self.before)
+    }
 }
 
 impl Sample<'_> {
@@ -82,7 +94,7 @@ impl Sample<'_> {
         let least =
             accepted.kept.get(place).map_or(least, |it| least.min(of_millionths(*it) / 2.0));
         let count = subject.own.now.requests;
-        if part >= least || evidence < CLEAR {
+        if part >= least || evidence < CLEAR || subject.own.is_cured() {
             // A low share without enough evidence may be the noise of a small baseline.
             let needed = REQUESTS_MIN * if part < least { 5.0 } else { 1.0 };
             return if count >= needed { Reading::Sound } else { Reading::Thin };

@@ -37,6 +37,10 @@ use k8s_openapi::api::{
 use kube::{Client, ResourceExt as _};
 use server::NO_TEMPLATE;
 
+/// The annotation of a pod template that `spec.rollout.revision` awaits, and that
+/// `status.completedRevision` repeats.
+pub(super) const USERS_REVISION: &str = "group0.dev/revision";
+
 /// The annotation of a StatefulSet with which a person vouches that no stop decommissions a node.
 const SAFE_STOP_HOOK: &str = "group0.dev/safe-stop-hook";
 
@@ -143,6 +147,7 @@ impl<'a> Rack<'a> {
             image,
             arguments: CommandLine::of(server).arguments(),
             has_command: server.command.is_some(),
+            revision: annotations.get(USERS_REVISION).cloned(),
             checksum: annotations.into_keys().find(|key| key.contains("checksum")),
             stop_hook: if is_vouched {
                 Ok(StopHook::Harmless)

@@ -14,8 +14,9 @@ use crate::{
         homes::{self, Surroundings},
         network::Network,
         observed::Cached,
+        pod,
         replacement::{Replacement, announce},
-        requests,
+        requests::{self, PodStop},
         scylla::lacks_a_member,
         settings::SharedFile,
     },
@@ -97,9 +98,19 @@ impl KubernetesPlatform {
 
         let spec = pod.as_ref().and_then(|pod| pod.spec.as_ref());
         let own_seconds = spec.and_then(|spec| spec.termination_grace_period_seconds);
-        let seconds = own_seconds.max(Some(DRAIN_SECONDS));
+        let stop = PodStop {
+            pods: &self.pods(),
+            name: &node.name,
+            uid,
+            version,
+            grace_period_seconds: own_seconds.max(Some(DRAIN_SECONDS)),
+        };
 
-        requests::evict_within(&self.pods(), &node.name, uid, version, seconds).await
+        let is_unready = pod.as_ref().is_some_and(|pod| {
+            pod::version(pod.metadata.resource_version.as_ref()) == version
+                && !pod::has_condition(pod, "Ready")
+        });
+        if is_unready { stop.evict_unready().await } else { stop.evict().await }
     }
 
     /// Sets a key for the next start of this node, or removes it.

@@ -379,6 +379,9 @@ impl Platform for KubernetesPlatform {
             Action::Maintain { node, task: MaintenanceTask::Admit { uid } } => {
                 requests::admit(&pods, &node.name, uid).await
             }
+            Action::Maintain { node, task: MaintenanceTask::Prepare(work) } => {
+                self.scylla.prepare(node, action, (**work).clone(), order.run_id.clone()).await
+            }
             Action::Backup { node } => self.back_up(node, &order.run_id).await,
             Action::Replace { node, uid } => self.replace(node, uid).await,
             Action::RecoverDatabase { node, task: DatabaseTask::RestartPod { uid } } => {

@@ -153,8 +153,12 @@ impl Webhook {
         // time.
         loop {
             let page = self.ledger.read().await?;
-            let stops =
-                Stops { began: reading.began, deleted: &reading.deleted, grants: &page.grants };
+            let stops = Stops {
+                began: reading.began,
+                deleted: &reading.deleted,
+                uids: &reading.uids,
+                grants: &page.grants,
+            };
             let Some(grant) = eviction.judge(&view, &stops)? else {
                 return Ok(());
             };

@@ -24,7 +24,7 @@ use crate::{
     model::{
         crd::{ClusterRef, Group0Upgrade},
         error::api_error_text,
-        observe::HostId,
+        observe::{HostId, Layout},
     },
     platform::kubernetes::{
         credentials::Stored,
@@ -63,6 +63,7 @@ pub(super) struct Reading {
     pub placement: Result<Arc<Placement>, String>,
     /// The pods that are being deleted.
     pub deleted: BTreeSet<String>,
+    pub uids: BTreeMap<String, String>,
 }
 
 impl Reading {
@@ -177,7 +178,16 @@ impl Reader {
         };
 
         survey.pods = pod_facts(client, namespace, cluster, &pods).await?;
-        Ok(Reading { began, survey, placement, deleted })
+
+        // A rollout judges the image itself, and gives it to a pod only in its turn.
+        if object.spec.enabled_rollout().is_some() && !object.spec.dry_run {
+            for facts in survey.pods.values_mut() {
+                facts.next_release.take_if(|_| !facts.layout.iter().any(Layout::is_managed));
+            }
+        }
+
+        let uids = pods.iter().filter_map(|pod| Some((pod.name_any(), pod.uid()?))).collect();
+        Ok(Reading { began, survey, placement, deleted, uids })
     }
 }
 

@@ -46,6 +46,8 @@ pub(super) struct Restart {
     /// Runs while the server is stopped.
     pub install: Option<String>,
     pub needs_clean_stop: bool,
+    /// Whether the node does not serve, so that the user's stop may find no server.
+    pub is_down: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -57,6 +59,14 @@ pub(super) struct Host<'a> {
 
 fn lacking(option: &str) -> Failure {
     Failure::Refused(format!("there is no route to its machine: add --ssh, or give {option}"))
+}
+
+fn needs_server(failure: &Failure) -> Failure {
+    Failure::Refused(format!(
+        "{}. The node was down before. If your --restart needs a server that runs, give --stop and \
+         --start in its place",
+        failure.reason()
+    ))
 }
 
 impl<'a> Host<'a> {
@@ -284,11 +294,15 @@ impl<'a> Host<'a> {
         let install = order.install.as_deref();
         match (self.hooks, install) {
             (Hooks { restart: Some(command), .. }, None) => {
-                self.hooks.act(&mut lasting(command, self.route)).await
+                let outcome = self.hooks.act(&mut lasting(command, self.route)).await;
+                outcome
+                    .map_err(|failure| if order.is_down { needs_server(&failure) } else { failure })
             }
             (Hooks { stop: Some(stop), start: Some(start), .. }, _) => {
+                let state = if order.is_down && !self.may_run().await { "down" } else { "" };
                 let mut all = shell(include_str!("restart-by-hooks.sh"), self.route);
-                self.hooks.act(all.args(["sh", stop, install.unwrap_or_default(), start])).await
+                all.args(["sh", stop, install.unwrap_or_default(), start, state]);
+                self.hooks.act(&mut all).await
             }
             _ if self
                 .manager()
@@ -300,6 +314,16 @@ impl<'a> Host<'a> {
             }
             _ => Err(Failure::Refused(self.explained(ENDED).await.unwrap_or_else(|| ENDED.into()))),
         }
+    }
+
+    /// A server that starts does not serve yet, and only the user's `--is-running` shows it.
+    async fn may_run(self) -> bool {
+        let Some(command) = &self.hooks.is_running else {
+            return false;
+        };
+
+        let outcome = hooks::captured(&mut shell(command, self.route)).await;
+        !matches!(outcome, Ok((_, Some(1 | 3))))
     }
 
     /// A replacement wipes a disk or orders a machine, so it is never built in.

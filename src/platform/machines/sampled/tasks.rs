@@ -7,7 +7,7 @@ use crate::{
         act::Failure,
         journal::{Action, MaintenanceTask as Task, Preparation},
         observe::PodName,
-        request::Changes,
+        request::{Changes, Risk},
     },
     platform::machines::{
         file,
@@ -22,6 +22,18 @@ impl<R: Reader> Sampled<R> {
         node.and_then(|it| self.reading.routes.get(it))
             .cloned()
             .ok_or_else(|| Failure::Refused("the node has no address".into()))
+    }
+
+    /// Whether the plan restarts this node although it does not serve.
+    fn is_down(&self, node: &PodName) -> bool {
+        let journal = self.object.status.as_ref().and_then(|status| status.journal.as_ref());
+        let host = journal.and_then(|journal| journal.nodes.get(node)?.host);
+        let turns = journal.and_then(|journal| journal.roll.as_ref()).map(|roll| &roll.turns);
+
+        turns.into_iter().flatten().any(|turn| {
+            let is_meant = turn.node == node.name || host.is_some_and(|host| host.0 == turn.host);
+            is_meant && turn.process.is_none()
+        })
     }
 
     pub(super) async fn carry_out(&mut self, action: &Action) -> Result<(), Failure> {
@@ -76,18 +88,24 @@ impl<R: Reader> Sampled<R> {
                 .map_err(Failure::Refused)?,
             None => {}
         }
-        if work.snapshot {
-            timeout(limit, self.channels.access.snapshot(route, &work.tag, &work.keyspaces))
-                .await
-                .map_err(|_| slow("its snapshot"))??;
-        }
+
+        let access = &self.channels.access;
+        let accept = |risk: Risk| format!("add --accept {}", risk.name());
+        let slow_snapshot = "its snapshot takes longer than --return-within. Raise that, or add \
+                             --accept no-snapshot to go on without snapshots";
+        timeout(limit, access.take_snapshot(route, work, accept))
+            .await
+            .map_err(|_| Failure::Refused(slow_snapshot.into()))??;
+
         if !work.hinted.is_empty() {
             self.channels.events.say(format!("wait until {route} has delivered its hints"));
-            let stuck = "it has not delivered its hints within --return-within. To go on without them, add --accept lost-hints, and repair all data afterwards";
-            timeout(limit, self.channels.access.deliver_hints(route, &work.hinted))
+            let stuck = "it has not delivered its hints within --return-within. To go on without \
+                         them, add --accept lost-hints, and repair all data afterwards";
+            timeout(limit, access.await_hints(route, work, accept))
                 .await
                 .map_err(|_| Failure::Refused(stuck.into()))??;
         }
+
         Ok(())
     }
 
@@ -133,6 +151,7 @@ impl<R: Reader> Sampled<R> {
                         precondition,
                         install: install.clone(),
                         needs_clean_stop: *needs_clean_stop,
+                        is_down: self.is_down(&node),
                     };
                     let restart = async move {
                         let host = Host { access: &access, hooks: &hooks, route: &route };

@@ -40,10 +40,19 @@ pub(crate) fn are_watched(active: ActiveRoll<'_>) -> bool {
     }
 
     if has_begun(active) {
-        active.job.watch.has_baseline()
+        active.job.watch.has_baseline() || is_baseline_late(active)
     } else {
         active.context.run.clients == ClientPresence::Present
     }
+}
+
+/// Whether the counts go into the baseline although the roll has begun. The changed nodes are then
+/// compared with the others.
+fn is_baseline_late(active: ActiveRoll<'_>) -> bool {
+    let ActiveRoll { context, job, roll, .. } = active;
+
+    let is_due = !job.watch.has_baseline() && context.run.clients == ClientPresence::Present;
+    (is_due || job.watch.is_late) && has_begun(active) && !roll.has(TurnStage::Restarting)
 }
 
 /// Older releases count only requests, which include the heartbeats of drivers.
@@ -57,9 +66,14 @@ fn has_counts(context: Context<'_>) -> bool {
 
 /// Records whether the cluster has clients, unless that is known.
 pub(crate) fn record_probe(context: Context<'_>, view: &View<'_>, run: &mut RunState) {
-    if !has_counts(context) || matches!(run.clients, ClientPresence::Present | ClientPresence::Idle)
-    {
+    if !has_counts(context) || run.clients == ClientPresence::Present {
         return;
+    }
+    if run.clients == ClientPresence::Idle {
+        if !context.request.requires_clients {
+            return;
+        }
+        run.probe.clear();
     }
 
     let is_first = run.probe.is_empty();
@@ -106,11 +120,12 @@ pub(crate) fn counted_watch(active: ActiveRoll<'_>) -> Watch {
         watch.accept();
     }
 
+    watch.is_late = is_baseline_late(active);
     if has_counts(context)
         && are_watched(active)
         && active.roll.hosts().all(|host| active.serves(host))
     {
-        if has_begun(active) {
+        if has_begun(active) && !watch.is_late {
             watch.add(&counts(active), pace(active), context.now());
         } else {
             watch.add_baseline(&counts(active), pace(active), context.now());
@@ -208,7 +223,7 @@ fn request_count(active: ActiveRoll<'_>, needs: &mut Needs) {
 
     // The latency is read once for the baseline, and once for each node on trial.
     if verdict(active).is_none() {
-        let is_baseline = !has_begun(active);
+        let is_baseline = !has_begun(active) || is_baseline_late(active);
         let timed = counts.iter().filter(|count| is_baseline || count.role == Role::OnTrial);
         needs.latencies = active.context.nodes(timed.map(|count| count.host));
     }
@@ -266,20 +281,43 @@ pub(crate) fn require_metrics(context: Context<'_>) -> Result<(), Wait> {
 pub(crate) fn permit(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
     // A correction may be what the clients need.
     let is_correction = has_begun(active) && batch.is_subset(&stale(active));
-    if is_correction || !are_watched(active) {
-        return Ok(());
+    if !is_correction && are_watched(active) {
+        require_pass(active)?;
     }
 
+    require_test(active)
+}
+
+fn require_pass(active: ActiveRoll<'_>) -> Result<(), Wait> {
     let mut wait = match verdict(active) {
         Some(Verdict::Pass) => return Ok(()),
-        Some(Verdict::Fail(harm)) => {
-            return Err(Wait::refused(Obstacle::ClientErrors(harm.clone())));
-        }
+        Some(Verdict::Fail(harm)) => Wait::refused(Obstacle::ClientErrors(harm.clone())),
         Some(Verdict::Wait(why)) => Wait::on(Pending::ClientVerdict(why.clone())),
         None => Wait::on(Pending::ClientCount),
     };
     request_count(active, &mut wait.needs);
 
+    Err(wait)
+}
+
+/// Fails if the user demands clients, and a node has the change although none was counted.
+fn require_test(active: ActiveRoll<'_>) -> Result<(), Wait> {
+    let ActiveRoll { context, job, roll, .. } = active;
+
+    let has_changed_node = roll.has(TurnStage::Done) || !job.early.is_empty();
+    let is_counted = are_wanted(context) && job.watch.has_baseline();
+    if !context.request.requires_clients
+        || context.accepts(Risk::Unwatched)
+        || !has_changed_node
+        || is_counted
+    {
+        return Ok(());
+    }
+
+    let mut wait = Wait::held(Obstacle::Unwatched);
+    if are_wanted(context) {
+        wait.needs.traffic = Some(SECOND_PROBE);
+    }
     Err(wait)
 }
 

@@ -67,7 +67,7 @@ pub(crate) fn fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
     let is_former_pod = pod.is_some_and(|pod| turn.pod.as_ref() == Some(&pod.uid));
 
     // The pod that has failed goes on crashing until it ends.
-    let is_left_over = turn.is_suspect && is_former_pod;
+    let is_left_over = (turn.is_suspect || turn.process.is_none()) && is_former_pod;
     if let Some(Inspection { mishap: Some(failure), .. }) = context.inspection(turn.host)
         && failure.at >= since
         && !is_left_over

@@ -113,6 +113,15 @@ pub(crate) fn has_former_packages(context: Context<'_>, job: &Job, host: Uuid) -
     Some(installed.to_string() == job.restored_release_of(host)?)
 }
 
+/// Whether the server on this machine has ended with an error, or keeps crashing.
+pub(crate) fn has_failed_server(context: Context<'_>, host: Uuid) -> bool {
+    let Some(Inspection { mishap: Some(failure), service, .. }) = context.inspection(host) else {
+        return false;
+    };
+
+    failure.is_crash || matches!(service, Some(Service::Ended(_)))
+}
+
 /// Whether the node is drained, and this roll has begun its preparation.
 pub(crate) fn is_drained(view: &View<'_>, job: &Job, host: Uuid) -> bool {
     job.former.contains_key(&host)

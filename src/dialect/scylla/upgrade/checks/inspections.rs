@@ -19,6 +19,9 @@ use std::collections::BTreeSet;
 /// log.
 pub(crate) const INSPECT_EVERY: SignedDuration = SignedDuration::from_secs(5);
 
+/// The pause before a reading of `system.config` in a pod.
+pub(crate) const READ_AFTER: SignedDuration = SignedDuration::from_secs(1);
+
 /// Fails unless this very observation has inspected these machines.
 pub(crate) fn require(context: Context<'_>, nodes: BTreeSet<PodName>) -> Result<(), Wait> {
     if nodes.iter().any(|node| context.hosting().is_outdated(node, SignedDuration::ZERO)) {

@@ -76,10 +76,11 @@ fn faults(context: Context<'_>, job: &Job, hosts: &Batch) -> Option<Obstacle> {
     }
 
     for facts in context.facts() {
-        if let Some(node) = context.node(facts.host_id)
-            && let Some(fault) = other_packages(context, job, facts)
-        {
-            faults.push((node.name.clone(), fault));
+        if let Some(node) = context.node(facts.host_id) {
+            let of_finished =
+                [other_packages(context, job, facts), filled_disk(context, job, facts)];
+            faults
+                .extend(of_finished.into_iter().flatten().map(|fault| (node.name.clone(), fault)));
         }
     }
 
@@ -99,6 +100,20 @@ fn other_packages(context: Context<'_>, job: &Job, facts: &Facts) -> Option<Mach
 
     let installed = context.fresh_inspection(facts.host_id)?.release.as_ref()?.parse().ok()?;
     (!target.is(installed)).then_some(MachineFault::OtherPackages { target, installed })
+}
+
+/// Finds a node whose snapshot has grown until its disk is nearly full.
+fn filled_disk(context: Context<'_>, job: &Job, facts: &Facts) -> Option<MachineFault> {
+    // The cure of a node that is down comes first.
+    if !job.snapshots.contains(&facts.host_id)
+        || context.accepts(Risk::LittleSpace)
+        || !context.every_member_answers()
+    {
+        return None;
+    }
+
+    let free = context.inspection(facts.host_id)?.free_bytes?;
+    (free < FREE_MIN).then(|| MachineFault::FilledBySnapshot { free, tag: job.tag() })
 }
 
 /// Finds a key to remove that neither a server nor a file knows.
@@ -267,7 +282,9 @@ impl Machine<'_> {
 
     /// Compaction writes all data anew in the end, while the snapshot keeps the former files.
     fn space(&self) -> Option<MachineFault> {
-        let takes_snapshot = self.job.installs() && !self.job.snapshots.contains(&self.host);
+        let takes_snapshot = self.job.installs()
+            && !self.job.snapshots.contains(&self.host)
+            && !self.context.accepts(Risk::NoSnapshot);
         if !takes_snapshot || self.context.accepts(Risk::LittleSpace) {
             return None;
         }

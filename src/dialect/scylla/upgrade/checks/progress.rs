@@ -15,7 +15,7 @@ use crate::{
     },
     model::{
         blocker::Blocker,
-        journal::{FailedAction, Job, Roll, RunState, Turn, TurnStage},
+        journal::{ClientPresence, FailedAction, Job, Roll, RunState, Turn, TurnStage},
         request::Goal,
     },
 };
@@ -37,6 +37,12 @@ pub(crate) fn update(context: Context<'_>) -> (RunState, Vec<Returning>) {
         return (run, Vec::new());
     };
     job.watch = clients::counted_watch(ActiveRoll { context, view, job, roll: before, options });
+    if job.watch.has_empty_baseline() {
+        // The clients have left before they were counted.
+        job.watch.trial = None;
+        job.watch.is_late = false;
+        run.clients = ClientPresence::Idle;
+    }
 
     // A rollback takes the roll that it undoes as the last run has left it.
     if context.is_rollback() && !context.policy.mandate.continues(context, job) {
@@ -88,7 +94,7 @@ fn after_restart(active: ActiveRoll<'_>, turn: &Turn) -> Effect {
     let mut effect = effect::of(active, turn);
 
     effect.fault = crashes::fault(active, turn);
-    if effect.fault.is_none() && turn.stage == TurnStage::Restarting {
+    if effect.fault.is_none() {
         effect.fault = active.context.policy.supervisor.release_fault(active, turn);
     }
     if effect.fault.is_some() {

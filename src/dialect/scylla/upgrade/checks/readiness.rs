@@ -1,27 +1,87 @@
-//! Demands that a new pod is Ready. `OnDelete` switches off the same check of Kubernetes.
+//! Demands that pods are Ready. `OnDelete` switches off the same checks of Kubernetes.
 
 use crate::{
     dialect::scylla::{
         roll::{Batch, Fault, lack::Lack},
         upgrade::{
             context::{ActiveRoll, Context},
-            reason::{pod::PodObstacle, wait::Wait},
+            reason::{
+                pod::{PodObstacle, UnreadyPod},
+                wait::Wait,
+            },
         },
     },
     model::{
         coverage::Check,
         journal::{Turn, TurnStage},
+        observe::{PodName, PodState},
     },
 };
 use uuid::Uuid;
 
 /// Says why the pod of this host is not Ready. Kubernetes also gives a reason for a missing pod.
-pub(crate) fn failure(context: Context<'_>, host: Uuid) -> Option<&String> {
+pub(crate) fn failure(context: Context<'_>, host: Uuid) -> Option<&str> {
+    failure_of_pod(context, context.node(host)?)
+}
+
+fn failure_of_pod<'a>(context: Context<'a>, name: &PodName) -> Option<&'a str> {
     if !context.covers(Check::Readiness) {
         return None;
     }
 
-    context.home(host)?.check.as_ref()?.as_ref().err()
+    // A deleted pod leaves its Services at once, although its condition follows later.
+    let pod = context.input.pod(name);
+    if pod.is_some_and(|pod| matches!(pod.state, PodState::Ending | PodState::Hanging(_))) {
+        return Some("the pod is being deleted");
+    }
+
+    Some(context.hosting().homes.get(name)?.check.as_ref()?.as_ref().err()?)
+}
+
+/// Whether the server of this pod has failed, or its container cannot start. One that only starts
+/// slowly, or joins, has not.
+pub(crate) fn has_failed(context: Context<'_>, name: &PodName) -> bool {
+    let Some(pod) = context.input.pod(name).filter(|_| context.input.node(name).is_none()) else {
+        return false;
+    };
+    let inspection = context.hosting().inspection(name);
+
+    match pod.state {
+        PodState::Broken(_) => true,
+        PodState::Running => inspection.is_some_and(|inspection| inspection.mishap.is_some()),
+        _ => pod.state.has_crashed(),
+    }
+}
+
+/// Returns the pods that are not Ready, in the order of their StatefulSets.
+pub(crate) fn unready(context: Context<'_>) -> Vec<UnreadyPod> {
+    let mut pods = Vec::new();
+    for name in context.input.observed.nodes.keys() {
+        if let Some(why) = failure_of_pod(context, name) {
+            pods.push(UnreadyPod {
+                namespace: context.input.observed.object.namespace.clone(),
+                name: name.clone(),
+                why: why.into(),
+                has_failed: has_failed(context, name),
+            });
+        }
+    }
+
+    pods
+}
+
+/// Whether Kubernetes creates the later pod only while the earlier one is Ready.
+pub(crate) fn holds_back(context: Context<'_>, earlier: &PodName, later: &PodName) -> bool {
+    // A StatefulSet that cannot be read may have the default policy.
+    let is_ordered = !context.input.set_of(later.rack).is_ok_and(|set| set.parallel);
+
+    is_ordered && earlier.rack == later.rack && earlier.ordinal < later.ordinal
+}
+
+/// Whether this pod is missing, and cannot come before an earlier one is Ready.
+pub(crate) fn awaits_predecessor(context: Context<'_>, name: &PodName) -> bool {
+    context.input.pod(name).is_none()
+        && unready(context).iter().any(|pod| holds_back(context, &pod.name, name))
 }
 
 /// Returns what a pod on trial lacks. Fails once its node has served for too long without that.
@@ -37,39 +97,58 @@ pub(crate) fn judge(active: ActiveRoll<'_>, turn: &Turn) -> Result<Option<Lack>,
         return Err(Fault { why, alarm: None });
     }
 
-    Ok(Some(Lack::Readiness(why.clone())))
+    Ok(Some(Lack::Readiness(why.into())))
 }
 
-/// Fails if an unready pod has the change, or would keep the next pod from being recreated.
+/// Fails if another pod is not Ready, unless the next one is not Ready either, and would return.
 pub(crate) fn of_others(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
     let context = active.context;
     let (next_host, next) = context.first_of(batch)?;
 
-    // A StatefulSet that cannot be read may have the default policy.
-    let is_ordered = !context.input.set_of(next.rack).is_ok_and(|set| set.parallel);
+    let is_ready = failure(context, next_host).is_none();
     let is_cure = context.is_rollback()
+        || !active.serves(next_host)
         || active.roll.turns.iter().any(|turn| turn.is_suspect && turn.host == next_host);
-    let outdated = active.order();
+    let outdated = context.nodes(active.order());
 
-    for member in active.view.those(|member| member.host_id != next_host) {
-        let host = member.host_id;
-        let (Some(pod), Some(why)) = (context.node(host).cloned(), failure(context, host).cloned())
-        else {
-            continue;
-        };
-
-        let is_predecessor = pod.rack == next.rack && pod.ordinal < next.ordinal;
-        if is_ordered && is_predecessor && active.serves(next_host) {
-            return Err(Wait::held(PodObstacle::UnreadyPredecessor {
-                pod,
-                next: next.clone(),
-                why,
-            }));
+    for pod in unready(context).into_iter().filter(|pod| pod.name != *next) {
+        if holds_back(context, &pod.name, next) {
+            return Err(Wait::held(PodObstacle::UnreadyPredecessor { pod, next: next.clone() }));
         }
-        if !is_cure && !outdated.contains(&host) {
-            return Err(Wait::held(PodObstacle::UnreadyWithChange { pod, why }));
+
+        // A pod that has the change may be unready because of it.
+        let has_change = !outdated.contains(&pod.name) && !awaits_predecessor(context, &pod.name);
+        if is_ready || (!is_cure && has_change) {
+            return Err(Wait::held(PodObstacle::Unready(pod)));
         }
     }
 
     Ok(())
+}
+
+/// Finds an unready pod that needs its restart, and a pod behind it that is down. The first must not
+/// stop before the second is back, and the second does not return before the first is Ready.
+pub(crate) fn deadlock(active: ActiveRoll<'_>) -> Option<(Uuid, PodObstacle)> {
+    let context = active.context;
+
+    // A missing pod that has never joined costs no vote.
+    if active.view.members.iter().all(|member| member.failure.is_none()) {
+        return None;
+    }
+
+    let needs_restart = |turn: &&Turn| turn.awaits_stop() && active.job.chosen.contains(&turn.host);
+    let waiting: Vec<_> = active.roll.turns.iter().filter(needs_restart).collect();
+
+    let pods = unready(context);
+    let needs_creation = |pod: &&UnreadyPod| {
+        let is_outdated = waiting.iter().any(|turn| context.node(turn.host) == Some(&pod.name));
+        let is_stray = context.input.journal.node(&pod.name).host.is_none();
+        context.input.pod(&pod.name).is_none() || (pod.has_failed && (is_outdated || is_stray))
+    };
+    let down = pods.iter().find(needs_creation)?;
+    let first = pods.iter().find(|pod| holds_back(context, &pod.name, &down.name))?;
+
+    let host = waiting.iter().find(|turn| context.node(turn.host) == Some(&first.name))?.host;
+    let obstacle = PodObstacle::Deadlock { pod: first.clone(), down: down.name.clone() };
+    (active.serves(host) && failure(context, host).is_some()).then_some((host, obstacle))
 }

@@ -121,6 +121,12 @@ impl<'a> Context<'a> {
         self.inspection(host)?.file()
     }
 
+    /// Returns the `scylla.yaml` that all pods of this rack share.
+    pub fn file_of_rack(self, rack: usize) -> Option<&'a Configuration> {
+        let pod = self.hosting().homes.keys().find(|pod| pod.rack == rack)?;
+        self.hosting().inspection(pod)?.file()
+    }
+
     pub fn facts(self) -> impl Iterator<Item = &'a Facts> {
         self.view.into_iter().flat_map(View::facts)
     }

@@ -2,7 +2,7 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::{gossip_key::GossipKey, release::Release},
+        cluster::{downgrade::features_of_oldest, gossip_key::GossipKey, release::Release},
         upgrade::context::Context,
     },
     model::{
@@ -40,6 +40,7 @@ pub(crate) fn requested(context: Context<'_>, goal: Goal) -> Job {
     let mut job = Job {
         chosen,
         former_release: oldest_release(context),
+        former_features: context.view.and_then(features_of_oldest).map(|(_, count)| count),
         former_releases: later_patches(context, goal),
         ..Job::new(goal, changes, new_start(context, goal))
     };

@@ -20,7 +20,7 @@ use crate::{
         finding::Code,
         journal::{Action, AuthVeto, MaintenanceTask, RunState},
         plan::Plan,
-        request::{Consistency, HostAccess, Request},
+        request::{Consistency, HostAccess, Request, Risk},
         window,
     },
 };
@@ -70,6 +70,7 @@ pub(crate) fn require_approval(
 
 pub(crate) fn require_window(context: Context<'_>) -> Result<(), Wait> {
     if let Some(window) = &context.input.spec.window
+        && !context.accepts(Risk::Urgent)
         && let Some((closed, until)) = window::wait(window, context.now())
     {
         return Err(Wait::on(closed).lasting(until.duration_since(context.now())));

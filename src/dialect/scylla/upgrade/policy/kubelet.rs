@@ -13,9 +13,9 @@ use crate::{
     },
     model::{
         blocker::Blocker,
-        journal::{Action, MaintenanceTask, Turn},
+        journal::{Action, MaintenanceTask, Turn, TurnStage},
         observe::{Image, Part, Pod, PodState},
-        request::{Goal, Target},
+        request::{Goal, Risk, Target},
     },
 };
 use uuid::Uuid;
@@ -58,6 +58,10 @@ impl Supervisor for Kubelet {
     }
 
     fn release_fault(&self, active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
+        if turn.stage != TurnStage::Restarting {
+            return None;
+        }
+
         let ReleaseChange { expected, running } = moved_tag(active, turn)?;
         let why = format!("its restart has changed its release from {expected} to {running}");
 
@@ -71,6 +75,10 @@ impl Supervisor for Kubelet {
         }
         if context.home(turn.host).is_some_and(|home| home.is_managed) {
             return HaltRemedy::DeletePod;
+        }
+
+        if turn.was_unwell && turn.alarm != Some(Risk::ClientErrors) {
+            return HaltRemedy::Cure;
         }
 
         let is_commit = !active.job.goal.lifts_gossip() && !context.is_rollback();

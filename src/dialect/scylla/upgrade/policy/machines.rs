@@ -42,7 +42,7 @@ struct ServiceRestart;
 
 impl Restarter for ServiceRestart {
     fn arrange(&self, active: ActiveRoll<'_>, options: &mut RollOptions) {
-        options.stranded = stranded::hosts(active, active.job.installs());
+        options.stranded = stranded::on_machines(active);
 
         // One request installs one release, and these nodes return to different patch levels.
         if active.job.undoes.is_some() && !active.job.former_releases.is_empty() {

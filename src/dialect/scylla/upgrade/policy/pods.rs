@@ -46,9 +46,13 @@ pub(crate) fn policy(spec: &Group0UpgradeSpec, mandate: &'static dyn Mandate) ->
     Policy { restarter: &Eviction, supervisor: &Kubelet, mandate, platform }
 }
 
-/// Returns the new release, if these are the last pods that lack it.
+/// Returns the new release, if these are the last pods that lack it, or the last with the oldest one.
 pub(crate) fn final_release(context: Context<'_>, batch: &Batch) -> Option<Target> {
-    let target = context.request.target.or_else(|| release_of_others(context, batch))?;
+    if let Some(of_others) = release_of_others(context, batch) {
+        return Some(context.request.target.unwrap_or(of_others));
+    }
+
+    let target = context.request.target?;
     let has_target = |facts: &Facts| {
         facts.version.parse().is_ok_and(|release| target.is(release) || release > target.release())
     };
@@ -82,22 +86,18 @@ pub(super) fn approve_last(context: Context<'_>, batch: &Batch) -> Result<(), Wa
 struct Eviction;
 
 impl Restarter for Eviction {
-    /// With `OrderedReady`, a pod returns only once those before it are Ready.
     fn arrange(&self, active: ActiveRoll<'_>, options: &mut RollOptions) {
         let context = active.context;
 
-        let outdated = &stranded::hosts(active, true) & &active.job.chosen;
-        options.stranded =
-            outdated.into_iter().min_by_key(|host| context.node(*host)).into_iter().collect();
+        let waiting = active.roll.turns.iter().filter(|turn| turn.awaits_stop());
+        let mut unready: Vec<_> = waiting.map(|turn| turn.host).collect();
+        unready.retain(|host| readiness::failure(context, *host).is_some());
+        unready.sort_by_key(|host| context.node(*host));
+        options.preference.unready = unready;
 
-        // The change may be the cure of an unready pod.
-        options.order = active
-            .roll
-            .hosts()
-            .filter(|host| readiness::failure(context, *host).is_some())
-            .collect();
-        options.order.sort_by_key(|host| context.node(*host));
-        options.order.extend(on_newer_release(active));
+        options.stranded = stranded::in_pods(ActiveRoll { options, ..active });
+        options.order = on_newer_release(active);
+        options.order.extend(with_present_file(active));
 
         // The template itself lifts the key, so no file needs a change.
         if active.job.goal.lifts_gossip() && fixed_settings(context).is_some() {
@@ -140,11 +140,18 @@ impl Restarter for Eviction {
             return evict(active, batch);
         }
 
+        if next != Next::Failed
+            && let Some((host, deadlock)) = readiness::deadlock(active)
+        {
+            approve_last(context, &[host].into())?;
+            return Err(Wait::refused(deadlock));
+        }
+
         // The node of a deleted pod still answers for a while.
         let evicted = context.nodes(active.roll.hosts_in(TurnStage::Restarting));
-        if matches!(next, Next::Wait | Next::Failed | Next::Done)
-            || evicted.iter().any(|name| is_in_transit(context, name))
-        {
+        let awaits_pod = evicted.iter().any(|name| is_in_transit(context, name))
+            && !roll::cures_node_that_is_down(active.view, active.options);
+        if awaits_pod || matches!(next, Next::Wait | Next::Failed | Next::Done) {
             return Err(progress::wait(active));
         }
 
@@ -160,15 +167,25 @@ impl Restarter for Eviction {
     }
 }
 
-/// Returns the hosts that are ahead of the others, in a roll that names no release. They show which
-/// release the template brings, at no further cost.
+/// Returns the hosts that are ahead of the others. They show at no further cost which release the
+/// template brings, and the pods of the oldest release keep the rollback open to the end.
 fn on_newer_release(active: ActiveRoll<'_>) -> Vec<Uuid> {
-    if active.job.installs() {
-        return Vec::new();
-    }
-
     let oldest = active.context.releases().min();
     active.roll.hosts().filter(|host| roll::release(active.view, *host) > oldest).collect()
+}
+
+/// Returns the hosts that may have the present file, if others lack it. It does no new harm there.
+fn with_present_file(active: ActiveRoll<'_>) -> Vec<Uuid> {
+    let context = active.context;
+    let Some(rollout) = &context.input.journal.rollout else {
+        return Vec::new();
+    };
+
+    let may_have_file =
+        |host: &Uuid| context.node(*host).is_some_and(|pod| rollout.ledger.may_have_file(pod));
+    let (hosts, others): (Vec<_>, Vec<_>) = active.roll.hosts().partition(may_have_file);
+
+    if others.is_empty() { Vec::new() } else { hosts }
 }
 
 /// Whether a node still serves long after its pod has begun to end. A repeated eviction drains it.
@@ -251,13 +268,20 @@ fn require_suspended_sync(active: ActiveRoll<'_>) -> Result<(), Wait> {
 fn permit(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
     let context = active.context;
 
+    readiness::of_others(active, batch)?;
+
+    // A pod that cannot start has no node that a stop could disturb.
+    let is_moving = |name: &PodName| {
+        is_in_transit(context, name)
+            && !readiness::has_failed(context, name)
+            && !readiness::awaits_predecessor(context, name)
+    };
     if !active.is_urgent()
-        && let Some(pod) = context.all_nodes().into_iter().find(|name| is_in_transit(context, name))
+        && let Some(pod) = context.all_nodes().into_iter().find(is_moving)
     {
         return Err(Wait::held(PodObstacle::InTransit(pod)));
     }
     Eviction.foresee(active)?;
-    readiness::of_others(active, batch)?;
     approve_last(context, batch)?;
 
     // A failed pod waits neither for the pacing nor for the window.
@@ -283,9 +307,7 @@ fn prepare(active: ActiveRoll<'_>, batch: &Batch) -> Result<Action, Wait> {
     let action = if job.goal.lifts_gossip() {
         context.gossip_key().action(node.clone())
     } else {
-        let mut work = preparation::of(active, host)?;
-        // A pod that is down takes no snapshot.
-        work.snapshot &= !active.options.stranded.contains(&host);
+        let work = preparation::of(active, host)?;
         Action::Maintain { node: node.clone(), task: MaintenanceTask::Prepare(work.into()) }
     };
 

@@ -45,7 +45,10 @@ pub(crate) fn of(active: ActiveRoll<'_>, host: Uuid) -> Result<Preparation, Wait
         release: packages::release_for(context, job, host),
         tag: job.tag(),
         keeps_packages: packages::are_kept(context, job, host),
-        snapshot: job.installs() && !job.snapshots.contains(&host),
+        snapshot: job.installs()
+            && !job.snapshots.contains(&host)
+            && active.serves(host)
+            && !context.accepts(Risk::NoSnapshot),
         keyspaces: snapshot_keyspaces(active),
         command: job.changes.prepare.clone(),
         hinted: hinted_peers(active, host),

@@ -9,12 +9,12 @@ use crate::{
         observation::answers,
         roll::options::RollOptions,
         upgrade::{
-            checks::progress,
+            checks::{progress, readiness},
             context::{
-                ActiveRoll,
+                ActiveRoll, Context,
                 contract::{Mandate, Policy, Restarter, Subject},
             },
-            reason::{Pending, wait::Wait},
+            reason::{Pending, Reason, pod::SetupFault, wait::Wait},
         },
     },
     model::{
@@ -66,13 +66,25 @@ impl Restarter for ReadinessGate {
         };
 
         let waiting = roll.hosts_in(TurnStage::Waiting);
-        if waiting.len() == 1 {
-            pods::approve_last(context, &waiting)?;
+        let last = if waiting.len() == 1 { pods::approve_last(context, &waiting) } else { Ok(()) };
+        if let Err(mut wait) = last.and_then(|()| context.approve(Subject::Restart)) {
+            wait.reasons.splice(0..0, held_back(context, &action).map(Reason::from));
+            return Err(wait);
         }
-        context.approve(Subject::Restart)?;
 
         Ok(action)
     }
+}
+
+/// Finds a missing pod that cannot return before this admission.
+fn held_back(context: Context<'_>, admission: &Action) -> Option<SetupFault> {
+    let held = admission.pod()?;
+    let is_kept_out = |name: &PodName| {
+        context.input.pod(name).is_none() && readiness::holds_back(context, held, name)
+    };
+
+    let missing = context.all_nodes().into_iter().find(is_kept_out)?;
+    Some(SetupFault::HeldBack { held: held.clone(), missing })
 }
 
 /// Returns the action that opens the gate of this pod, if it is closed.

@@ -2,6 +2,7 @@
 
 use crate::{
     dialect::scylla::{
+        roll,
         roll::Fault,
         upgrade::{
             checks::{clients, effect, stop},
@@ -11,7 +12,7 @@ use crate::{
     },
     model::{
         blocker::Blocker,
-        journal::{Action, MaintenanceTask, Turn},
+        journal::{Action, MaintenanceTask, Turn, TurnStage},
         observe::Pod,
         request::{Goal, Risk},
     },
@@ -36,6 +37,10 @@ impl Supervisor for ServiceManager {
     }
 
     fn release_fault(&self, active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
+        if turn.stage != TurnStage::Restarting {
+            return downgrade_by_others(active, turn);
+        }
+
         let ReleaseChange { expected, running } = effect::changed_release(active, turn)?;
         let why = format!(
             "its restart has changed its release from {expected} to {running}. Go on with \
@@ -80,4 +85,22 @@ impl Supervisor for ServiceManager {
 
         turn.is_retried = true;
     }
+}
+
+/// Finds a finished node that somebody has taken back to an earlier release. They may have a reason.
+fn downgrade_by_others(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
+    let target = active.job.target()?;
+    let running = roll::release(active.view, turn.host)?;
+
+    // Another --to of the same series continues the install, which the node then has to repeat.
+    let was_before = turn.release.as_ref()?.parse() == Ok(running);
+    if turn.stage != TurnStage::Done || target.is(running) || !was_before {
+        return None;
+    }
+
+    let why = format!(
+        "it had {target}, and somebody has taken it back to {running}. Find out why before this \
+         command installs {target} there again"
+    );
+    Some(Fault { why, alarm: None })
 }

@@ -1,11 +1,14 @@
 //! The obstacles that only `roll` and `upgrade` have.
 
 use crate::{
-    dialect::scylla::{cluster::release::Release, findings::finding::ExplainedFinding},
+    dialect::scylla::{
+        cluster::{downgrade::Downgrade, release::Release},
+        findings::finding::ExplainedFinding,
+    },
     model::{
         journal::MaintenanceTask,
         observe::PodName,
-        request::{Origin, Risk},
+        request::{Origin, Risk, Target},
     },
 };
 use k8s_openapi::jiff::Timestamp;
@@ -39,6 +42,14 @@ pub(crate) enum CommandObstacle {
     NewerRelease(String),
     ThirdSeries {
         newest: Release,
+    },
+    MixedPatches {
+        newest: Release,
+    },
+    /// The node does not serve, and this command does not restart it.
+    DownNode {
+        node: String,
+        has_failed: bool,
     },
     /// The finding says how to replace a machine between two releases.
     LostMachine(String),
@@ -83,4 +94,9 @@ pub(crate) enum NoRollback {
     /// Only this node may still lack the change.
     UnreadableNode(String),
     TooLate,
+    Downgrade {
+        target: Target,
+        oldest: Release,
+        downgrade: Downgrade,
+    },
 }

@@ -44,6 +44,11 @@ pub(crate) enum MachineFault {
         needed: u64,
         fits_system: bool,
     },
+    /// The snapshot of a finished node has left only so many bytes.
+    FilledBySnapshot {
+        free: u64,
+        tag: String,
+    },
     OldProcessor {
         target: Target,
         missing_flags: String,

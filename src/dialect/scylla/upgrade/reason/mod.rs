@@ -20,7 +20,7 @@ use crate::{
 };
 use command::CommandObstacle;
 use machine::MachineFault;
-use pod::{CommitFault, PodObstacle, SetupFault};
+use pod::{CommitFault, PodObstacle, SetupFault, UnreadyPod};
 
 /// Why a step has no action now.
 #[derive(Clone, Debug)]
@@ -64,6 +64,9 @@ pub(crate) enum Pending {
     ClientVerdict(String),
     Pacing,
     RestOfCommit,
+    /// The pod templates lack this value of `spec.rollout.revision`.
+    Revision(String),
+    Readiness(UnreadyPod),
     /// The eviction of this pod may still take place.
     LateEviction(String),
     ScyllaOperator,
@@ -80,6 +83,8 @@ pub(crate) enum Obstacle {
     RunningRepair(String),
     UnreadableMetrics(String),
     ClientErrors(String),
+    /// The user demands clients, and none has tested the change.
+    Unwatched,
     /// The user's check fails before any change.
     BrokenCheck(String),
     ChangedMetadata(Comparison),
@@ -113,6 +118,8 @@ pub(crate) enum HaltRemedy {
     RunAgain,
     Revert,
     Correct,
+    /// The node was not well before the change either.
+    Cure,
     /// scylla-operator cannot go back.
     DeletePod,
     PinTag(ReleaseChange),

@@ -2,7 +2,7 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::{gossip_key::GossipKey, release::Release},
+        cluster::{downgrade::Downgrade, gossip_key::GossipKey, release::Release},
         roll::hazards::Hazard,
     },
     model::{finding::Finding, journal::AuthVeto, observe::PodName, request::Target},
@@ -16,20 +16,40 @@ pub(crate) enum PodObstacle {
     InTransit(PodName),
     /// `OrderedReady` would not recreate the `next` pod.
     UnreadyPredecessor {
-        pod: PodName,
+        pod: UnreadyPod,
         next: PodName,
-        why: String,
     },
-    UnreadyWithChange {
-        pod: PodName,
-        why: String,
+    Unready(UnreadyPod),
+    /// This outdated pod cannot stop while a later one is `down`, which waits for it in turn.
+    Deadlock {
+        pod: UnreadyPod,
+        down: PodName,
     },
+    /// This outdated pod has failed, and no known node runs in it.
+    Stray {
+        pod: UnreadyPod,
+        ends_rollback: bool,
+    },
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct UnreadyPod {
+    pub namespace: String,
+    pub name: PodName,
+    pub why: String,
+    /// Whether its server has failed, or its container cannot start.
+    pub has_failed: bool,
 }
 
 /// A part of the set-up that a person must change first.
 #[derive(Clone, Debug)]
 pub(crate) enum SetupFault {
     NoReadinessGate,
+    /// Our gate keeps the `held` pod unready, so Kubernetes does not create the `missing` one.
+    HeldBack {
+        held: PodName,
+        missing: PodName,
+    },
     NotOnDelete {
         namespace: String,
         set: String,
@@ -60,9 +80,10 @@ pub(crate) enum SetupFault {
 #[derive(Clone, Debug)]
 pub(crate) enum CommitFault {
     UnknownRelease,
-    TooLateForRollback {
+    Downgrade {
         target: Target,
         oldest: Release,
+        downgrade: Downgrade,
     },
     /// `releases` may follow instead.
     NoUpgradePath {

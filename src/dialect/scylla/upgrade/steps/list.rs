@@ -13,7 +13,7 @@ use crate::{
         checks::logins,
         context::{ActiveRoll, Context},
     },
-    model::request::Goal,
+    model::request::{Goal, Risk},
 };
 
 pub(crate) struct Steps<'a> {
@@ -74,11 +74,13 @@ impl<'a> Steps<'a> {
         } else {
             let active = restarts.active();
             self.add_auth(active);
-            self.add(SaveSchema {
-                context: self.context,
-                job: active.job.clone(),
-                roll: active.roll.clone(),
-            });
+            if !self.context.accepts(Risk::NoSnapshot) {
+                self.add(SaveSchema {
+                    context: self.context,
+                    job: active.job.clone(),
+                    roll: active.roll.clone(),
+                });
+            }
         }
 
         self.add(restarts);

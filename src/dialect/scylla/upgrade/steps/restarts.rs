@@ -11,7 +11,7 @@ use crate::{
             options::{Preference, RollOptions},
         },
         upgrade::{
-            checks::{clients, earlier, limits, logins, packages, preflight, stop},
+            checks::{clients, earlier, limits, logins, packages, preflight, readiness, stop},
             context::{ActiveRoll, Context},
             reason::wait::Wait,
             wording::{client_plan, machine_plan, package_plan, roll_plan},
@@ -93,6 +93,7 @@ impl<'a> Restarts<'a> {
             options.order.clone_from(order);
         }
         options.preference = Preference {
+            unready: Vec::new(),
             inside: limits::inside(active),
             stale: clients::stale(active),
             first: self.context.request.first,
@@ -150,6 +151,11 @@ impl<'a> Restarts<'a> {
         }
 
         for turn in roll.turns.iter_mut().filter(|turn| batch.contains(&turn.host)) {
+            if turn.pod.is_none() && turn.requests == 0 && !turn.is_suspect {
+                turn.was_unwell =
+                    turn.process.is_none() || readiness::failure(self.context, turn.host).is_some();
+            }
+
             match action {
                 Action::Recreate { uid, .. } => turn.pod = Some(uid.clone()),
                 _ => turn.requests += 1,

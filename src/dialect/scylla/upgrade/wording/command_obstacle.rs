@@ -12,8 +12,8 @@ use crate::{
 };
 
 const PENDING_STOP: &str = "Another roll is unfinished, and its last request to stop a node may \
-                            still arrive. Finish it with --resume. Or make sure that no node \
-                            restarts, and give it up with --abandon.";
+                            still arrive. Finish it with --resume, or undo it with --rollback. Or \
+                            make sure that no node restarts, and give it up with --abandon.";
 
 const UNKNOWN_VALUES: &str = "The journal lacks the former values, because a former release has \
                               written it, or --show-config was missing. Give them to `roll \
@@ -44,6 +44,13 @@ fn text(obstacle: &CommandObstacle) -> String {
              upgrade without this check by --accept {}.",
             Risk::ChangedRoles.name()
         ),
+        CommandObstacle::FailedTask { task: MaintenanceTask::SaveSchema { file }, error } => {
+            format!(
+                "The schema cannot be saved in {file}: {error}. Remove the cause, and run this command \
+             again. To go on without that copy and without snapshots, {}.",
+                Audience::Terminal.accept(Risk::NoSnapshot)
+            )
+        }
         CommandObstacle::FailedTask { error, .. } => error.clone(),
         CommandObstacle::NoAnswer(None) => "No node can be read".into(),
         CommandObstacle::NoAnswer(Some((node, error))) => {
@@ -67,6 +74,20 @@ fn text(obstacle: &CommandObstacle) -> String {
         }
         CommandObstacle::ThirdSeries { newest } => format!(
             "The nodes run different releases. First finish that upgrade, with --to {newest}."
+        ),
+        CommandObstacle::MixedPatches { newest } => format!(
+            "The nodes run different patch levels of that series. To give all the newest, give --to \
+             {newest}."
+        ),
+        CommandObstacle::DownNode { node, has_failed: true } => format!(
+            "The server of {node} has failed. If a setting is the cure, `roll --set` gives it to that \
+             node first. If a patch level is the cure, `upgrade` installs it there first with --accept \
+             {}, because no snapshot can be taken.",
+            Risk::NoRollback.name()
+        ),
+        CommandObstacle::DownNode { node, has_failed: false } => format!(
+            "{node} is stopped or drained, perhaps on purpose. If nobody needs that, `roll {node}` \
+             restarts it."
         ),
         CommandObstacle::LostMachine(remedy) => format!("{remedy} Then run this command again."),
         CommandObstacle::HiddenReturn { node, error } => {
@@ -132,5 +153,13 @@ fn of_rollback(refusal: &NoRollback) -> String {
              this command again."
         ),
         NoRollback::TooLate => TOO_LATE.into(),
+        NoRollback::Downgrade { target, oldest, downgrade } => {
+            let cause = downgrade.cause(*target, *oldest);
+            if downgrade.is_open_to_consent() {
+                Audience::Terminal.overrule(&cause, Risk::EarlierPatch) + "."
+            } else {
+                format!("No node stops, because {cause}. Only a backup leads back.")
+            }
+        }
     }
 }

@@ -21,11 +21,14 @@ pub(crate) fn text(fault: &CommitFault, audience: Audience<'_>) -> String {
 
     match fault {
         CommitFault::UnknownRelease => UNKNOWN_RELEASE.into(),
-        CommitFault::TooLateForRollback { target, oldest } => format!(
-            "it is too late for a rollback to {target}: every node that answers runs {oldest}, so \
-             the cluster may have enabled features without which no node starts. Commit {oldest} \
-             again. Only a backup leads back"
-        ),
+        CommitFault::Downgrade { target, oldest, downgrade } => {
+            let cause = downgrade.cause(*target, *oldest);
+            if downgrade.is_open_to_consent() {
+                audience.overrule(&cause, Risk::EarlierPatch)
+            } else {
+                format!("{cause}. Commit {oldest} again. Only a backup leads back")
+            }
+        }
         CommitFault::NoUpgradePath { why, releases } => format!("{why} Commit {releases}"),
         CommitFault::NewerRelease(why) => audience.overrule(why, Risk::NewerRelease),
         CommitFault::RollbackNeedsTables(target) => {
@@ -39,8 +42,9 @@ pub(crate) fn text(fault: &CommitFault, audience: Audience<'_>) -> String {
             "spec.cancel is set. Unset it. To roll back, revert the commit".into()
         }
         CommitFault::MemberWithoutPod(node) => format!(
-            "the member {node} runs in none of the pods. A rollout needs all data centres in the \
-             StatefulSets of one Group0Upgrade"
+            "the member {node} runs in none of the pods. If you have lowered replicas, raise it \
+             again, and decommission that node first. Otherwise, a rollout needs all data centres \
+             in the StatefulSets of one Group0Upgrade"
         ),
         CommitFault::NeedsMoveFirst => format!(
             "{MOVE_FIRST} Revert the image, approve the move, and then commit the image again"

@@ -101,6 +101,15 @@ fn text(fault: &MachineFault) -> String {
             );
             audience.overrule(&cause, Risk::LittleSpace)
         }
+        MachineFault::FilledBySnapshot { free, tag } => {
+            let cause = format!(
+                "its disk has only {} of free space left since its snapshot, and a full disk stops \
+                 the node. Free some space. `nodetool clearsnapshot -t group0-{tag}` there deletes \
+                 the snapshot",
+                gigabytes(*free)
+            );
+            audience.overrule(&cause, Risk::LittleSpace)
+        }
         MachineFault::OldProcessor { target, missing_flags } => format!(
             "{target} needs x86-64-v3, and the processor lacks {missing_flags}. Give the machine \
              a newer type of processor, or replace it"

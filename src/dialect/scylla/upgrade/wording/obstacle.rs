@@ -18,6 +18,11 @@ pub(crate) fn entries(obstacle: &Obstacle, audience: Audience<'_>) -> Vec<Entry>
             "No node stops, because {harm}. Roll back, or {}.",
             audience.accept(Risk::ClientErrors)
         ),
+        Obstacle::Unwatched => format!(
+            "no client has tested the change, and spec.rollout.requireClients is set. Start the \
+             clients, or {}",
+            audience.accept(Risk::Unwatched)
+        ),
         Obstacle::BrokenCheck(error) => format!("No node has the change yet, but {error}"),
         Obstacle::ChangedMetadata(comparison) => {
             let remedy = format!(

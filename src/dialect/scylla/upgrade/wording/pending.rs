@@ -1,5 +1,6 @@
 //! Words the events for which a run waits. Each text follows "waits for".
 
+use super::pod_obstacle;
 use crate::dialect::scylla::upgrade::reason::Pending;
 
 pub(crate) fn texts(pending: &Pending) -> Vec<String> {
@@ -9,6 +10,13 @@ pub(crate) fn texts(pending: &Pending) -> Vec<String> {
         Pending::ClientVerdict(why) => format!("the clients: {why}"),
         Pending::Pacing => "pacing.minSecondsBetweenNodes".into(),
         Pending::RestOfCommit => "the rest of the commit".into(),
+        Pending::Revision(revision) => format!(
+            "pod templates with the annotation group0.dev/revision: {revision}, as \
+             spec.rollout.revision demands"
+        ),
+        Pending::Readiness(pod) => {
+            format!("{} to become Ready: {}", pod.name, pod_obstacle::of_unready(pod))
+        }
         Pending::LateEviction(pod) => {
             format!("the last eviction of {pod}, which may still take place")
         }

@@ -3,12 +3,13 @@
 use crate::{
     dialect::scylla::{
         cluster::{gossip_key::GossipKey, impediments::NAME_CONTAINER},
-        upgrade::reason::pod::{PodObstacle, SetupFault},
+        upgrade::reason::pod::{PodObstacle, SetupFault, UnreadyPod},
     },
     model::{
         blocker::Blocker,
         finding::{Code, Finding, Outcome},
         journal::AuthVeto,
+        text::shell_word,
     },
 };
 
@@ -17,16 +18,51 @@ pub(crate) fn of_pod(obstacle: &PodObstacle) -> String {
         PodObstacle::HostWithoutPod => "its host answers in no pod".into(),
         PodObstacle::Unreadable(pod) => format!("{pod} cannot be read"),
         PodObstacle::InTransit(pod) => format!("the pod {pod} stops or starts"),
-        PodObstacle::UnreadyPredecessor { pod, next, why } => format!(
-            "with OrderedReady, Kubernetes would not recreate {next} while {pod} is not Ready: \
-             {why}. Remove that cause. If the change is the cure, delete {pod} once `kubectl \
-             group0 ok-to-stop {pod}` says yes"
+        PodObstacle::UnreadyPredecessor { pod, next } => format!(
+            "with OrderedReady, Kubernetes would not recreate {next} while {} is not Ready: {}",
+            pod.name,
+            of_unready(pod)
         ),
-        PodObstacle::UnreadyWithChange { pod, why } => format!(
-            "{pod} has the change, and is not Ready: {why}. Remove that cause, or commit a \
-             correction"
+        PodObstacle::Unready(pod) => format!("{} is not Ready: {}", pod.name, of_unready(pod)),
+        PodObstacle::Deadlock { pod, down } => format!(
+            "{down} is down, and with OrderedReady it returns only once {name} is Ready: {why}. \
+             Remove that cause. If the change is the cure, delete {name}, although clients may then \
+             lack a quorum until it is back: `{command}`",
+            name = pod.name,
+            why = pod.why,
+            command = deletion(pod)
         ),
+        PodObstacle::Stray { pod, ends_rollback } => {
+            let cost = if *ends_rollback {
+                ". Its new image may end the rollback of a release"
+            } else {
+                ""
+            };
+            format!(
+                "{} has failed, and lacks the change. The operator restarts only a node that it \
+                 knows from the answers of the cluster{cost}. To give it the change, run `{}`",
+                pod.name,
+                deletion(pod)
+            )
+        }
     }
+}
+
+/// Says why a pod is not Ready, and what to do.
+pub(super) fn of_unready(pod: &UnreadyPod) -> String {
+    let why = &pod.why;
+    if !pod.has_failed {
+        return format!("{why}. If that lasts, remove the cause, or commit a correction");
+    }
+
+    format!(
+        "{why}, and its server has failed. Commit a correction. Or remove the cause, and run `{}`",
+        deletion(pod)
+    )
+}
+
+fn deletion(pod: &UnreadyPod) -> String {
+    format!("kubectl delete -n {} pod/{}", shell_word(&pod.namespace), pod.name)
 }
 
 pub(crate) fn of_setup(fault: SetupFault) -> Blocker {
@@ -36,6 +72,15 @@ pub(crate) fn of_setup(fault: SetupFault) -> Blocker {
                        [{conditionType: group0.dev/rollout}] to the ScyllaCluster, which restarts \
                        its pods";
             Blocker::RolloutUnguarded { why: why.into() }
+        }
+        SetupFault::HeldBack { held, missing } => {
+            let why = format!(
+                "{missing} is missing, and Kubernetes does not create it while the hold keeps {held} \
+                 unready. So the cluster lacks a node for as long as the hold lasts. End the hold: \
+                 `kubectl group0 approve` lets scylla-operator upgrade the last pod, and the entry \
+                 urgent@RUN in spec.rollout.accept passes a closed window"
+            );
+            Blocker::StopNeedsChange { why }
         }
         SetupFault::NotOnDelete { namespace, set } => {
             let patch = r#"{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}"#;

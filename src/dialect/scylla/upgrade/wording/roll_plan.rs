@@ -125,8 +125,10 @@ fn batches(active: ActiveRoll<'_>, order: &[Batch]) -> Vec<Entry> {
     }
 
     for host in &active.options.stranded {
+        let state =
+            if active.serves(*host) { "has not passed its trial" } else { "does not serve" };
         entries.push(Entry::Item(format!(
-            "{} has failed or does not serve, so it restarts first, in whatever state it is.",
+            "{} {state}, so it restarts first, in whatever state it is.",
             view.name(*host)
         )));
     }

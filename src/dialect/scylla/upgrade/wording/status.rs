@@ -13,8 +13,10 @@ use crate::{
     },
     model::{
         blocker::{Approval, Blocker},
+        coverage::Check,
+        journal::Job,
         plan::RECONCILE_EVERY,
-        request::Target,
+        request::{Risk, Target},
         text::counted,
     },
 };
@@ -76,12 +78,14 @@ fn of_pending(event: &Pending, has_rollout: bool) -> Vec<Blocker> {
         Pending::Return { is_refused, .. } => *is_refused || !has_rollout,
         Pending::LastStart(_)
         | Pending::PodForRepair(_)
+        | Pending::Readiness(_)
         | Pending::StatefulSets
         | Pending::SystemConfig => true,
         Pending::ClientCount
         | Pending::ClientVerdict(_)
         | Pending::Pacing
         | Pending::RestOfCommit
+        | Pending::Revision(_)
         | Pending::LateEviction(_)
         | Pending::ScyllaOperator => false,
     };
@@ -112,6 +116,25 @@ pub(crate) fn new_release(target: Target, former: Option<Release>, is_reported: 
 
 /// Says why no client judges the change, if that is known.
 pub(crate) fn without_clients(context: Context<'_>) -> Option<String> {
+    if !context.covers(Check::Clients) {
+        return Some("scylla-operator stops the pods".into());
+    }
+    if context.accepts(Risk::Urgent) {
+        return Some("the run is urgent".into());
+    }
+    if context.request.watch.is_zero() {
+        return Some("spec.rollout.watchSeconds is 0".into());
+    }
+
     let audience = Audience::Status { run_id: &context.input.journal.run_id };
     client_plan::absence(&context.run.clients, audience)
+}
+
+/// Says why no client has tested the change of this job, unless some have.
+pub(crate) fn unwatched(context: Context<'_>, job: &Job) -> Option<String> {
+    if job.undoes.is_some() || job.watch.has_tested() {
+        return None;
+    }
+
+    Some(without_clients(context).unwrap_or("the changed pods have got too few requests".into()))
 }

@@ -18,7 +18,7 @@ pub struct History {
 
 /// The default is the plainest cluster, towards which a failure shrinks.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[serde(default, rename_all = "camelCase")]
 pub struct Start {
     pub is_ordered: bool,
     pub has_budget: bool,

@@ -48,6 +48,36 @@ fn assert_drawn_histories_hold(is_in_pods: bool) {
 }
 
 #[test]
+fn named_histories_hold() {
+    for line in include_str!("../../../histories/named.jsonl").lines() {
+        let history = serde_json::from_str(line).unwrap();
+        for is_in_pods in [true, false] {
+            assert_eq!(broken_rule(&history, is_in_pods), None, "{}", told(&history, is_in_pods));
+        }
+    }
+}
+
+#[test]
+fn the_real_controllers_get_the_first_drawn_histories() {
+    let mut lines = String::new();
+    for seed in 0..30 {
+        writeln!(lines, "{}", serde_json::to_string(&History::draw(seed)).unwrap()).unwrap();
+    }
+
+    expect_test::expect_file!["../../../histories/drawn.jsonl"].assert_eq(&lines);
+}
+
+/// Tells the history in `GROUP0_SCYLLA_HISTORY`, as a report prints it.
+#[test]
+#[ignore = "a tool"]
+fn tell_one_history() {
+    let history = serde_json::from_str(&env::var("GROUP0_SCYLLA_HISTORY").unwrap()).unwrap();
+    for is_in_pods in [true, false] {
+        println!("{}", told(&history, is_in_pods));
+    }
+}
+
+#[test]
 fn drawn_histories_hold_in_pods() {
     assert_drawn_histories_hold(true);
 }

@@ -87,7 +87,10 @@ impl World<Upgrade> {
             self.story.open.retain(|of, _| !batch.contains_key(of));
         }
         let is_new = self.story.open.is_empty();
-        let is_early = !is_new && batch.keys().any(|it| !self.story.open.contains_key(it));
+        // A node that is down need not wait for another one.
+        let serves = |of: &usize| self.cluster.hosts[*of].is_normal(self.now);
+        let is_early =
+            !is_new && batch.keys().any(|of| !self.story.open.contains_key(of) && serves(of));
         self.story.open.extend(batch.keys().map(|it| (*it, self.cluster.hosts[*it].process.since)));
         let (cluster, story) = (&self.cluster, &self.story);
         let number = |id: &Uuid| cluster.hosts.iter().position(|it| it.id == *id).unwrap();

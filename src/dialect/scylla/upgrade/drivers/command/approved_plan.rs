@@ -3,9 +3,10 @@
 use super::rollback;
 use crate::{
     dialect::scylla::{
-        cluster::view::View,
+        cluster::{release::Release, view::View},
         roll::{Batch, Effect},
         upgrade::{
+            checks::effect,
             context::{
                 ActiveRoll, Context,
                 contract::{Mandate, Subject},
@@ -16,9 +17,10 @@ use crate::{
     },
     model::{
         journal::{Job, Turn},
-        request::{Changes, Goal},
+        request::{Changes, Goal, Risk},
     },
 };
+use uuid::Uuid;
 
 pub(crate) struct ApprovedPlan;
 
@@ -62,7 +64,9 @@ impl Mandate for ApprovedPlan {
                 })
                 .collect()
         } else if job.goal != Goal::Restart {
-            job.goal.missed_by(view)
+            let mut hosts = job.goal.missed_by(view);
+            hosts.extend(members.filter(|host| needs_patch(context, job, *host)));
+            hosts
         } else if job.chosen.is_empty() {
             members.collect()
         } else {
@@ -87,4 +91,17 @@ impl Mandate for ApprovedPlan {
         effect.is_settled =
             job.undoes.is_some() && rollback::is_settled(context, view, job, turn.host);
     }
+}
+
+/// Whether the user asks for another patch level on a node whose server has failed.
+fn needs_patch(context: Context<'_>, job: &Job, host: Uuid) -> bool {
+    let installed = context.inspection(host).and_then(|it| it.release.as_ref()?.parse().ok());
+    let (Some(target), Some::<Release>(installed)) = (job.target(), installed) else {
+        return false;
+    };
+
+    context.accepts(Risk::NoRollback)
+        && effect::has_failed_server(context, host)
+        && installed.series() == target.series
+        && !target.is(installed)
 }

@@ -32,7 +32,7 @@ pub(crate) fn policy() -> Policy {
 }
 
 pub(crate) fn request(input: &PlanInput<'_>, stored: &Maintenance) -> Request {
-    let mut request = stored.request.clone();
+    let mut request = stored.request.clone().with_urgency();
 
     // Saved facts have no clients to count.
     if !input.observed.reach.hosting.inspects_on_demand {
@@ -78,7 +78,10 @@ fn worded(context: Context<'_>, stored: &Maintenance, mut decision: Decision) ->
     let mut guidance = None;
     match &mut decision.next {
         Ok(action) => guidance = news::of_action(Context { run: &decision.run, ..context }, action),
-        Err(wait) if wait.has_obstacle() => wait.reasons.extend(obstacles::after_loss(context)),
+        Err(wait) if wait.has_obstacle() => {
+            wait.reasons.extend(obstacles::down_nodes(context, wait));
+            wait.reasons.extend(obstacles::after_loss(context));
+        }
         Err(_) => {}
     }
 

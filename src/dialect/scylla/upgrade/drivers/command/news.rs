@@ -12,7 +12,7 @@ use crate::{
     },
     model::{
         guidance::{Guidance, Notice},
-        journal::{Action, Comparison, MaintenanceTask},
+        journal::{Action, Comparison, Job, MaintenanceTask},
         request::{Settings, Target},
         text::listed,
     },
@@ -72,13 +72,22 @@ pub(crate) fn of_action(context: Context<'_>, action: &Action) -> Option<Guidanc
 }
 
 pub(crate) fn complete(context: Context<'_>, view: &View<'_>) -> Notice {
-    let text = if context.is_rollback() {
+    let mut text = if context.is_rollback() {
         end_of_rollback(context, view)
     } else if context.request.is_upgrade {
         end_of_upgrade(context, view)
     } else {
         "The roll is complete.".into()
     };
+
+    // The plan has said why, but its reader may not be the one who reads this.
+    let has_changed = |job: &&Job| job.undoes.is_none() && !job.changes.is_empty();
+    if let Some(job) = context.run.job.as_ref().filter(has_changed)
+        && context.run.own_restarts > 0
+        && !job.watch.has_tested()
+    {
+        text += " No client has tested the change.";
+    }
 
     match package_plan::pins(context) {
         Some(warning) => Notice::Complete(format!("{text} {warning}")),

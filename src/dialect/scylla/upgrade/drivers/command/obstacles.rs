@@ -2,11 +2,12 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::{route, view::View},
+        cluster::{members::State, release::Release, route, states::Mode, view::View},
         findings::{STUCK_AFTER, releases},
         gate::advice,
         observation,
         upgrade::{
+            checks::effect,
             context::{Context, migration::ON_GOSSIP},
             reason::{Obstacle, Reason, command::CommandObstacle, wait::Wait},
             steps::{
@@ -20,7 +21,7 @@ use crate::{
         finding::Code,
         guidance::Notice,
         journal::{Action, Job, Maintenance, MaintenanceTask},
-        observe::Part,
+        observe::{Part, Service},
         outline::Entry,
         request::{Goal, Origin, Risk, Target},
         text::listed,
@@ -68,6 +69,10 @@ pub(crate) fn check(
         && let Some(obstacle) = of_jump(context, target)
     {
         return detour(view, target, obstacle).map(Some);
+    }
+
+    if let Some(newest) = mixed_patches(context) {
+        return Err(Wait::refused(CommandObstacle::MixedPatches { newest }));
     }
 
     let is_under_way =
@@ -151,6 +156,15 @@ fn of_jump(context: Context<'_>, target: Target) -> Option<CommandObstacle> {
     (oldest.series() != newest.series()).then_some(CommandObstacle::ThirdSeries { newest })
 }
 
+/// Returns the newest patch level, if the user has named only the series that all nodes run.
+fn mixed_patches(context: Context<'_>) -> Option<Release> {
+    let series = context.request.target.filter(|target| target.patch.is_none())?;
+    let newest = context.releases().max()?;
+
+    let is_mixed = context.releases().any(|release| release != newest);
+    (is_mixed && context.releases().all(|release| series.is(release))).then_some(newest)
+}
+
 /// Shows the runs that lead to a release. Fails if there are none.
 fn detour(view: &View<'_>, target: Target, obstacle: CommandObstacle) -> Result<Notice, Wait> {
     let route = route::of(view.facts(), target, false);
@@ -221,6 +235,34 @@ pub(crate) fn with_later(
     }
 
     wait
+}
+
+/// Names the way on for each node that this command waits for, and would not restart.
+pub(crate) fn down_nodes(context: Context<'_>, wait: &Wait) -> Vec<Reason> {
+    let is_about_nodes = wait.reasons.iter().any(|reason| {
+        matches!(
+            reason,
+            Reason::Gate { .. } | Reason::Held(Obstacle::Command(CommandObstacle::Finding { .. }))
+        )
+    });
+    let Some(view) = context.view.filter(|_| is_about_nodes) else {
+        return Vec::new();
+    };
+
+    let mut reasons = Vec::new();
+    for member in view.those(|member| member.failure.is_some() && member.state != State::Excluded) {
+        let service = context.inspection(member.host_id).and_then(|it| it.service.as_ref());
+        let has_failed = effect::has_failed_server(context, member.host_id);
+        let is_stopped =
+            matches!(service, Some(Service::Ended(_))) || member.mode == Some(Mode::Drained);
+
+        if has_failed || is_stopped {
+            let obstacle = CommandObstacle::DownNode { node: member.node.clone(), has_failed };
+            reasons.push(Reason::Held(obstacle.into()));
+        }
+    }
+
+    reasons
 }
 
 /// Names the way on if a machine is lost during an install.

@@ -53,6 +53,7 @@ pub(crate) fn ask(
     let scope = Scope {
         steps: steps.within_limit().iter().map(|step| step.name()).collect(),
         hosts,
+        down: view.those(|member| member.failure.is_some()).iter().map(|it| it.host_id).collect(),
         orders: steps
             .open
             .iter()

@@ -3,7 +3,9 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::{facts::Facts, gossip_key::GossipKey, members::Member, view::View},
+        cluster::{
+            downgrade::Downgrade, facts::Facts, gossip_key::GossipKey, members::Member, view::View,
+        },
         roll,
         upgrade::{
             checks::{effect, inspections},
@@ -17,7 +19,7 @@ use crate::{
     },
     model::{
         journal::{Job, TurnStage},
-        request::{Changes, Goal, Origin},
+        request::{Changes, Goal, Origin, Risk},
     },
 };
 use uuid::Uuid;
@@ -85,6 +87,7 @@ fn reversed(context: Context<'_>, mut job: Job) -> Job {
         early: job.early,
         watch: job.watch,
         former_release: job.former_release,
+        former_features: job.former_features,
         former_releases: job.former_releases,
         undoes: Some(job.goal),
         ..Job::new(Goal::Restart, changes, jobs::new_start(context, Goal::Restart))
@@ -166,7 +169,7 @@ pub(crate) fn check(context: Context<'_>, view: &View<'_>) -> Result<(), Wait> {
         Some(job) => {
             match unresponsive.iter().find(|member| !job.former.contains_key(&member.host_id)) {
                 Some(member) => Some(NoRollback::UnreadableNode(member.node.clone())),
-                None => Some(NoRollback::TooLate),
+                None => after_last_node(context, view, &job),
             }
         }
     };
@@ -174,6 +177,20 @@ pub(crate) fn check(context: Context<'_>, view: &View<'_>) -> Result<(), Wait> {
     match refusal {
         Some(refusal) => Err(Wait::refused(CommandObstacle::NoRollback(refusal))),
         None => Ok(()),
+    }
+}
+
+/// Judges a rollback once every node has started with the change. Only a patch level can go back.
+fn after_last_node(context: Context<'_>, view: &View<'_>, job: &Job) -> Option<NoRollback> {
+    let target = job.restored_release().and_then(|release| release.parse().ok());
+    let (Some(target), Some(oldest)) = (target, context.releases().min()) else {
+        return Some(NoRollback::TooLate);
+    };
+
+    match Downgrade::of(target, oldest, job.former_features, view) {
+        None | Some(Downgrade::OtherSeries) => Some(NoRollback::TooLate),
+        Some(open) if open.is_open_to_consent() && context.accepts(Risk::EarlierPatch) => None,
+        Some(downgrade) => Some(NoRollback::Downgrade { target, oldest, downgrade }),
     }
 }
 

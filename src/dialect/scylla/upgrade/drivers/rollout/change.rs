@@ -3,23 +3,24 @@
 use super::{
     commit::Commit,
     drift::{Drift, ImageChange},
-    outlook, reports, review, settings,
+    outlook, reports, review, settings, strays,
 };
 use crate::{
     dialect::scylla::{
         cluster::view::View,
         upgrade::{
-            checks::progress,
+            checks::{inspections::READ_AFTER, progress, readiness},
             context::Context,
             drivers::object,
             policy::{pods, scylla_operator},
             reason::{Pending, pod::CommitFault, wait::Wait},
             steps::{verify::Verify, views::AwaitViews},
+            wording::status,
         },
     },
     model::{
         crd::Phase,
-        journal::{Action, Ended, Ledger, Turn, TurnStage, Work},
+        journal::{Action, Ended, Job, Ledger, Turn, TurnStage, Work},
         plan::Plan,
         request::{Goal, Origin, Request},
     },
@@ -68,6 +69,14 @@ pub(crate) fn decide(
     run.migration.owes_views |= context.install_moves_views();
     let context = Context { run: &run, returning: &returning, ..context };
 
+    if let Some(job) = &run.job
+        && run.turns().any(|turn| turn.stage == TurnStage::Done)
+    {
+        // A baseline that is counted late may still lead to a test.
+        ledger.unwatched =
+            status::unwatched(context, job).filter(|_| !is_awaiting_test(context, job));
+    }
+
     let compared = ledger.compared.clone();
     let unread = settings::compare(context, view, drift, ledger);
     let has_compared = ledger.compared != compared;
@@ -79,10 +88,17 @@ pub(crate) fn decide(
 
     // Each reconcile reads the files that the steps ask for, so only these pods need a reading.
     if has_compared || !unread.is_empty() {
-        plan.reconcile_at = plan.reconcile_at.min(context.now() + settings::READ_AFTER);
+        plan.reconcile_at = plan.reconcile_at.min(context.now() + READ_AFTER);
     }
     plan.report.guidance.needs.machines = unread;
     Ok(plan)
+}
+
+fn is_awaiting_test(context: Context<'_>, job: &Job) -> bool {
+    let has_open_turn = context.run.turns().any(|turn| turn.stage != TurnStage::Done);
+    has_open_turn
+        && job.watch.accepted.unjudged.is_empty()
+        && status::without_clients(context).is_none()
 }
 
 /// Keeps the next pod from stopping once a changed one has shown that the change ends gossip. After
@@ -117,10 +133,19 @@ fn next(context: Context<'_>, goal: Goal, drift: &Drift, ledger: &mut Ledger) ->
         lines.extend(steps.outlook());
     }
 
+    // A halt says more than a further pod that has failed.
+    let is_halted = context.run.turns().any(|turn| turn.stage == TurnStage::Failed);
+    let unready = readiness::unready(context);
     let mut plan = match steps.first() {
+        _ if !is_halted && let Err(wait) = strays::check(context, drift) => {
+            object::wait(context, Phase::Rolling, wait)
+        }
         Some(step) => object::take(context, step),
-        None if drift.outdated.is_empty() => finish(context, drift, ledger),
-        None => object::wait(context, Phase::Rolling, Wait::default()),
+        None if drift.outdated.is_empty() && unready.is_empty() => finish(context, drift, ledger),
+        None => {
+            let wait = Wait::on_all(unready.into_iter().map(Pending::Readiness));
+            object::wait(context, Phase::Rolling, wait)
+        }
     };
     plan.report.outlook = lines;
     if ends_rollback(context, drift, &plan) {
@@ -149,6 +174,7 @@ fn finish(context: Context<'_>, drift: &Drift, ledger: &mut Ledger) -> Plan {
         started_at: context.run.started_at.unwrap_or(context.now()),
         at: context.now(),
         is_rollback: context.is_rollback(),
+        unwatched: context.run.job.as_ref().and_then(|job| status::unwatched(context, job)),
     });
     drift.record_as_former(ledger);
     ledger.forget_run();

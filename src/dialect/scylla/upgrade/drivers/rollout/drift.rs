@@ -1,8 +1,9 @@
 //! Compares each pod with the template and the `scylla.yaml` that its successor would get.
 
+use super::first_sight;
 use crate::{
     dialect::scylla::{
-        cluster::view::View,
+        observation::answers,
         roll,
         roll::Batch,
         upgrade::{
@@ -14,11 +15,11 @@ use crate::{
     },
     model::{
         journal::Ledger,
-        observe::{Configuration, Image, PodState},
+        observe::{Configuration, Image, PodName, PodState},
         request::{Settings, Target},
     },
 };
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 #[derive(Default)]
@@ -30,6 +31,10 @@ pub(crate) struct Drift {
     /// A host whose pod ends or is missing is in neither set.
     pub outdated: Batch,
     pub current: Batch,
+    /// The outdated pods in which no known member runs.
+    pub strays: BTreeSet<PodName>,
+    /// Whether any pod has another template than its StatefulSet.
+    pub changes_template: bool,
     pub image: ImageChange,
     /// The release of `image`, if only the changed pods tell it.
     pub reported: Option<Target>,
@@ -85,18 +90,8 @@ impl Drift {
     }
 }
 
-/// Returns the `scylla.yaml` that all pods of this rack share.
-pub(crate) fn file_of(context: Context<'_>, rack: usize) -> Option<&Configuration> {
-    let pod = context.hosting().homes.keys().find(|pod| pod.rack == rack)?;
-    context.hosting().inspection(pod)?.file()
-}
-
 /// Also records which file each new server has read.
-pub(crate) fn read(
-    context: Context<'_>,
-    view: &View<'_>,
-    ledger: &mut Ledger,
-) -> Result<Drift, Wait> {
+pub(crate) fn read(context: Context<'_>, ledger: &mut Ledger) -> Result<Drift, Wait> {
     let input = context.input;
     let homes = &context.hosting().homes;
 
@@ -113,14 +108,14 @@ pub(crate) fn read(
         return Err(Wait::on(Pending::StatefulSets));
     }
     if homes.values().any(|home| home.is_managed) {
-        return Ok(of_scylla_operator(context, view));
+        return Ok(of_scylla_operator(context));
     }
 
     inspections::require_files(context, context.all_nodes())?;
     let mut drift = Drift { image: image_change(context), ..Drift::default() };
     let mut hashes = Vec::new();
     for rack in 0..sets.len() {
-        if let Some(file) = file_of(context, rack) {
+        if let Some(file) = context.file_of_rack(rack) {
             hashes.push(file.fingerprint());
             drift.keys.extend(file.hashed_keys().map(|(_, hashed)| hashed));
         } else {
@@ -129,24 +124,67 @@ pub(crate) fn read(
     }
     drift.wanted = format!("{} {}", input.template_hash(), hashes.join(" "));
 
-    ledger.loaded.retain(|name, _| homes.contains_key(name));
-    for host in view.members.iter().map(|member| member.host_id) {
-        if let Some(name) = context.node(host)
-            && let Some(pod) = input.pod(name)
-        {
-            let hash = &hashes[name.rack];
-            let loaded = ledger.record_server(name, &pod.uid, roll::process(view, host), hash);
-            let is_current =
-                loaded == Some(hash) && pod.template_hash == sets[name.rack].template_hash;
-
-            if !matches!(pod.state, PodState::Ending | PodState::Hanging(_)) {
-                drift.add(host, is_current);
-            }
-        }
-    }
+    record_pods(context, &hashes, ledger)?;
     ledger.files = hashes;
 
+    let mut hosts = BTreeMap::new();
+    for member in context.view.iter().flat_map(|view| &view.members) {
+        hosts.extend(context.node(member.host_id).map(|name| (name, member.host_id)));
+    }
+
+    for (name, loaded) in &ledger.loaded {
+        let pod = input.pod(name);
+        let Some(pod) =
+            pod.filter(|pod| !matches!(pod.state, PodState::Ending | PodState::Hanging(_)))
+        else {
+            continue;
+        };
+
+        let has_template = pod.template_hash == sets[name.rack].template_hash;
+        let is_current = has_template && loaded.file.as_ref() == Some(&ledger.files[name.rack]);
+        drift.changes_template |= !has_template;
+
+        match hosts.get(name) {
+            Some(host) => drift.add(*host, is_current),
+            None if !is_current => drop(drift.strays.insert(name.clone())),
+            None => {}
+        }
+    }
+
     Ok(drift)
+}
+
+/// Records the file and the release with which the server of each pod has started.
+fn record_pods(context: Context<'_>, hashes: &[String], ledger: &mut Ledger) -> Result<(), Wait> {
+    let input = context.input;
+    let homes = &context.hosting().homes;
+    let compared = first_sight::compare(context, ledger)?;
+
+    ledger.loaded.retain(|name, _| homes.contains_key(name));
+    for (name, home) in homes {
+        let Some(pod) = input.pod(name) else { continue };
+        let host = input.journal.node(name).host;
+        let process = context.view.zip(host).and_then(|(view, host)| roll::process(view, host.0));
+        let loaded = ledger.record_server(name, &pod.uid, process, &hashes[name.rack]);
+
+        if let Some(has_file) = compared.get(name) {
+            loaded.is_unchecked = false;
+            if !has_file {
+                loaded.file = Some(Ledger::OTHER_FILE.into());
+            }
+        }
+
+        let may_have_started = pod.state == PodState::Running || pod.state.has_crashed();
+        match answers::running_release(input, name) {
+            Some(release) => loaded.release = Some(release.to_string()),
+            None if may_have_started && loaded.release != home.image.release => {
+                loaded.release = None;
+            }
+            None => {}
+        }
+    }
+
+    Ok(())
 }
 
 fn image_change(context: Context<'_>) -> ImageChange {
@@ -165,7 +203,7 @@ fn image_change(context: Context<'_>) -> ImageChange {
 
 /// scylla-operator changes one template after the other, so the newest release anywhere is the
 /// wanted one.
-fn of_scylla_operator(context: Context<'_>, view: &View<'_>) -> Drift {
+fn of_scylla_operator(context: Context<'_>) -> Drift {
     let mut drift = Drift { is_managed: true, ..Drift::default() };
 
     let release = |pod| scylla_operator::release(context.input, pod);
@@ -178,7 +216,7 @@ fn of_scylla_operator(context: Context<'_>, view: &View<'_>) -> Drift {
     };
     drift.wanted = newest.to_string();
 
-    for member in &view.members {
+    for member in context.view.iter().flat_map(|view| &view.members) {
         if let Some(target) = context.node(member.host_id).and_then(release) {
             drift.add(member.host_id, target == newest);
         }

@@ -8,6 +8,7 @@
 mod change;
 mod commit;
 mod drift;
+mod first_sight;
 mod outlook;
 mod owner;
 mod reports;
@@ -15,20 +16,28 @@ mod review;
 mod runs;
 mod settings;
 mod stage;
+mod strays;
 
 use super::{object, raft_move};
 use crate::{
     dialect::scylla::{
         node::PlanInput,
-        upgrade::{context::Context, reason::wait::Wait, steps::auth::RepairAuth},
+        upgrade::{
+            checks::readiness,
+            context::Context,
+            reason::{Pending, wait::Wait},
+            steps::auth::RepairAuth,
+        },
     },
     model::{
         crd::{Phase, RolloutSpec},
         journal::{Ledger, RunState, Work},
         plan::Plan,
+        quorum::Quorum,
         request::{ConnectionSettings, Request, Risk},
     },
 };
+use drift::Drift;
 use k8s_openapi::jiff::SignedDuration;
 use stage::{Stage, Transition};
 
@@ -77,6 +86,7 @@ fn request(context: Context<'_>, field: &RolloutSpec) -> Request {
     let run_id = &context.input.journal.run_id;
     let is_accepted = |risk: &Risk| field.accept.contains(&format!("{}@{run_id}", risk.name()));
     request.accepted = Risk::ALL.into_iter().filter(is_accepted).collect();
+    request.requires_clients = field.require_clients;
     request.snapshots_only_system = field.snapshot_only_system;
 
     request.between_stops = seconds(spec.pacing.min_seconds_between_nodes);
@@ -100,7 +110,7 @@ fn request(context: Context<'_>, field: &RolloutSpec) -> Request {
         ..ConnectionSettings::default()
     };
 
-    request
+    request.with_urgency()
 }
 
 fn next(context: Context<'_>, ledger: &mut Ledger, run: &mut RunState) -> Result<Plan, Wait> {
@@ -108,8 +118,11 @@ fn next(context: Context<'_>, ledger: &mut Ledger, run: &mut RunState) -> Result
         return Ok(object::take(context, &repair));
     }
 
-    let view = context.view.ok_or_else(|| object::findings(context))?;
-    let mut drift = drift::read(context, view, ledger)?;
+    let Some(view) = context.view else {
+        return Err(without_answer(context, ledger));
+    };
+    let mut drift = drift::read(context, ledger)?;
+    runs::record_features(view, ledger);
     reports::add_release(context, &mut drift, ledger);
     runs::notice_spec(context, &drift, ledger, run);
 
@@ -120,6 +133,7 @@ fn next(context: Context<'_>, ledger: &mut Ledger, run: &mut RunState) -> Result
         return Ok(continue_move(Context { run, ..context }));
     }
 
+    review::require_revision(context)?;
     if !transition.leads_to_change() && drift.outdated.is_empty() {
         drift.record_as_former(ledger);
     }
@@ -132,13 +146,7 @@ fn next(context: Context<'_>, ledger: &mut Ledger, run: &mut RunState) -> Result
             ledger.forget_run();
             run.job = None;
 
-            let mut plan = object::wait(
-                Context { run, ..context },
-                Phase::Complete,
-                object::findings(context),
-            );
-            plan.report.outlook.extend(outlook::clean_up(run));
-            Ok(plan)
+            Ok(idle(Context { run, ..context }, &drift))
         }
         Transition::Begin(work) => {
             runs::begin(context, &drift, work, ledger, run)?;
@@ -157,6 +165,43 @@ fn next(context: Context<'_>, ledger: &mut Ledger, run: &mut RunState) -> Result
             change::decide(Context { run, ..context }, view, &drift, ledger)
         }
     }
+}
+
+/// Returns the findings, after the deletion that may bring the first node back.
+fn without_answer(context: Context<'_>, ledger: &mut Ledger) -> Wait {
+    let mut wait = object::findings(context);
+
+    if let Ok(drift) = drift::read(context, ledger)
+        && let Err(stray) = strays::check(context, &drift)
+    {
+        wait.reasons.splice(0..0, stray.reasons);
+    }
+
+    wait
+}
+
+/// No run is due. The object is complete only while each pod is Ready, and has the last commit.
+fn idle(context: Context<'_>, drift: &Drift) -> Plan {
+    let mut wait = object::findings(context);
+    let unready = readiness::unready(context);
+    let is_complete = unready.is_empty() && drift.strays.is_empty();
+
+    // The findings of a node whose server has failed only say that it does not answer.
+    let (failed, others): (Vec<_>, Vec<_>) = unready.into_iter().partition(|pod| pod.has_failed);
+    let has_majority = context.verdict.quorum.is_none_or(Quorum::is_majority);
+    let position = if has_majority { 0 } else { wait.reasons.len() };
+    let reason = |pod| Pending::Readiness(pod).into();
+    wait.reasons.splice(position..position, failed.into_iter().map(reason));
+    wait.reasons.extend(others.into_iter().map(reason));
+
+    if let Err(stray) = strays::check(context, drift) {
+        wait.reasons.splice(0..0, stray.reasons);
+    }
+
+    let phase = if is_complete { Phase::Complete } else { Phase::Pending };
+    let mut plan = object::wait(context, phase, wait);
+    plan.report.outlook.extend(outlook::clean_up(context.run));
+    plan
 }
 
 fn continue_move(context: Context<'_>) -> Plan {

@@ -1,6 +1,6 @@
 //! Describes a rollout for `status.plan`.
 
-use super::{drift, drift::Drift};
+use super::drift::{Drift, ImageChange};
 use crate::{
     dialect::scylla::{
         cluster::caveats,
@@ -8,11 +8,40 @@ use crate::{
     },
     model::{
         coverage::Platform,
-        journal::{Ledger, RunState},
+        journal::{Job, Ledger, RunState},
         text::listed,
     },
 };
 use std::collections::BTreeSet;
+
+fn changed_keys(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Vec<String> {
+    let files = (0..ledger.files.len()).filter_map(|rack| context.file_of_rack(rack));
+    let keys: BTreeSet<_> =
+        files.flat_map(|file| drift.changed_keys(file, ledger).into_keys()).collect();
+
+    keys.into_iter().collect()
+}
+
+/// Names the change of a run in a few words. It quotes no value, which may be a secret.
+pub(crate) fn summary(context: Context<'_>, drift: &Drift, ledger: &Ledger, job: &Job) -> String {
+    let mut parts = Vec::new();
+    match drift.image {
+        ImageChange::To(target) => parts.push(format!("the image of {target}")),
+        _ if drift.changes_template => parts.push("another pod template".into()),
+        ImageChange::Same | ImageChange::ToUnknown => {}
+    }
+
+    let keys = changed_keys(context, drift, ledger);
+    if !keys.is_empty() {
+        parts.push(format!("{} in scylla.yaml", listed(&keys)));
+    }
+    if parts.is_empty() {
+        parts.push("the present scylla.yaml".into());
+    }
+
+    let change = parts.join(", and ");
+    if job.undoes.is_some() { format!("a rollback to {change}") } else { change }
+}
 
 /// Says what changes, what cannot be undone, and what is not covered.
 pub(crate) fn of_change(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Vec<String> {
@@ -32,11 +61,9 @@ pub(crate) fn of_change(context: Context<'_>, drift: &Drift, ledger: &Ledger) ->
     }
 
     let mut lines = Vec::new();
-    let files = (0..ledger.files.len()).filter_map(|rack| drift::file_of(context, rack));
-    let keys: BTreeSet<_> =
-        files.flat_map(|file| drift.changed_keys(file, ledger).into_keys()).collect();
+    let keys = changed_keys(context, drift, ledger);
     if !keys.is_empty() {
-        lines.push(format!("scylla.yaml changes in {}", listed(&Vec::from_iter(keys))));
+        lines.push(format!("scylla.yaml changes in {}", listed(&keys)));
     }
     if !ledger.other_keys.is_empty() {
         let keys = listed(&Vec::from_iter(&ledger.other_keys));
@@ -57,7 +84,7 @@ pub(crate) fn of_change(context: Context<'_>, drift: &Drift, ledger: &Ledger) ->
     }
 
     lines.extend(Platform::Pods.gaps(job.installs()));
-    if !job.watch.has_baseline()
+    if !job.watch.has_tested()
         && let Some(why) = status::without_clients(context)
     {
         lines.push(format!("not covered: the errors of clients, because {why}"));

@@ -6,11 +6,12 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        cluster::{facts::Migration, view::View},
+        cluster::{downgrade::Downgrade, facts::Migration, members::Member, view::View},
         roll,
         upgrade::{
             context::Context,
             reason::{
+                Pending,
                 pod::{CommitFault, SetupFault, Spread, Undo},
                 wait::Wait,
             },
@@ -37,6 +38,22 @@ pub(crate) fn setup(context: Context<'_>, drift: &Drift) -> Result<(), Wait> {
     Ok(())
 }
 
+/// Fails until the StatefulSets have the commit that the spec names.
+pub(crate) fn require_revision(context: Context<'_>) -> Result<(), Wait> {
+    let field = context.input.spec.enabled_rollout();
+    let Some(wanted) = field.and_then(|field| field.revision.as_ref()) else {
+        return Ok(());
+    };
+
+    let layouts = context.hosting().layouts().into_iter().flat_map(|all| all.pods.values());
+    let mut templates = layouts.filter_map(|layout| layout.next.as_ref().ok());
+    if templates.all(|template| template.revision.as_ref() == Some(wanted)) {
+        return Ok(());
+    }
+
+    Err(Wait::on(Pending::Revision(wanted.clone())))
+}
+
 /// Whether the running release has a move to Raft left.
 pub(crate) fn has_move_left(context: Context<'_>) -> bool {
     let lacks_group =
@@ -55,16 +72,24 @@ pub(crate) fn is_new_series(context: Context<'_>, drift: &Drift) -> bool {
 }
 
 /// Says why the pods must not get the wanted image.
-pub(crate) fn image_fault(context: Context<'_>, drift: &Drift) -> Option<CommitFault> {
-    let oldest = context.releases().min()?;
+pub(crate) fn image_fault(
+    context: Context<'_>,
+    drift: &Drift,
+    ledger: &Ledger,
+) -> Option<CommitFault> {
+    // A node that is down keeps the rollback open, if it has never had a later release.
+    let recorded = ledger.loaded.values().filter_map(|pod| pod.release.as_ref()?.parse().ok());
+    let oldest = context.releases().chain(recorded).min()?;
     let target = match drift.image {
         ImageChange::Same => return None,
         ImageChange::ToUnknown => return Some(CommitFault::UnknownRelease),
         ImageChange::To(target) => target,
     };
 
-    if target.release() < oldest {
-        return Some(CommitFault::TooLateForRollback { target, oldest });
+    let former_features = ledger.features.get(&target.to_string()).copied();
+    if let Some(downgrade) = Downgrade::of(target, oldest, former_features, context.view?) {
+        let has_consent = downgrade.is_open_to_consent() && context.accepts(Risk::EarlierPatch);
+        return (!has_consent).then_some(CommitFault::Downgrade { target, oldest, downgrade });
     }
     if let Some(why) = target.needs_consent(oldest) {
         if !context.accepts(Risk::NewerRelease) {
@@ -88,14 +113,13 @@ pub(crate) fn fault(
     drift: &Drift,
     ledger: &Ledger,
 ) -> Option<CommitFault> {
-    if let Some(fault) = image_fault(context, drift) {
+    if let Some(fault) = image_fault(context, drift, ledger) {
         return Some(with_spread(context, drift, fault));
     }
     if context.input.spec.cancel {
         return Some(CommitFault::Cancelled);
     }
-    if let Some(member) = view.members.iter().find(|member| context.node(member.host_id).is_none())
-    {
+    if let Some(member) = member_without_pod(context, view) {
         return Some(CommitFault::MemberWithoutPod(member.node.clone()));
     }
 
@@ -117,6 +141,16 @@ pub(crate) fn fault(
     // The former user has had the files before.
     let is_revert = drift.wanted == ledger.former && drift.reported.is_none();
     if is_revert { None } else { owner::change(context, drift).map(CommitFault::OtherOwner) }
+}
+
+/// A member that does not answer may run in a pod whose node this object has never heard.
+fn member_without_pod<'a>(context: Context<'_>, view: &'a View<'_>) -> Option<&'a Member> {
+    let members = view.those(|member| context.node(member.host_id).is_none());
+    let pods_without_member =
+        (context.cluster_size() + members.len()).saturating_sub(view.members.len());
+
+    let answering = members.iter().find(|member| member.failure.is_none());
+    answering.or(members.get(pods_without_member)).copied()
 }
 
 /// Adds the pods that have a refused release already.

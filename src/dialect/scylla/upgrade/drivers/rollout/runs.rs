@@ -2,12 +2,13 @@
 
 use super::{
     drift::{Drift, ImageChange},
-    reports, review,
+    outlook, reports, review,
 };
 use crate::{
     dialect::scylla::{
-        cluster::view::View,
+        cluster::{downgrade, release::Release, view::View},
         eviction::RESERVED_FOR,
+        observation::answers,
         roll,
         roll::Batch,
         upgrade::{
@@ -19,7 +20,7 @@ use crate::{
     model::{
         journal::{ClientPresence, Former, Job, Ledger, RunState, Turn, TurnStage, Watch, Work},
         observe::PodState,
-        request::{Changes, Goal, Risk},
+        request::{Changes, Goal, Risk, Target},
     },
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -49,6 +50,18 @@ fn pending_eviction(context: Context<'_>, turn: &Turn) -> Option<SignedDuration>
     }
 
     Some(context.now().duration_since(turn.requested_at?).abs())
+}
+
+/// Records the features of the oldest release, for a later return to that patch level.
+pub(crate) fn record_features(view: &View<'_>, ledger: &mut Ledger) {
+    let Some((oldest, count)) = downgrade::features_of_oldest(view) else {
+        return;
+    };
+
+    let is_of_series =
+        |text: &str| text.parse::<Release>().is_ok_and(|it| it.series() == oldest.series());
+    ledger.features.retain(|release, _| is_of_series(release));
+    ledger.features.insert(oldest.to_string(), count);
 }
 
 /// Reacts to a new generation of the spec.
@@ -103,7 +116,7 @@ pub(crate) fn due(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Work 
         review::is_new_series(context, drift)
             && !needs_restarts
             && !drift.is_managed
-            && review::image_fault(context, drift).is_none()
+            && review::image_fault(context, drift, ledger).is_none()
     };
 
     if moves_first && review::has_move_left(context) {
@@ -153,6 +166,7 @@ pub(crate) fn begin(
     ledger.has_checked_settings = false;
     ledger.forget_run();
     ledger.reported = drift.reported;
+    ledger.change = run.job.as_ref().map(|job| outlook::summary(context, drift, ledger, job));
 
     Ok(())
 }
@@ -162,7 +176,7 @@ fn new_job(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Job {
     if let Some(earlier) = &context.run.job
         && context.input.journal.completed_at.is_none()
     {
-        inherit(context, earlier, &mut job);
+        inherit(context, earlier, ledger, &mut job);
     }
 
     if drift.image != ImageChange::Same {
@@ -179,19 +193,44 @@ fn new_job(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Job {
 }
 
 /// A correction is compared with the time before the change that it corrects.
-fn inherit(context: Context<'_>, earlier: &Job, job: &mut Job) {
+fn inherit(context: Context<'_>, earlier: &Job, ledger: &Ledger, job: &mut Job) {
     // An entry without a process marks a pod that some earlier commit has reached.
     job.former.clone_from(&earlier.former);
     job.former.retain(|_, former| former.process.is_none());
-    job.former.extend(touched(context).iter().map(|turn| (turn.host, Former::default())));
+    let reached = touched(context).into_iter().map(|turn| turn.host).chain(earlier.early.clone());
+    job.former.extend(reached.map(|host| (host, Former::default())));
     if job.former.is_empty() {
         return;
     }
+
+    job.former.extend(
+        with_unknown_file(context, ledger).into_iter().map(|host| (host, Former::default())),
+    );
 
     job.began_at = earlier.began_at;
     job.watch = Watch { trial: None, ..earlier.watch.inherited() };
     job.snapshots =
         earlier.snapshots.iter().copied().filter(|host| job.former.contains_key(host)).collect();
+}
+
+/// Returns the hosts whose pod has started while the file changed, so that they may have that commit.
+fn with_unknown_file(context: Context<'_>, ledger: &Ledger) -> Batch {
+    let pods = ledger.loaded.iter().filter(|(_, loaded)| loaded.file.is_none());
+    pods.filter_map(|(name, _)| Some(context.input.journal.node(name).host?.0)).collect()
+}
+
+/// The last node with the former release may be down. Its pod or the ledger then shows that release.
+fn has_older_node(context: Context<'_>, ledger: &Ledger, target: Target) -> bool {
+    let mut releases: Vec<_> = context.releases().collect();
+    for (name, home) in &context.hosting().homes {
+        if answers::of_present_pod(context.input, name).is_none() {
+            let recorded = ledger.loaded.get(name).and_then(|pod| pod.release.as_ref());
+            let texts = recorded.into_iter().chain(&home.image.release);
+            releases.extend(texts.filter_map(|text| text.parse::<Release>().ok()));
+        }
+    }
+
+    releases.into_iter().any(|release| !target.is(release) && release < target.release())
 }
 
 /// Gives each outdated pod a turn, and lets each pod that has got the change by other means prove
@@ -208,9 +247,8 @@ pub(crate) fn update(
         return;
     };
 
-    // The last node with the former release may have been unresponsive so far.
     if let ImageChange::To(target) = drift.image
-        && context.releases().any(|release| !target.is(release) && release < target.release())
+        && has_older_node(context, ledger, target)
     {
         job.goal = Goal::Release(target);
         job.undoes = None;
@@ -219,11 +257,17 @@ pub(crate) fn update(
 
     let suspects = std::mem::take(&mut ledger.suspects);
     roll::include(roll, view, &(&drift.outdated | &suspects));
-    if drift.is_managed || (job.undoes.is_none() && !job.watch.has_baseline()) {
-        roll::include(roll, view, &(&drift.current - &job.early));
+    if drift.is_managed || job.undoes.is_none() {
+        // A join may take longer than any trial.
+        let mut changed = &drift.current - &job.early;
+        if job.watch.has_baseline() {
+            changed.retain(|host| roll::process(view, *host).is_some());
+        }
+        roll::include(roll, view, &changed);
     }
 
-    let awaits_baseline = !drift.is_managed && job.undoes.is_none() && !roll.is_touched();
+    let has_begun = roll.is_touched() || job.former.values().any(|former| former.process.is_none());
+    let awaits_baseline = !drift.is_managed && job.undoes.is_none() && !has_begun;
     let mut early = Batch::new();
     for turn in &mut roll.turns {
         turn.is_suspect |= suspects.contains(&turn.host);
@@ -232,6 +276,14 @@ pub(crate) fn update(
         if turn.process.is_none()
             && pending_eviction(context, turn).is_some_and(|age| age >= roll::REPEAT_AFTER)
         {
+            turn.reset();
+        }
+
+        // A pod that has failed before its eviction, and was forgiven, still lacks the change.
+        let is_on_trial_in_vain = turn.stage == TurnStage::Restarting
+            && turn.pod.is_none()
+            && drift.outdated.contains(&turn.host);
+        if is_on_trial_in_vain && !drift.is_managed {
             turn.reset();
         }
 
@@ -247,4 +299,9 @@ pub(crate) fn update(
     // A trial of these pods would end the count of the baseline.
     roll.turns.retain(|turn| !early.contains(&turn.host));
     job.early.extend(early);
+
+    // Their errors must not pass for the baseline.
+    if awaits_baseline {
+        job.early.extend(with_unknown_file(context, ledger));
+    }
 }

@@ -9,6 +9,7 @@ use crate::{
         roll::hazards::{Change, Hazard},
         settings::values::{self, Keys},
         upgrade::{
+            checks::inspections::READ_AFTER,
             context::Context,
             reason::{Pending, pod::CommitFault, wait::Wait},
         },
@@ -20,13 +21,9 @@ use crate::{
         request::{Risk, Settings},
     },
 };
-use k8s_openapi::jiff::SignedDuration;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
-
-/// The pause before a reading of `system.config`.
-pub(crate) const READ_AFTER: SignedDuration = SignedDuration::from_secs(1);
 
 /// Judges the file and the arguments of each rack by one of its servers, once in a run.
 pub(crate) fn review(

@@ -133,7 +133,7 @@ impl World<Team> {
         }
     }
 
-    /// Runs a command. Returns its exit code unless it is interrupted, and all that it has printed.
+    /// Runs a command. Returns its exit code unless it is interrupted, and its ending.
     fn run_command(&mut self, line: &str) -> (Option<u8>, String) {
         self.note(format!("person: {line}"));
         self.story.is_doomed = false;
@@ -148,7 +148,7 @@ impl World<Team> {
         let events: Vec<_> = events.try_iter().collect();
         let (code, text) = match outcome {
             None => (None, String::new()),
-            Some(Ok(code)) => (Some(code), events.last().map(Value::to_string).unwrap_or_default()),
+            Some(Ok(code)) => (Some(code), ending(&events)),
             Some(Err(error)) => (Some(3), error.to_string()),
         };
         self.note(format!("exit code {code:?}: {text}"));
@@ -236,10 +236,14 @@ impl World<Team> {
             }
         }
 
-        if text.contains("too late") {
+        if text.contains("too late") || text.contains("No upgrade is unfinished") {
             let installed = self.story.machines.iter().map(|machine| machine.installed);
             self.story.git.head.release = installed.max().unwrap_or(Release::First);
             return None;
+        }
+
+        if text.contains("undo it with --rollback") {
+            return Some(rollback_of("roll"));
         }
 
         for command in
@@ -254,6 +258,18 @@ impl World<Team> {
 
         None
     }
+}
+
+/// Returns the refusal, or else the last text that is not about snapshots, with its commands.
+fn ending(events: &[Value]) -> String {
+    let refusal = events.iter().rfind(|event| event["event"] == "refused");
+    let last = events.iter().rfind(|event| !event["commands"].to_string().contains("snapshot"));
+    let Some(event) = refusal.or(last) else {
+        return String::new();
+    };
+
+    let words: Vec<_> = event["text"].as_str().unwrap_or_default().split_whitespace().collect();
+    format!("{} {}", words.join(" "), event["commands"])
 }
 
 fn rollback_of(line: &str) -> String {

@@ -203,7 +203,9 @@ impl World<Team> {
         let deletes = |of: &usize| message.contains(&format!("delete -n {NAMESPACE} pod/db-{of}"));
         if let Some(of) = (0..=FOUNDERS).find(deletes) {
             self.note(format!("person: delete db-{of}"));
-            self.demand_approval(of);
+            if !message.contains("may end the rollback") {
+                self.demand_approval(of);
+            }
             self.delete_pod(of);
             return true;
         }

@@ -75,7 +75,9 @@ impl World<Team> {
             inspection = self.with_settings(inspection, of, &team.servers[of].revision.file());
         }
         if pod.is_some() && !self.serves(of) {
-            let crash = team.servers[of].crashed_at.filter(|at| self.now - at <= CRASH_SHOWS_FOR);
+            let is_final = pod.is_some_and(Pod::is_given_up);
+            let is_shown = |at: &Millis| is_final || self.now - at <= CRASH_SHOWS_FOR;
+            let crash = team.servers[of].crashed_at.filter(is_shown);
             inspection = inspection.crashed_at(crash.map(timestamp));
         }
 
@@ -130,7 +132,10 @@ impl World<Team> {
         });
         self.demand_quorum(of, |world, other| world.serves(other) && !world.is_ending(other));
         self.demand_approval(of);
-        self.demand_containment(of, &self.story.git.head.clone());
+        // A pod that is not Ready gets no new clients, and the change may be its cure.
+        if self.is_available(of) {
+            self.demand_containment(of, &self.story.git.head.clone());
+        }
 
         self.delete_pod(of);
         Ok(())
@@ -142,8 +147,13 @@ impl World<Team> {
         let next = &team.git.head;
         let release = |of: usize| team.servers[of].revision.release;
 
+        // A pod whose server has crashed with the new image has passed that point before.
+        let pod = team.set.pods.get(&of).filter(|pod| pod.has_started);
+        let has_image = pod.is_some_and(|pod| pod.revision.release >= next.release);
+
         let mut others = (0..self.cluster.hosts.len()).filter(|other| *other != of);
         let ends_rollback = of < self.cluster.hosts.len()
+            && !has_image
             && !next.has(Flaw::AbsentImage)
             && release(of) < next.release
             && others.all(|other| release(other) >= next.release);

@@ -30,6 +30,12 @@ pub struct Pod {
     pub end: Option<(Millis, Millis)>,
 }
 
+impl Pod {
+    pub const fn is_given_up(&self) -> bool {
+        self.failed_starts >= SUPERVISED_STARTS && self.next_start.is_none()
+    }
+}
+
 #[derive(Default)]
 pub struct StatefulSet {
     pub replicas: usize,

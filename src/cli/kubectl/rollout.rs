@@ -1,0 +1,82 @@
+//! The parts of a rollout's status that the released [`View`] lacks.
+
+use super::view::View;
+use crate::model::{
+    crd::{Group0UpgradeStatus, Phase},
+    journal::Work,
+    text::span,
+};
+use k8s_openapi::jiff::Timestamp;
+use serde::Serialize;
+
+#[derive(Serialize, PartialEq)]
+pub(super) struct Rollout {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    change: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unwatched: Option<String>,
+    /// In the order of the view's nodes.
+    pods: Vec<Pod>,
+}
+
+#[derive(Serialize, PartialEq)]
+struct Pod {
+    name: String,
+    release: Option<String>,
+    ready: Option<bool>,
+}
+
+impl Rollout {
+    pub const HEADING: [&str; 7] =
+        ["POD", "RELEASE", "READY", "STEP", "FOR", "GROUP 0", "WAITS FOR"];
+
+    /// A move and a recovery keep their own screen.
+    pub fn of(status: &Group0UpgradeStatus) -> Option<Self> {
+        let ledger = &status.journal.as_ref()?.rollout.as_ref()?.ledger;
+        if ledger.work == Work::Move || status.phase == Phase::Recovering {
+            return None;
+        }
+
+        let pods = status.nodes.iter().map(|node| Pod {
+            name: node.pod_name.clone(),
+            release: node.release.clone(),
+            ready: node.ready,
+        });
+        Some(Self {
+            change: status.change.clone(),
+            unwatched: status.unwatched.clone(),
+            pods: pods.collect(),
+        })
+    }
+
+    /// Returns each label with its text.
+    pub fn fields(&self) -> Vec<(&'static str, String)> {
+        let mut fields = Vec::new();
+        if let Some(change) = &self.change {
+            fields.push(("change", change.clone()));
+        }
+        if let Some(why) = &self.unwatched {
+            fields.push(("unwatched", format!("no client tests this change: {why}")));
+        }
+
+        fields
+    }
+
+    pub fn rows(&self, view: &View, now: Timestamp) -> Vec<Vec<String>> {
+        let mut rows = Vec::new();
+        for (pod, node) in self.pods.iter().zip(&view.nodes) {
+            let cells = [
+                Some(pod.name.clone()),
+                pod.release.clone(),
+                pod.ready.map(|is_ready| if is_ready { "yes" } else { "no" }.into()),
+                Some(node.step.clone()),
+                node.since.map(|since| span(since, now)),
+                node.role.map(Into::into),
+                node.waits_for.clone(),
+            ];
+            rows.push(cells.map(|cell| cell.unwrap_or_else(|| "-".into())).into());
+        }
+
+        rows
+    }
+}

@@ -1,0 +1,59 @@
+//! Finds out whether a server has read the present `scylla.yaml`, if no earlier reconcile has seen it
+//! start. Only numbers and switches are compared, because `system.config` respells other values.
+
+use crate::{
+    dialect::scylla::{
+        observation::answers,
+        upgrade::{
+            checks::inspections::READ_AFTER,
+            context::Context,
+            reason::{Pending, wait::Wait},
+        },
+    },
+    model::{
+        journal::Ledger,
+        observe::{FileSource, PodName},
+    },
+};
+use std::collections::BTreeMap;
+
+/// Says for each unchecked server that answers whether it has the values of its file. Fails until
+/// their `system.config` is read.
+pub(crate) fn compare(
+    context: Context<'_>,
+    ledger: &Ledger,
+) -> Result<BTreeMap<PodName, bool>, Wait> {
+    let is_due = |name: &PodName| {
+        let is_unchecked = match ledger.loaded.get(name) {
+            Some(loaded) => loaded.is_unchecked,
+            None => ledger.is_new(),
+        };
+        is_unchecked
+            && context.file_of_rack(name.rack).is_some()
+            && answers::of_present_pod(context.input, name).is_some()
+    };
+    let due: Vec<_> = context.all_nodes().into_iter().filter(is_due).collect();
+
+    let mut results = BTreeMap::new();
+    for name in &due {
+        let inspection = context.hosting().inspection(name);
+        let values = inspection.and_then(|inspection| inspection.in_effect.as_ref());
+        let (Some(values), Some(file)) = (values, context.file_of_rack(name.rack)) else {
+            return Err(Wait::on(Pending::SystemConfig).lasting(READ_AFTER).needing(due.clone()));
+        };
+
+        results.insert(name.clone(), values.has_numbers_of(file));
+    }
+
+    // A script that copies the file may change it, too. Only a server without the difference shows
+    // that it does not.
+    let matching_racks: Vec<_> =
+        results.iter().filter(|(_, has_file)| **has_file).map(|(name, _)| name.rack).collect();
+    for (name, has_file) in &mut results {
+        let layout = context.hosting().layout(name);
+        let is_copied = layout.is_some_and(|layout| matches!(layout.file, FileSource::Copied(_)));
+        *has_file |= is_copied && !matching_racks.contains(&name.rack);
+    }
+
+    Ok(results)
+}
