@@ -7,7 +7,7 @@ from types import SimpleNamespace
 from typing import Any
 from uuid import UUID
 
-from database import GOSSIP_KEY, LEADER_KEY, NEWER_RELEASE, RAFT_KEY, RELEASE, REPLACE_KEY, TIMEOUT_KEY, Database, Node
+from database import GOSSIP_KEY, LEADER_KEY, NEWER_RELEASE, RAFT_KEY, RELEASE, REPLACE_KEY, SHARES_KEY, TIMEOUT_KEY, Database, Node
 from plane import Json
 from scenes import SCENES, replay
 
@@ -22,7 +22,7 @@ def load(name: str) -> Any:
 
 
 def scene(database: Database, node: Node) -> Any:
-    if node.release == RELEASE:
+    if node.release.startswith("2026.1."):
         return load(f"{RELEASE}/{'healthy-gossip-a' if database.on_gossip else 'healthy-3-a'}")
     if node.release == "5.4.9":
         return load(f"5.4.9/{'majority-lost' if database.has_group else 'without-raft'}")
@@ -43,11 +43,13 @@ def gossip_status(node: Node) -> str:
 
 def setting(node: Node, row: Json) -> Json:
     defaults = {GOSSIP_KEY: "false", RAFT_KEY: "true", LEADER_KEY: str(UUID(int=0)), REPLACE_KEY: "", "authenticator": "AllowAllAuthenticator"}
-    if (name := row["name"]) in (TIMEOUT_KEY, "cluster_name") and name in node.settings:
+    if (name := row["name"]) in (TIMEOUT_KEY, SHARES_KEY, "cluster_name") and name in node.settings:
         value = node.settings[name]
-        return row | {"source": "config", "value": value if name == TIMEOUT_KEY else json.dumps(value)}
+        return row | {"source": "config", "value": json.dumps(value) if name == "cluster_name" else value}
     if name not in defaults:
-        return row | {"value": row["value"].replace(RECORDED_NODE, node.address)}
+        # The recorded node has had another file.
+        source = "default" if row["source"] == "config" and name not in node.settings else row["source"]
+        return row | {"source": source, "value": row["value"].replace(RECORDED_NODE, node.address)}
     value = node.settings.get(name, defaults[name])
     return row | {"source": "config" if name in node.settings else "default", "value": value if row["type"] == "bool" else json.dumps(value)}
 
@@ -67,6 +69,7 @@ def rows(database: Database, node: Node, table: str, recorded: list[Json]) -> li
         case "config":
             known = {it["name"]: it for it in recorded} | {
                 TIMEOUT_KEY: {"name": TIMEOUT_KEY, "source": "default", "type": "integer", "value": "2000"},
+                SHARES_KEY: {"name": SHARES_KEY, "source": "default", "type": "float", "value": "0"},
                 "cluster_name": {"name": "cluster_name", "source": "default", "type": "string", "value": '""'}}
             return [setting(node, it) for it in known.values()]
         case "group0_history":

@@ -126,7 +126,8 @@ def peak_megabytes(pid: int) -> float:
 
 def watch(box: Sandbox, release: Release, server: Server, count: int) -> None:
     process = release.start().process
-    time.sleep(30)
+    # The operator calls a cluster idle after a calm minute.
+    time.sleep(100)
     used, before = processor_seconds(process.pid), server.totals()
     time.sleep(WATCH_SECONDS)
     requests, size = ((end - start) / WATCH_SECONDS / count for start, end in zip(before, server.totals(), strict=True))

@@ -8,6 +8,7 @@ from sandbox import Sandbox
 
 GOSSIP_KEY, LEADER_KEY, REPLACE_KEY = "force_gossip_topology_changes", "recovery_leader", "replace_node_first_boot"
 RAFT_KEY, TIMEOUT_KEY = "consistent_cluster_management", "write_request_timeout_in_ms"
+SHARES_KEY = "compaction_static_shares"
 FOUNDERS, RELEASE = 3, "2026.1.11"
 # The table of jumps does not have this series.
 NEWER_RELEASE = "2027.1.0"
@@ -122,6 +123,10 @@ class Database:
         for lost in self.nodes:
             if lost.host == node.settings.get(REPLACE_KEY):
                 lost.state = "left"
+
+    def leave(self, address: str) -> None:
+        [node] = [it for it in self.members() if it.address == address]
+        node.state, node.runs, self.history = "left", False, time_id()
 
     def stop(self, address: str) -> None:
         self.box.say(f"{address} stops")

@@ -15,7 +15,7 @@ class Git:
         self.release, self.gates, self.strategy = release, [], "OnDelete" if "rollout" in spec else "RollingUpdate"
         self.box, self.spec, self.settings, self.tool, self.replicas = box, spec, settings, tool, 3
         self.lock, self.follows_writes, self.reverts, self.began = threading.RLock(), False, 0, 0.0
-        self.began_on = release
+        self.began_on, self.policy = release, "Parallel"
         self.container: Json = {}
         self.seen: dict[str, object] = {}
 
@@ -36,7 +36,7 @@ class Git:
         return [
             manifest("v1", "ConfigMap", "settings", data={"scylla.yaml": self.file()}),
             manifest("apps/v1", "StatefulSet", "db", spec={
-                "replicas": self.replicas, "serviceName": "db", "podManagementPolicy": "Parallel", "selector": {"matchLabels": {"app": "db"}},
+                "replicas": self.replicas, "serviceName": "db", "podManagementPolicy": self.policy, "selector": {"matchLabels": {"app": "db"}},
                 "updateStrategy": {"type": self.strategy}, "template": {"metadata": {"labels": {"app": "db"}}, "spec": pod}, "volumeClaimTemplates": [claim]}),
             manifest("group0.dev/v1alpha1", "Group0Upgrade", "db", spec={"clusterRef": {"dialect": "ScyllaDB", "statefulSets": ["db"]}} | self.spec),
         ]

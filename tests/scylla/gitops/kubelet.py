@@ -15,7 +15,7 @@ from plane import Json
 from sandbox import Sandbox
 
 PORT = 10250
-# No registry has an image of this release.
+# No registry has an image of this patch level.
 ABSENT = "2026.2.99"
 
 
@@ -30,6 +30,7 @@ class Container:
     uid: str
     started: str
     is_ready: bool | None = None
+    statuses: list[Json] | None = None
 
 
 def now(fraction: str = "") -> str:
@@ -102,14 +103,17 @@ class Kubelet:
         if box.plane.request("POST", box.path(f"pods/{name}/binding"), {"metadata": {"name": name, "uid": uid}, "target": {"name": node}})[0] != 201:
             return
         self.before_start(name)
-        if (release := self.release(name)) == ABSENT:
+        if self.release(name).endswith(".99"):
             box.call("PATCH", f"pods/{name}/status", {"status": {"containerStatuses": [
                 {"name": "scylla", "image": "", "imageID": "", "ready": False, "restartCount": 0, "state": {"waiting": {"reason": "ErrImagePull"}}}]}})
             return
         self.running[name] = Container(uid, now())
-        self.servers.start(self.address(name), claim["metadata"]["uid"], self.settings(name), release)
+        self.launch(name, claim["metadata"]["uid"])
         self.starts.append(name)
         self.report(name, self.running[name])
+
+    def launch(self, name: str, disk: str) -> None:
+        self.servers.start(self.address(name), disk, self.settings(name), self.release(name))
 
     def release(self, pod: str) -> str:
         return str(self.pods[pod]["spec"]["containers"][0]["image"].rpartition(":")[2])
@@ -121,14 +125,24 @@ class Kubelet:
         return ""
 
     def report(self, name: str, container: Container) -> None:
+        pod = self.pods[name]
+        statuses = [self.container_status(name, container, it) for it in pod["spec"]["containers"]]
+        gates = [it for it in pod["status"].get("conditions", []) if "/" in it["type"]]
+        are_ready = all(it["ready"] for it in statuses)
+        is_ready = are_ready and len(gates) == len(pod["spec"].get("readinessGates", []))
+        if (is_ready, statuses) == (container.is_ready, container.statuses):
+            return
+
+        status, _ = self.box.plane.request("PATCH", self.box.path(f"pods/{name}/status"), {
+            "metadata": {"uid": container.uid, "resourceVersion": pod["metadata"]["resourceVersion"]},
+            "status": {"phase": "Running", "podIP": self.address(name), "containerStatuses": statuses,
+                       "conditions": [*gates, {"type": "ContainersReady", "status": str(are_ready)},
+                                      {"type": "Ready", "status": str(is_ready), "lastTransitionTime": now()}]}})
+        container.is_ready, container.statuses = (is_ready, statuses) if status == 200 else (None, None)
+
+    def container_status(self, name: str, container: Container, spec: Json) -> Json:
         is_ready = self.servers.is_ready(self.address(name)) and "readinessProbe" not in self.pods[name]["spec"]["containers"][0]
-        if is_ready != container.is_ready:
-            gates = [it for it in self.pods[name]["status"].get("conditions", []) if "/" in it["type"]]
-            status, _ = self.box.plane.request("PATCH", self.box.path(f"pods/{name}/status"), {"metadata": {"uid": container.uid}, "status": {
-                "phase": "Running", "podIP": self.address(name), "conditions": [*gates, {"type": "Ready", "status": str(is_ready), "lastTransitionTime": now()}],
-                "containerStatuses": [{"name": it["name"], "image": "scylla", "imageID": "", "ready": is_ready, "restartCount": 0,
-                                       "state": self.state(name, container)} for it in self.pods[name]["spec"]["containers"]]}})
-            container.is_ready = is_ready if status == 200 else None
+        return {"name": spec["name"], "image": "scylla", "imageID": "", "ready": is_ready, "restartCount": 0, "state": self.state(name, container)}
 
     def state(self, _: str, container: Container) -> Json:
         return {"running": {"startedAt": container.started}}

@@ -111,7 +111,7 @@ class LayoutKubelet(Kubelet):
     """Its images read every source of settings that a pod has. Their entry point ends with the server, and with code 0."""
 
     def __init__(self, world, *arguments):
-        self.world, self.failures = world, {}
+        self.world, self.failures, self.ended = world, {}, set()
         super().__init__(*arguments)
 
     def server(self, pod):
@@ -139,10 +139,10 @@ class LayoutKubelet(Kubelet):
         return "\n".join(lines)
 
     def state(self, pod, container):
-        if self.servers.is_ready(self.address(pod)) or not (failures := self.world.database.failed_starts):
-            return super().state(pod, container)
-        self.failures[pod] = failures.pop()
-        return {"terminated": {"exitCode": 0}}
+        if not self.servers.is_ready(self.address(pod)) and (failures := self.world.database.failed_starts):
+            self.failures[pod] = failures.pop()
+            self.ended.add(container.uid)
+        return {"terminated": {"exitCode": 0}} if container.uid in self.ended else super().state(pod, container)
 
     def log(self, pod):
         return f"Traceback (most recent call last):\nRuntimeError: {self.failures[pod]}\n" if pod in self.failures else ""

@@ -5,7 +5,7 @@ from database import RAFT_KEY, RELEASE, TIMEOUT_KEY
 from evictions import DRY_RUN, await_yes, expect_no
 from kubelet import ABSENT
 from recoveries import expect_whole_cluster, lose_majority, recover
-from world import World, expect
+from world import World, condition, expect
 
 ROUTE = ["6.0.4", "6.1.5", "6.2.3", "2025.1.14", "2026.1.11", "2026.2.5"]
 
@@ -111,6 +111,23 @@ def rollout_of_a_failing_probe(box):
     assert len(world.kubelet.starts) == 2
 
 
+def rollout_without_an_operator(box):
+    """A new object finds the pod that a deleted one has left behind, and `health` names the others meanwhile."""
+    world = guarded(box, 2)
+    complete(world)
+    commit(world, settings=f"{TIMEOUT_KEY}: 0\n", container={"args": ["--smp=1"]})
+    world.blocked_by("RolloutHalted", 240)
+    expect(world.plugin("status"), f"another pod template, and {TIMEOUT_KEY} in scylla.yaml", "POD RELEASE READY STEP", f"{RELEASE} yes")
+
+    box.call("DELETE", "group0upgrades/db")
+    expect(world.plugin("health"), "RunHalted", "has OnDelete, and no Group0Upgrade has spec.rollout")
+
+    # The template is the former one again, so only system.config shows the difference.
+    commit(world, container={}, settings="")
+    complete(world)
+    assert not any(TIMEOUT_KEY in it.settings for it in world.database.nodes) and len(world.kubelet.starts) == 2
+
+
 def rollout_of_scylla_operator_is_held(box):
     """The story deletes the pods in scylla-operator's place."""
     world, gate = guarded(box, 0), "group0.dev/rollout"
@@ -124,6 +141,8 @@ def rollout_of_scylla_operator_is_held(box):
         box.call("DELETE", f"pods/{pod}")
         box.until("a new pod", lambda: world.kubelet.starts[count:])
 
+    world.orphan_pods()
+    commit(world, policy="OrderedReady")
     owner = {"apiVersion": "scylla.scylladb.com/v1", "kind": "ScyllaCluster", "name": "db", "uid": "1"}
     box.call("PATCH", "statefulsets/db", {"metadata": {"ownerReferences": [owner]}})
     expect(world.blocked_by("RolloutUnguarded")["status"]["message"], gate)
@@ -135,11 +154,18 @@ def rollout_of_scylla_operator_is_held(box):
     world.blocked_by("AwaitingApproval")
     time.sleep(5)
     assert not is_admitted("db-1")
+
+    # Kubernetes creates no pod behind the held one.
+    box.call("DELETE", "pods/db-2")
+    stalled = world.until("a stall", lambda it: condition(it, "Stalled") == "True")
+    expect(stalled["status"]["message"], "db-2 is missing", "kubectl group0 approve")
     world.plugin("approve", "--yes")
     box.until("the approved gate", lambda: is_admitted("db-1"))
+    box.until("the pod behind it", lambda: len(world.kubelet.starts) == 4 and is_admitted("db-2"))
     replace("db-0")
     complete(world, ROUTE[-1])
-    assert is_admitted("db-0") and len(world.kubelet.starts) == 4
+    assert is_admitted("db-0") and len(world.kubelet.starts) == 5
 
 
-STORIES = [rollout_of_the_whole_route, rollout_after_a_recovery, rollout_of_bad_changes, rollout_of_scylla_operator_is_held, rollout_of_a_failing_probe]
+STORIES = [rollout_of_the_whole_route, rollout_after_a_recovery, rollout_of_bad_changes, rollout_of_scylla_operator_is_held, rollout_of_a_failing_probe,
+           rollout_without_an_operator]

@@ -3,8 +3,9 @@
 
     run.py PROGRAM [STORY...]
 
-STORY is any part of a story's name. A failed story prints the end of its log. LOGS=FOLDER keeps all logs.
-Needs `tests/support/cluster/tools kube helm gitops`.
+STORY is any part of a story's name. Most histories run only if they are named.
+A failed story prints the end of its log. LOGS=FOLDER keeps all logs.
+Needs `tests/support/cluster/tools kube helm helm4 gitops`.
 """
 import os
 import queue
@@ -17,6 +18,8 @@ from collections.abc import Callable
 
 sys.dont_write_bytecode = True
 import evictions  # noqa: E402
+import helm  # noqa: E402
+import histories  # noqa: E402
 import layout_stories  # noqa: E402
 import moves  # noqa: E402
 import recoveries  # noqa: E402
@@ -26,7 +29,9 @@ from plane import Plane, control_plane  # noqa: E402
 from sandbox import Sandbox  # noqa: E402
 
 # The longest stories come first.
-STORIES = rollouts.STORIES + moves.STORIES + recoveries.STORIES + layout_stories.STORIES + evictions.STORIES + roles.STORIES
+STORIES = (rollouts.STORIES + helm.STORIES + histories.STORIES + moves.STORIES + recoveries.STORIES + layout_stories.STORIES + evictions.STORIES
+           + roles.STORIES)
+KNOWN = STORIES + [it for it in histories.ALL if it not in STORIES]
 # A story needs the most processor time for its setup.
 SECONDS_BETWEEN_STARTS = 4
 # With more stories on two busy cores, the API server answers too late for the operators to keep their Leases.
@@ -49,9 +54,9 @@ def play(plane: Plane, story: Callable[[Sandbox], None], results: queue.Queue[bo
 
 def main() -> int:
     names, began = sys.argv[2:], time.monotonic()
-    if len(sys.argv) < 2 or not all(any(name in it.__name__ for it in STORIES) for name in names):
-        sys.exit(f"{__doc__}\nStories: {' '.join(it.__name__ for it in STORIES)}")
-    chosen = [it for it in STORIES if not names or any(name in it.__name__ for name in names)]
+    if len(sys.argv) < 2 or not all(any(name in it.__name__ for it in KNOWN) for name in names):
+        sys.exit(f"{__doc__}\nStories: {' '.join(it.__name__ for it in KNOWN)}")
+    chosen = [it for it in KNOWN if any(name in it.__name__ for name in names)] if names else STORIES
     results: queue.Queue[bool] = queue.Queue()
     with control_plane(sys.argv[1]) as plane:
         for story in chosen:

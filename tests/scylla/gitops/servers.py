@@ -20,11 +20,24 @@ REPLACEMENT_SECONDS = 5
 replay.select = lambda servers, node, query: servers.query(node, query)
 
 
-def serve_metrics(node: Node, link: socket.socket) -> None:
+class Clients:
+    """Counts the seconds in which clients have run."""
+
+    def __init__(self) -> None:
+        self.earlier, self.since = 9.0, time.monotonic()
+
+    def seconds(self) -> float:
+        return self.earlier + (time.monotonic() - self.since if self.since else 0)
+
+    def switch(self, is_on: bool) -> None:
+        self.earlier, self.since = self.seconds(), time.monotonic() if is_on else 0
+
+
+def serve_metrics(node: Node, clients: Clients, link: socket.socket) -> None:
     """Each node has 2,000 requests a second. Half of them fail with a timeout of 0."""
     with link.makefile("rb") as file:
         for _ in replay.requests(file):
-            writes = int((time.time() - node.generation + 9) * 1000)
+            writes = int(clients.seconds() * 1000)
             values = {'node_ops_finished_percentage{ops="replace",shard="0"}': 0.5 if node.state == "replacing" else 1, "transport_requests_served": 2 * writes,
                       'transport_cql_errors_total{type="write_timeout"}': writes * (node.settings.get(TIMEOUT_KEY) == "0")}
             link.sendall(replay.response(200, "".join(f"scylla_{name} {it}\n" for name, it in values.items())))
@@ -36,6 +49,7 @@ class SimulatedServers:
         self.listeners: dict[tuple[str, int], Listener] = {}
         self.cached: dict[tuple[str, str], Any] = {}
         self.writes: list[str] = []
+        self.clients = Clients()
         # Runs before the writer gets its answer, and so before that writer's next action.
         self.after_write: Callable[[str], None] = lambda _: None
         # A replacement has half of its vnodes for as long as this is cleared.
@@ -49,7 +63,7 @@ class SimulatedServers:
             self.cached.clear()
             wanted = {(it.address, REST_PORT): partial(self.serve_rest, it) for it in self.database.nodes if it.runs}
             wanted |= {(it.address, CQL_PORT): partial(self.serve_cql, it) for it in self.database.nodes if it.serves}
-            wanted |= {(it.address, METRICS_PORT): partial(serve_metrics, it) for it in self.database.nodes if it.runs}
+            wanted |= {(it.address, METRICS_PORT): partial(serve_metrics, it, self.clients) for it in self.database.nodes if it.runs}
             for address in self.listeners.keys() - wanted.keys():
                 self.listeners.pop(address).close()
             for address in wanted.keys() - self.listeners.keys():
