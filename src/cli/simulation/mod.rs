@@ -134,11 +134,17 @@ pub async fn run(
                 .map(|it| it.exit_code);
         }
     };
-    let stored = site.roll.insert(RollJournal::valid(
-        serde_json::from_value(journal).map_err(wrong)?,
-        &mut site.keeper,
-        &request,
-    )?);
+    let local = serde_json::from_value(journal).map_err(wrong)?;
+    let stored = RollJournal::valid(local, &mut site.keeper, &request)?;
+    if line.contains(&"--abandon") {
+        if let Some(ended) = stored.abandoned(&request) {
+            site.keeper.write(&ended).await.map_err(wrong)?;
+            site.keeper.confirm().await.map_err(|_| wrong("the record is not confirmed"))?;
+        }
+        return Ok(0);
+    }
+
+    let stored = site.roll.insert(stored);
     stored.complete(&mut request)?;
     if let Err(end) = inherited::confirm(stored, &request, &mut site.keeper.trusted, &console).await
     {

@@ -163,7 +163,7 @@ fn home(
     let mut home = Home {
         image: image::of(layout),
         reads_name: rack.reads_name(),
-        check: Some(readiness::of(pod)),
+        check: Some(readiness::of(pod, Timestamp::now())),
         is_own_seed: layout.is_own_seed(),
         seed_argument: template::seed_argument(set),
         inspection: Some(Inspection {

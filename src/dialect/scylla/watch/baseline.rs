@@ -45,6 +45,12 @@ pub(super) fn add(
     }
 
     let Some((text, harm)) = early_harm else {
+        // Only requests show that a harm has gone.
+        if watch.seen.is_some() && last.whole == 0.0 {
+            return Verdict::Fail(
+                "the clients have got errors on a changed node, and have left".into(),
+            );
+        }
         return Verdict::Pass;
     };
     watch.seen = Some(harm);

@@ -132,7 +132,8 @@ impl RollJournal {
         {
             if top.has_node_away() || top.run.owes_repair {
                 return Err(Error::mistake(format!(
-                    "a later run is in the middle of a step; first finish it with `{} --resume`",
+                    "a later run is in the middle of a step; first finish it with `{0} --resume`, \
+                     or give it up with `{0} --abandon`",
                     top.command().name()
                 )));
             }

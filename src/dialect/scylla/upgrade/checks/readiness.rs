@@ -131,10 +131,11 @@ pub(crate) fn of_others(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wai
 pub(crate) fn deadlock(active: ActiveRoll<'_>) -> Option<(Uuid, PodObstacle)> {
     let context = active.context;
 
-    // A missing pod that has never joined costs no vote.
-    if active.view.members.iter().all(|member| member.failure.is_none()) {
-        return None;
-    }
+    // A pod that has never joined costs no vote. A member may run in one that we cannot identify.
+    let is_member = |name: &PodName| {
+        let mut pods = active.view.members.iter().map(|member| context.node(member.host_id));
+        pods.any(|pod| pod.is_none_or(|pod| pod == name))
+    };
 
     let needs_restart = |turn: &&Turn| turn.awaits_stop() && active.job.chosen.contains(&turn.host);
     let waiting: Vec<_> = active.roll.turns.iter().filter(needs_restart).collect();
@@ -145,7 +146,7 @@ pub(crate) fn deadlock(active: ActiveRoll<'_>) -> Option<(Uuid, PodObstacle)> {
         let is_stray = context.input.journal.node(&pod.name).host.is_none();
         context.input.pod(&pod.name).is_none() || (pod.has_failed && (is_outdated || is_stray))
     };
-    let down = pods.iter().find(needs_creation)?;
+    let down = pods.iter().filter(needs_creation).find(|pod| is_member(&pod.name))?;
     let first = pods.iter().find(|pod| holds_back(context, &pod.name, &down.name))?;
 
     let host = waiting.iter().find(|turn| context.node(turn.host) == Some(&first.name))?.host;

@@ -24,6 +24,7 @@ use crate::{
     model::{
         coverage::Platform,
         crd::Group0UpgradeSpec,
+        finding::Code,
         journal::{Action, AuthVeto, MaintenanceTask, TurnStage},
         observe::{PodName, PodState},
         request::{Goal, Target},
@@ -98,6 +99,16 @@ impl Restarter for Eviction {
         options.stranded = stranded::in_pods(ActiveRoll { options, ..active });
         options.order = on_newer_release(active);
         options.order.extend(with_present_file(active));
+
+        // A pod that has never joined gives no answer before the cure of an earlier one.
+        let is_excused = |name: &PodName| {
+            context.input.node(name).is_some() || readiness::awaits_predecessor(context, name)
+        };
+        if active.view.members.iter().all(|member| member.failure.is_none())
+            && context.all_nodes().iter().all(is_excused)
+        {
+            options.allowed.push(Code::NoAnswer);
+        }
 
         // The template itself lifts the key, so no file needs a change.
         if active.job.goal.lifts_gossip() && fixed_settings(context).is_some() {

@@ -300,8 +300,11 @@ pub(crate) fn update(
     roll.turns.retain(|turn| !early.contains(&turn.host));
     job.early.extend(early);
 
-    // Their errors must not pass for the baseline.
-    if awaits_baseline {
-        job.early.extend(with_unknown_file(context, ledger));
+    // An outdated pod may have an earlier commit if its file is unknown, or if it is newer than the
+    // baseline. Its errors then say nothing about the untouched nodes.
+    if !drift.is_managed && job.undoes.is_none() {
+        let is_new = |host: &&_| job.watch.has_baseline() && !job.watch.before.contains_key(*host);
+        let new: Batch = drift.outdated.iter().filter(is_new).copied().collect();
+        job.early.extend(&new | &with_unknown_file(context, ledger));
     }
 }

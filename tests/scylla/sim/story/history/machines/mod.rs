@@ -22,7 +22,7 @@ use std::sync::mpsc::channel;
 
 const OPTIONS: &str = "--yes --pause 10s --wait 1m --return-within 3m --hosts db-0 --ssh";
 /// The person gives up after so many commands.
-const COMMANDS_MAX: usize = 12;
+const COMMANDS_MAX: usize = 15;
 
 /// The terminal of the person, and what the commands store.
 #[derive(Default)]
@@ -240,6 +240,16 @@ impl World<Team> {
             let installed = self.story.machines.iter().map(|machine| machine.installed);
             self.story.git.head.release = installed.max().unwrap_or(Release::First);
             return None;
+        }
+
+        // The person gives a run up once its continuation has failed.
+        let log = &self.story.log;
+        for command in ["roll", "upgrade"] {
+            let has_resumed =
+                log.iter().any(|(_, it)| it.ends_with(&format!("{command} --resume")));
+            if has_resumed && text.contains(&format!("`{command} --abandon`")) {
+                return Some(format!("{command} --abandon"));
+            }
         }
 
         if text.contains("undo it with --rollback") {
