@@ -49,6 +49,8 @@ pub struct Leader {
     /// A client for watches. It has no time limit for answers, because a watch may be silent for
     /// long.
     pub watches: Client,
+    /// A client for port-forwards, over which a node may answer only after a long task.
+    pub forwards: Client,
     /// The namespaces whose upgrades are performed. Empty means all.
     pub namespaces: Vec<String>,
     /// The name of this process in the lease.
@@ -174,7 +176,7 @@ impl Tasks<'_> {
         let caches = self.caches(&name.0);
         let changed = caches.changed();
         let platform = KubernetesPlatform::new(
-            self.leader.client.clone(),
+            [self.leader.client.clone(), self.leader.forwards.clone()],
             name,
             caches,
             self.cluster_caches.clone(),

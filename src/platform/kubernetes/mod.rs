@@ -108,6 +108,7 @@ pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
     let leader = lead::Leader {
         client,
         watches,
+        forwards: connect_with(Some(FORWARD_SILENCE_MAX)).await?,
         namespaces: arguments.namespaces.clone(),
         identity,
         lease: format!("{home}/{}", arguments.lease),
@@ -148,6 +149,10 @@ const WATCH_SECONDS: u32 = 30;
 /// The longest wait for an answer of the API server. Without a limit, a request would hang forever
 /// if the API server's machine failed.
 const REQUEST_MAX: Duration = Duration::from_secs(15);
+
+/// The same for a port-forward. A node answers a snapshot, a drain or a removal only at its end. Each
+/// other request to a node has a short limit of its own.
+const FORWARD_SILENCE_MAX: Duration = Duration::from_hours(1);
 
 fn watches() -> watcher::Config {
     watcher::Config::default().timeout(WATCH_SECONDS)

@@ -83,6 +83,8 @@ struct Remote {
 
 /// The ScyllaDB nodes of one cluster, which are polled for their state.
 pub struct Nodes {
+    /// The client for port-forwards.
+    forwards: Client,
     /// The settings for connections to the nodes, or the reason why there are none.
     access: Result<Arc<Access>, String>,
     /// The Secrets from which `access` was made, and the time at which they were read.
@@ -101,8 +103,9 @@ pub struct Nodes {
 
 impl Nodes {
     /// Creates a value that polls no nodes yet. `changed` is notified of every change of a node.
-    pub fn new(changed: Arc<Notify>) -> Self {
+    pub fn new(forwards: Client, changed: Arc<Notify>) -> Self {
         Self {
+            forwards,
             access: Err("it has not answered yet".into()),
             secret_data: None,
             settings: (ScyllaAccess::default(), Duration::ZERO),
@@ -138,7 +141,7 @@ impl Nodes {
         let is_current = |connection: &Connection, member: &Member| {
             member.admin.is_none_or(|admin| connection.route.leads_to(admin.ip()))
         };
-        let pods = Api::namespaced(client.clone(), namespace);
+        let pods = Api::namespaced(self.forwards.clone(), namespace);
         self.followed.update(cached, is_current, |name, member| {
             let address = member.admin.map(|admin| admin.ip());
             let route = Route::Pod { pods: pods.clone(), name: name.name.clone(), address };

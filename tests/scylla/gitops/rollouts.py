@@ -111,6 +111,16 @@ def rollout_of_a_failing_probe(box):
     assert len(world.kubelet.starts) == 2
 
 
+def rollout_with_a_slow_snapshot(box):
+    """The port-forward stays silent for longer than any request to the API server may."""
+    world = guarded(box, 0)
+    complete(world)
+    world.servers.after_write = lambda _: time.sleep(18 * (len(world.servers.writes) == 2))
+    commit(world, release="2026.1.12")
+    box.until("the first new pod", lambda: world.kubelet.starts)
+    assert sum("snapshots" in it for it in world.servers.writes) == 2, world.servers.writes
+
+
 def rollout_without_an_operator(box):
     """A new object finds the pod that a deleted one has left behind, and `health` names the others meanwhile."""
     world = guarded(box, 2)
@@ -168,4 +178,4 @@ def rollout_of_scylla_operator_is_held(box):
 
 
 STORIES = [rollout_of_the_whole_route, rollout_after_a_recovery, rollout_of_bad_changes, rollout_of_scylla_operator_is_held, rollout_of_a_failing_probe,
-           rollout_without_an_operator]
+           rollout_with_a_slow_snapshot, rollout_without_an_operator]

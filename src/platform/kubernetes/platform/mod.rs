@@ -74,7 +74,7 @@ pub struct KubernetesPlatform {
 impl KubernetesPlatform {
     /// Creates the platform for the object with this namespace and name.
     pub fn new(
-        client: Client,
+        [client, forwards]: [Client; 2],
         (namespace, name): &(String, String),
         caches: Arc<Caches>,
         cluster_caches: Arc<ClusterCaches>,
@@ -97,7 +97,7 @@ impl KubernetesPlatform {
             recorder,
             reader,
             group0: group0::Nodes::default(),
-            scylla: scylla::Nodes::new(nodes_changed.clone()),
+            scylla: scylla::Nodes::new(forwards, nodes_changed.clone()),
             preconditions: Preconditions::default(),
             nodes_changed,
             object: None,
