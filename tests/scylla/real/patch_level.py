@@ -4,8 +4,10 @@ from cluster import Ended
 from health import healthy
 
 INJECTIONS = "error_injections_at_startup"
+# Before 2025.4, a view needs them.
+VNODES = {"tablets_mode_for_new_keyspaces": "disabled"}
 # With this injection, a server behaves like a release that does not know the feature.
-WITHOUT_FEATURE = {INJECTIONS: [{"name": "suppress_features", "value": "TABLET_MERGE"}]}
+WITHOUT_FEATURE = VNODES | {INJECTIONS: [{"name": "suppress_features", "value": "TABLET_MERGE"}]}
 
 
 def roll_back(user, *more):
@@ -18,7 +20,7 @@ def releases(user):
 
 
 def same_features(user):
-    user.cluster.found(user.programs.old, ["dc1"] * 3, {})
+    user.cluster.found(user.programs.old, ["dc1"] * 3, VNODES)
     former = releases(user)
     assert upgrade.run(user, *upgrade.to_new(user))[0] == 0 and releases(user) == {upgrade.release(user)}
 
