@@ -35,7 +35,7 @@ def same_features(user):
 def new_feature(user):
     cluster = user.cluster
     cluster.found(user.programs.old, ["dc1"] * 3, WITHOUT_FEATURE)
-    assert upgrade.run(user, *upgrade.to_new(user), "--unset", INJECTIONS)[0] == 0
+    assert upgrade.run(user, *upgrade.to_new(user), "--prepare", f"sed -i /^{INJECTIONS}/d /etc/scylla/scylla.yaml")[0] == 0
 
     code, text = roll_back(user, "--accept", "earlier-patch")
     assert code == 1 and "has enabled 1 feature since" in text and upgrade.starts(user) == [2] * 3, text
