@@ -132,10 +132,9 @@ pub(crate) fn deadlock(active: ActiveRoll<'_>) -> Option<(Uuid, PodObstacle)> {
     let context = active.context;
 
     // A pod that has never joined costs no vote. A member may run in one that we cannot identify.
-    let is_member = |name: &PodName| {
-        let mut pods = active.view.members.iter().map(|member| context.node(member.host_id));
-        pods.any(|pod| pod.is_none_or(|pod| pod == name))
-    };
+    let pods_of_members: Vec<_> =
+        active.view.members.iter().map(|member| context.node(member.host_id)).collect();
+    let is_member = |name| pods_of_members.contains(&None) || pods_of_members.contains(&Some(name));
 
     let needs_restart = |turn: &&Turn| turn.awaits_stop() && active.job.chosen.contains(&turn.host);
     let waiting: Vec<_> = active.roll.turns.iter().filter(needs_restart).collect();
@@ -143,7 +142,7 @@ pub(crate) fn deadlock(active: ActiveRoll<'_>) -> Option<(Uuid, PodObstacle)> {
     let pods = unready(context);
     let needs_creation = |pod: &&UnreadyPod| {
         let is_outdated = waiting.iter().any(|turn| context.node(turn.host) == Some(&pod.name));
-        let is_stray = context.input.journal.node(&pod.name).host.is_none();
+        let is_stray = !pods_of_members.contains(&Some(&pod.name));
         context.input.pod(&pod.name).is_none() || (pod.has_failed && (is_outdated || is_stray))
     };
     let down = pods.iter().filter(needs_creation).find(|pod| is_member(&pod.name))?;
