@@ -6,7 +6,9 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        cluster::{downgrade::Downgrade, facts::Migration, members::Member, view::View},
+        cluster::{
+            downgrade::Downgrade, facts::Migration, members::Member, release::Release, view::View,
+        },
         roll,
         upgrade::{
             context::Context,
@@ -71,15 +73,19 @@ pub(crate) fn is_new_series(context: Context<'_>, drift: &Drift) -> bool {
     }
 }
 
+/// A node that is down keeps the rollback open, if it has never had a later release.
+pub(crate) fn oldest_release(context: Context<'_>, ledger: &Ledger) -> Option<Release> {
+    let recorded = ledger.loaded.values().filter_map(|pod| pod.release.as_ref()?.parse().ok());
+    context.releases().chain(recorded).min()
+}
+
 /// Says why the pods must not get the wanted image.
 pub(crate) fn image_fault(
     context: Context<'_>,
     drift: &Drift,
     ledger: &Ledger,
 ) -> Option<CommitFault> {
-    // A node that is down keeps the rollback open, if it has never had a later release.
-    let recorded = ledger.loaded.values().filter_map(|pod| pod.release.as_ref()?.parse().ok());
-    let oldest = context.releases().chain(recorded).min()?;
+    let oldest = oldest_release(context, ledger)?;
     let target = match drift.image {
         ImageChange::Same => return None,
         ImageChange::ToUnknown => return Some(CommitFault::UnknownRelease),

@@ -13,7 +13,6 @@ use crate::{
         roll::Batch,
         upgrade::{
             context::Context,
-            drivers::jobs,
             reason::{Pending, wait::Wait},
         },
     },
@@ -180,7 +179,7 @@ fn new_job(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Job {
     }
 
     if drift.image != ImageChange::Same {
-        job.former_release = jobs::oldest_release(context);
+        job.former_release = review::oldest_release(context, ledger).map(|it| it.to_string());
     }
     if drift.wanted == ledger.former && !drift.is_managed && drift.reported.is_none() {
         job.undoes = match drift.image {
