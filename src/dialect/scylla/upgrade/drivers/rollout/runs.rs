@@ -186,6 +186,14 @@ fn new_job(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Job {
             ImageChange::To(target) => Some(Goal::Release(target)),
             ImageChange::Same | ImageChange::ToUnknown => Some(Goal::Restart),
         };
+
+        // With a consent, a revert leads to a patch level that no node has any more.
+        if let ImageChange::To(target) = drift.image
+            && review::oldest_release(context, ledger).is_some_and(|it| target.release() < it)
+            && target.to_string().parse::<Release>().is_ok_and(|it| it == target.release())
+        {
+            job.former_release = Some(target.to_string());
+        }
     }
 
     job
