@@ -19,8 +19,8 @@ pub struct Guidance {
     pub(crate) news: Vec<String>,
     /// The plan of a recovery that awaits its approval, without the commands.
     pub(crate) brief: Vec<String>,
-    /// What `spec.rollout` guards. This field and the next are for the status: `Report` is released,
-    /// and so gains none.
+    /// The lines of `status.protection`. This field and the next are here because `Report` is
+    /// released, and so gains none.
     pub(crate) protection: Vec<Protection>,
     pub(crate) pods: BTreeMap<PodName, RolloutPod>,
 }

@@ -62,7 +62,7 @@ pub(crate) struct Ledger {
     /// The keys in which a restarted server differs from its baseline.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub other_keys: BTreeSet<String>,
-    /// What this run changes, for people.
+    /// The change of this run, in the words of `status.change`.
     pub change: Option<String>,
     /// Why no client tests this change, once a pod has passed with it.
     pub unwatched: Option<String>,

@@ -77,7 +77,7 @@ impl World<Team> {
         });
     }
 
-    /// Judges a risk that the person is told to accept, although Git is right.
+    /// Fails if the product asks the person to accept a risk that no event has caused.
     pub(super) fn demand_cause(&mut self, risk: &str, text: &str) {
         let history = &self.story.history;
         let has_lost_clients = history.has(|event| event == Event::ClientsGo);

@@ -1,5 +1,5 @@
 //! Finds an outdated pod that has failed, and that gets no turn because no known node runs in it.
-//! That holds for a node that has never joined, and for every pod while no node answers.
+//! A node is unknown if it has never joined. While no node answers, all nodes are unknown.
 
 use super::drift::Drift;
 use crate::{
