@@ -37,8 +37,13 @@ pub(super) fn add(
         pace.unit().min(super::COUNT_FOR[1])
     };
 
-    // The errors of a node that has just started may fade, as those of a cold cache do.
-    let early_harm = early_harm(watch, count, nodes);
+    // The errors of a node that has just started may fade, as those of a cold cache do. Only a
+    // count with enough requests shows that.
+    let is_small = |node: &Count<'_>| {
+        count.get(&node.host).is_none_or(|own| own.requests < REQUESTS_OF_EACH_NODE)
+    };
+    let lacks_requests = nodes.iter().any(|node| node.role == Role::Changed && is_small(node));
+    let early_harm = early_harm(watch, if lacks_requests { &trial.tally } else { count }, nodes);
     let time = if early_harm.is_some() { time.max(pace.unit() * 4) } else { time };
     if trial.counted_at.duration_since(trial.began_at) < time {
         return Verdict::Wait("their requests are counted before the next change".into());
