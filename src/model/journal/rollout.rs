@@ -99,12 +99,29 @@ pub(crate) struct Loaded {
     pub process: Option<Timestamp>,
     /// Its hash. `None` if the file has changed around that start.
     pub file: Option<String>,
-    /// Whether that hash is a guess, because the server was down when this object first saw it.
+    /// Whether that is a guess, which still needs a look at `system.config`.
     #[serde(default, rename = "isUnchecked", skip_serializing_if = "std::ops::Not::not")]
     pub is_unchecked: bool,
+    /// If its file is unknown: the hash of one that `system.config` has ruled out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lacks: Option<String>,
     /// The release that the node has last reported, unless it may have started with another since.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub release: Option<String>,
+}
+
+impl Loaded {
+    /// Records whether the server has the numbers and switches of the file with this hash. A match
+    /// makes no unknown file known, because its other values may differ.
+    pub fn record_check(&mut self, hash: &str, is_match: bool) {
+        self.is_unchecked = false;
+
+        match &mut self.file {
+            _ if is_match => {}
+            Some(file) => *file = Ledger::OTHER_FILE.into(),
+            None => self.lacks = Some(hash.into()),
+        }
+    }
 }
 
 /// The last rollout that has reached all pods.
@@ -150,9 +167,10 @@ impl Ledger {
         self.unwatched = None;
     }
 
-    /// Whether no reconcile has recorded the pods yet.
-    pub fn is_new(&self) -> bool {
-        self.files.is_empty()
+    /// Whether the file of a pod that is new to us needs a check. The first reconcile has seen no pod
+    /// start. Between two runs, a commit and its revert can both fall between two reconciles.
+    pub fn guesses_files(&self) -> bool {
+        self.files.is_empty() || self.work == Work::Nothing
     }
 
     /// Whether the server of this pod has read the present file, or one that is unknown.
@@ -161,7 +179,11 @@ impl Ledger {
             return false;
         };
 
-        loaded.file.is_none() || loaded.file.as_ref() == self.files.get(name.rack)
+        let present = self.files.get(name.rack);
+        match &loaded.file {
+            Some(file) => Some(file) == present,
+            None => loaded.lacks.as_ref() != present,
+        }
     }
 
     /// Records the server of a pod, while its rack has the file with this hash.
@@ -172,8 +194,7 @@ impl Ledger {
         process: Option<Timestamp>,
         hash: &str,
     ) -> &mut Loaded {
-        // In the first reconcile, the pods are taken to run with the present file until that is checked.
-        let is_unchecked = self.is_new();
+        let is_unchecked = self.guesses_files();
         let is_steady = self.files.get(name.rack).is_none_or(|last| last == hash);
         let loaded = self.loaded.entry(name.clone()).or_default();
 
@@ -188,7 +209,8 @@ impl Ledger {
                 pod: uid.into(),
                 process,
                 file: is_steady.then(|| hash.into()),
-                is_unchecked,
+                is_unchecked: is_unchecked || !is_steady,
+                lacks: None,
                 release: loaded.release.take(),
             };
         } else if process.is_some() && loaded.process != process {
@@ -196,6 +218,8 @@ impl Ledger {
             loaded.process = process;
             if loaded.file.as_deref() != Some(hash) {
                 loaded.file = None;
+                loaded.is_unchecked = true;
+                loaded.lacks = None;
             }
         }
 

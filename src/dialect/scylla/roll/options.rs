@@ -88,6 +88,8 @@ pub(crate) struct RollOptions {
 pub(crate) struct Preference {
     /// Those whose pod is not Ready, in their order. The change may be their cure.
     pub unready: Vec<Uuid>,
+    /// Those that may have this very change already. It does no new harm there.
+    pub exposed: BTreeSet<Uuid>,
     /// Those of the data centre to which the run is limited.
     pub inside: BTreeSet<Uuid>,
     /// Those with an earlier form of the change. A bad change does no new harm there.

@@ -31,6 +31,7 @@ use uuid::Uuid;
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
     unready_position: usize,
+    is_unexposed: bool,
     has_not_failed: bool,
     approved_position: usize,
     is_outside_limit: bool,
@@ -48,7 +49,7 @@ pub(crate) fn upcoming<'a>(
     view: &'a View<'_>,
     options: &RollOptions,
 ) -> Vec<&'a Member> {
-    let Preference { unready, inside, stale, first, busy } = &options.preference;
+    let Preference { unready, exposed, inside, stale, first, busy } = &options.preference;
 
     let open = roll.turns.iter().filter(|turn| turn.stage != TurnStage::Done);
     let mut left: Vec<_> = open.filter_map(|turn| Some((turn, view.member(turn.host)?))).collect();
@@ -59,6 +60,7 @@ pub(crate) fn upcoming<'a>(
         busy.iter().filter_map(|host| Some(&view.member(*host)?.data_center)).collect();
     let rank = |turn: &Turn, member: &Member, canary: Option<Uuid>| Rank {
         unready_position: unready.iter().take_while(|host| **host != turn.host).count(),
+        is_unexposed: !exposed.contains(&turn.host),
         has_not_failed: !turn.is_suspect,
         approved_position: options.order.iter().take_while(|host| **host != turn.host).count(),
         is_outside_limit: !inside.contains(&turn.host),

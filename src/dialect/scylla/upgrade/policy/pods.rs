@@ -98,7 +98,11 @@ impl Restarter for Eviction {
 
         options.stranded = stranded::in_pods(ActiveRoll { options, ..active });
         options.order = on_newer_release(active);
-        options.order.extend(with_present_file(active));
+        if options.order.is_empty() {
+            options.preference.exposed = with_present_file(active);
+        } else {
+            options.order.extend(with_present_file(active));
+        }
 
         // A pod that has never joined gives no answer before the cure of an earlier one.
         let is_excused = |name: &PodName| {
@@ -185,18 +189,22 @@ fn on_newer_release(active: ActiveRoll<'_>) -> Vec<Uuid> {
     active.roll.hosts().filter(|host| roll::release(active.view, *host) > oldest).collect()
 }
 
-/// Returns the hosts that may have the present file, if others lack it. It does no new harm there.
-fn with_present_file(active: ActiveRoll<'_>) -> Vec<Uuid> {
+/// Returns the hosts that may have the present file, if others lack it. A rollback begins with the
+/// failed pod instead.
+fn with_present_file(active: ActiveRoll<'_>) -> Batch {
     let context = active.context;
     let Some(rollout) = &context.input.journal.rollout else {
-        return Vec::new();
+        return Batch::new();
     };
+    if context.is_rollback() {
+        return Batch::new();
+    }
 
     let may_have_file =
         |host: &Uuid| context.node(*host).is_some_and(|pod| rollout.ledger.may_have_file(pod));
-    let (hosts, others): (Vec<_>, Vec<_>) = active.roll.hosts().partition(may_have_file);
+    let (hosts, others): (Batch, Batch) = active.roll.hosts().partition(may_have_file);
 
-    if others.is_empty() { Vec::new() } else { hosts }
+    if others.is_empty() { Batch::new() } else { hosts }
 }
 
 /// Whether a node still serves long after its pod has begun to end. A repeated eviction drains it.

@@ -94,6 +94,7 @@ impl<'a> Restarts<'a> {
         }
         options.preference = Preference {
             unready: Vec::new(),
+            exposed: Batch::new(),
             inside: limits::inside(active),
             stale: clients::stale(active),
             first: self.context.request.first,

@@ -168,10 +168,7 @@ fn record_pods(context: Context<'_>, hashes: &[String], ledger: &mut Ledger) -> 
         let loaded = ledger.record_server(name, &pod.uid, process, &hashes[name.rack]);
 
         if let Some(has_file) = compared.get(name) {
-            loaded.is_unchecked = false;
-            if !has_file {
-                loaded.file = Some(Ledger::OTHER_FILE.into());
-            }
+            loaded.record_check(&hashes[name.rack], *has_file);
         }
 
         let may_have_started = pod.state == PodState::Running || pod.state.has_crashed();

@@ -1,5 +1,5 @@
-//! Finds out whether a server has read the present `scylla.yaml`, if no earlier reconcile has seen it
-//! start. Only numbers and switches are compared, because `system.config` respells other values.
+//! Finds out whether a server has read the present `scylla.yaml`, if the ledger can only guess that.
+//! Only numbers and switches are compared, because `system.config` respells other values.
 
 use crate::{
     dialect::scylla::{
@@ -25,8 +25,10 @@ pub(crate) fn compare(
 ) -> Result<BTreeMap<PodName, bool>, Wait> {
     let is_due = |name: &PodName| {
         let is_unchecked = match ledger.loaded.get(name) {
-            Some(loaded) => loaded.is_unchecked,
-            None => ledger.is_new(),
+            Some(loaded) if context.input.pod(name).is_some_and(|pod| pod.uid == loaded.pod) => {
+                loaded.is_unchecked
+            }
+            _ => ledger.guesses_files(),
         };
         is_unchecked
             && context.file_of_rack(name.rack).is_some()

@@ -2,8 +2,9 @@
 //! own.
 //!
 //! [`drift`] finds the outdated pods, [`stage`] says whether a run goes on, and [`runs`] begins the
-//! next. [`review`] refuses a bad commit, and [`change`] brings a good one to the pods. The
-//! [`reports`] and the [`settings`] of the changed pods correct what the manifest has claimed.
+//! next. [`review`] refuses a bad commit, and [`change`] brings a good one to the pods, in their
+//! [`turns`]. The [`reports`] and the [`settings`] of the changed pods correct what the manifest has
+//! claimed.
 
 mod change;
 mod commit;
@@ -17,6 +18,7 @@ mod runs;
 mod settings;
 mod stage;
 mod strays;
+mod turns;
 
 use super::{object, raft_move};
 use crate::{
@@ -161,7 +163,7 @@ fn next(context: Context<'_>, ledger: &mut Ledger, run: &mut RunState) -> Result
             Ok(continue_move(Context { run, ..context }))
         }
         Transition::ContinueChange => {
-            runs::update(context, view, &drift, ledger, run);
+            turns::update(context, view, &drift, ledger, run);
             change::decide(Context { run, ..context }, view, &drift, ledger)
         }
     }

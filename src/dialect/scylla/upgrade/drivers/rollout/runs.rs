@@ -8,8 +8,6 @@ use crate::{
     dialect::scylla::{
         cluster::{downgrade, release::Release, view::View},
         eviction::RESERVED_FOR,
-        observation::answers,
-        roll,
         roll::Batch,
         upgrade::{
             context::Context,
@@ -19,7 +17,7 @@ use crate::{
     model::{
         journal::{ClientPresence, Former, Job, Ledger, RunState, Turn, TurnStage, Watch, Work},
         observe::PodState,
-        request::{Changes, Goal, Risk, Target},
+        request::{Changes, Goal, Risk},
     },
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -40,7 +38,7 @@ fn suspects(context: Context<'_>, ledger: &Ledger) -> Batch {
 }
 
 /// Returns the age of this turn's eviction, if its pod is still there.
-fn pending_eviction(context: Context<'_>, turn: &Turn) -> Option<SignedDuration> {
+pub(super) fn pending_eviction(context: Context<'_>, turn: &Turn) -> Option<SignedDuration> {
     let pod = context.input.pod(context.node(turn.host)?)?;
     let stays = turn.pod.as_ref() == Some(&pod.uid)
         && !matches!(pod.state, PodState::Ending | PodState::Hanging(_));
@@ -221,97 +219,7 @@ fn inherit(context: Context<'_>, earlier: &Job, ledger: &Ledger, job: &mut Job) 
 }
 
 /// Returns the hosts whose pod has started while the file changed, so that they may have that commit.
-fn with_unknown_file(context: Context<'_>, ledger: &Ledger) -> Batch {
+pub(super) fn with_unknown_file(context: Context<'_>, ledger: &Ledger) -> Batch {
     let pods = ledger.loaded.iter().filter(|(_, loaded)| loaded.file.is_none());
     pods.filter_map(|(name, _)| Some(context.input.journal.node(name).host?.0)).collect()
-}
-
-/// The last node with the former release may be down. Its pod or the ledger then shows that release.
-fn has_older_node(context: Context<'_>, ledger: &Ledger, target: Target) -> bool {
-    let mut releases: Vec<_> = context.releases().collect();
-    for (name, home) in &context.hosting().homes {
-        if answers::of_present_pod(context.input, name).is_none() {
-            let recorded = ledger.loaded.get(name).and_then(|pod| pod.release.as_ref());
-            let texts = recorded.into_iter().chain(&home.image.release);
-            releases.extend(texts.filter_map(|text| text.parse::<Release>().ok()));
-        }
-    }
-
-    releases.into_iter().any(|release| !target.is(release) && release < target.release())
-}
-
-/// Gives each outdated pod a turn, and lets each pod that has got the change by other means prove
-/// itself.
-pub(crate) fn update(
-    context: Context<'_>,
-    view: &View<'_>,
-    drift: &Drift,
-    ledger: &mut Ledger,
-    run: &mut RunState,
-) {
-    let roll = run.roll.get_or_insert_default();
-    let Some(job) = &mut run.job else {
-        return;
-    };
-
-    if let ImageChange::To(target) = drift.image
-        && has_older_node(context, ledger, target)
-    {
-        job.goal = Goal::Release(target);
-        job.undoes = None;
-    }
-    job.chosen.clone_from(&drift.outdated);
-
-    let suspects = std::mem::take(&mut ledger.suspects);
-    roll::include(roll, view, &(&drift.outdated | &suspects));
-    if drift.is_managed || job.undoes.is_none() {
-        // A join may take longer than any trial.
-        let mut changed = &drift.current - &job.early;
-        if job.watch.has_baseline() {
-            changed.retain(|host| roll::process(view, *host).is_some());
-        }
-        roll::include(roll, view, &changed);
-    }
-
-    let has_begun = roll.is_touched() || job.former.values().any(|former| former.process.is_none());
-    let awaits_baseline = !drift.is_managed && job.undoes.is_none() && !has_begun;
-    let mut early = Batch::new();
-    for turn in &mut roll.turns {
-        turn.is_suspect |= suspects.contains(&turn.host);
-
-        // Only the eviction of a pod that serves is repeated within its turn.
-        if turn.process.is_none()
-            && pending_eviction(context, turn).is_some_and(|age| age >= roll::REPEAT_AFTER)
-        {
-            turn.reset();
-        }
-
-        // A pod that has failed before its eviction, and was forgiven, still lacks the change.
-        let is_on_trial_in_vain = turn.stage == TurnStage::Restarting
-            && turn.pod.is_none()
-            && drift.outdated.contains(&turn.host);
-        if is_on_trial_in_vain && !drift.is_managed {
-            turn.reset();
-        }
-
-        if turn.awaits_stop() && drift.current.contains(&turn.host) {
-            if turn.is_suspect || !awaits_baseline {
-                turn.watch_again(context.now());
-            } else if roll::process(view, turn.host).is_some() {
-                early.insert(turn.host);
-            }
-        }
-    }
-
-    // A trial of these pods would end the count of the baseline.
-    roll.turns.retain(|turn| !early.contains(&turn.host));
-    job.early.extend(early);
-
-    // An outdated pod may have an earlier commit if its file is unknown, or if it is newer than the
-    // baseline. Its errors then say nothing about the untouched nodes.
-    if !drift.is_managed && job.undoes.is_none() {
-        let is_new = |host: &&_| job.watch.has_baseline() && !job.watch.before.contains_key(*host);
-        let new: Batch = drift.outdated.iter().filter(is_new).copied().collect();
-        job.early.extend(&new | &with_unknown_file(context, ledger));
-    }
 }
