@@ -11,7 +11,7 @@ use crate::{
     },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// No node shows why it was restarted, or what `--prepare` has done. Such a roll begins anew after
@@ -52,13 +52,29 @@ pub(crate) fn requested(context: Context<'_>, goal: Goal) -> Job {
         && wrong.changes.overlaps(&job.changes)
     {
         job.former.clone_from(&wrong.former);
-        job.early.clone_from(&wrong.early);
+        job.early = &wrong.early | &joined_since(context, wrong);
         job.watch = wrong.watch.inherited();
         job.corrected.clone_from(&wrong.corrected);
         job.corrected.push(wrong.changes.settings.clone());
     }
 
     job
+}
+
+/// Returns the hosts that have joined after the baseline of this roll. They may be copies of a
+/// machine with its change.
+fn joined_since(context: Context<'_>, job: &Job) -> BTreeSet<Uuid> {
+    if !job.watch.has_baseline() {
+        return BTreeSet::new();
+    }
+
+    let mut hosts: BTreeSet<_> = context.facts().map(|facts| facts.host_id).collect();
+    hosts.retain(|host| !job.watch.before.contains_key(host));
+    for turn in context.run.turns() {
+        hosts.remove(&turn.host);
+    }
+
+    hosts
 }
 
 /// Returns the start of a new roll. Its second is its tag, so no two rolls of a run may share it.
