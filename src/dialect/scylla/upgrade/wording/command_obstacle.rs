@@ -15,6 +15,11 @@ const PENDING_STOP: &str = "Another roll is unfinished, and its last request to 
                             still arrive. Finish it with --resume, or undo it with --rollback. Or \
                             make sure that no node restarts, and give it up with --abandon.";
 
+const WITHOUT_NODES: &str = "If the servers run, check --hosts and the login. If all are down, start \
+                             them yourself, because only a node can name the members. If a setting \
+                             is the cure, first put it into scylla.yaml on each machine. Then run \
+                             this command again.";
+
 const UNKNOWN_VALUES: &str = "The journal lacks the former values, because a former release has \
                               written it, or --show-config was missing. Give them to `roll \
                               --set`. The copies scylla.yaml.before-group0-* on the machines have \
@@ -52,9 +57,9 @@ fn text(obstacle: &CommandObstacle) -> String {
             )
         }
         CommandObstacle::FailedTask { error, .. } => error.clone(),
-        CommandObstacle::NoAnswer(None) => "No node can be read".into(),
+        CommandObstacle::NoAnswer(None) => format!("No node can be read. {WITHOUT_NODES}"),
         CommandObstacle::NoAnswer(Some((node, error))) => {
-            format!("No node can be read: {node}: {error}")
+            format!("No node can be read: {node}: {error}. {WITHOUT_NODES}")
         }
         CommandObstacle::OwedRepair => {
             "An interrupted `upgrade` has not repaired system_auth yet. Run it again.".into()

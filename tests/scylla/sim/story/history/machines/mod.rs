@@ -224,8 +224,28 @@ impl World<Team> {
         self.demand(Rule::Heals, self.due_commands().is_empty(), || last_text);
     }
 
+    fn start_all_with_the_cure(&mut self) {
+        self.note("person: edits each scylla.yaml, and starts the servers");
+        for of in 0..self.cluster.hosts.len() {
+            self.story.machines[of].file = file_of(&self.story.git.head);
+            self.restart_service(of);
+        }
+        self.pass(60 * SECOND);
+    }
+
     /// Returns the command to which the end of this one leads.
     fn advice(&mut self, line: &str, text: &str) -> Option<String> {
+        if text.contains("If all are down, start them yourself") {
+            self.start_all_with_the_cure();
+            return None;
+        }
+
+        // No history has a patch level as its cure.
+        let text = text.split("If a patch level is the cure").next().unwrap_or(text);
+        if text.contains("If a setting is the cure") && !line.contains("--set") {
+            return Some(self.roll_line());
+        }
+
         if let Some((_, rest)) = text.split_once("--accept ") {
             let risk: String =
                 rest.chars().take_while(|c| c.is_ascii_lowercase() || *c == '-').collect();
@@ -253,7 +273,8 @@ impl World<Team> {
         }
 
         if text.contains("undo it with --rollback") {
-            return Some(rollback_of("roll"));
+            let has_tried = log.iter().any(|(_, it)| it == "person: roll --rollback");
+            return Some(if has_tried { "roll --abandon".into() } else { rollback_of("roll") });
         }
 
         for command in
