@@ -85,8 +85,8 @@ impl fmt::Display for Approval {
             Self::Release { run_id, release } => write!(
                 f,
                 "the restarted pods run {release}. The last pod is the point of no return: after \
-                 it, only a backup brings the former release back. Watch your applications for as long \
-                 as you like. Then, to approve, set spec.approvedRunID to {run_id}"
+                 it, the cluster enables any new features, and only a backup undoes that. Watch your \
+                 applications for as long as you like. Then, to approve, set spec.approvedRunID to {run_id}"
             ),
             Self::Run { run_id } => {
                 write!(

@@ -52,7 +52,8 @@ fn run(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
     }
     let is_before_raft = upgrade.status.nodes.iter().any(|it| it.raft.is_none());
     let follows = if upgrade.status.journal.as_ref().is_some_and(|it| it.rolls_out()) {
-        "Every pod gets the new release. After the last pod, only a backup brings the former one back."
+        "Every pod gets the new release. After the last pod, the cluster enables any new features, \
+         and only a backup undoes that."
     } else if spec.enabled_roll().is_some() && is_before_raft {
         "The operator restarts each pod with consistent_cluster_management: true. After the last \
          restart, the schema moves to Raft. This cannot be undone. Until the end, do not add or \

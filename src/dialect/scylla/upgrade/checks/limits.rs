@@ -71,7 +71,7 @@ pub(crate) fn ask_before_last(active: ActiveRoll<'_>, batch: &Batch) -> Result<(
         && context.run.approved_plan.as_ref().is_some_and(|plan| !plan.has_last);
     if is_unanswered && job.installs() && roll.ends_with(batch) {
         let nodes = batch.iter().map(|host| view.name(*host)).collect();
-        return Err(Wait::on(Reason::LastNodes { goal: job.goal, nodes }));
+        return Err(Wait::on(Reason::LastNodes { job: Box::new(job.clone()), nodes }));
     }
 
     Ok(())

@@ -13,9 +13,9 @@ use crate::{
     dialect::scylla::{cluster::release::Release, gate::answer::Objection, roll::lack::Returning},
     model::{
         blocker::Blocker,
-        journal::Comparison,
+        journal::{Comparison, Job},
         observe::PodName,
-        request::{Goal, Risk},
+        request::Risk,
     },
 };
 use command::CommandObstacle;
@@ -47,7 +47,7 @@ pub(crate) enum Reason {
     },
     /// The user wants to be asked before these nodes end the rollback.
     LastNodes {
-        goal: Goal,
+        job: Box<Job>,
         nodes: Vec<String>,
     },
 }

@@ -2,7 +2,7 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::{members::Member, view::View, voters::rack},
+        cluster::{members::Member, release::Release, view::View, voters::rack},
         gate::answer::{Caveat, Gap},
         roll::{Batch, ending::STORE, options::RollOptions},
         upgrade::context::{ActiveRoll, Context},
@@ -35,8 +35,8 @@ pub(crate) fn section(active: ActiveRoll<'_>, order: &[Batch]) -> Section {
     }
 
     let last: Vec<_> = order.last().into_iter().flatten().map(|host| view.name(*host)).collect();
-    if let Some(text) = end_of_rollback(job.goal, &last)
-        && let Some(loss) = loss(job.goal)
+    if let Some(text) = end_of_rollback(job, &last)
+        && let Some(loss) = loss(job)
     {
         let short = Short::Irreversible(format!("After the last restart, {loss}."));
         entries.push(Entry::Item(text).in_short(short));
@@ -303,20 +303,26 @@ pub(crate) fn promise(active: ActiveRoll<'_>, order: &[Batch]) -> Section {
 
 /// The cluster enables a feature once every node has it, and a node without it no longer starts.
 /// The forced gossip hides the feature `TABLETS`.
-const fn loss(goal: Goal) -> Option<&'static str> {
-    match goal {
+fn loss(job: &Job) -> Option<&'static str> {
+    let former = job.former_release.as_ref().and_then(|text| text.parse::<Release>().ok());
+
+    match job.goal {
         Goal::Restart => None,
         Goal::WithoutForcedGossip => Some("no node can get force_gossip_topology_changes again"),
         Goal::WithRaftSchema => Some(
             "the schema moves to Raft, and no node starts without consistent_cluster_management: \
              true. That is the point of no return",
         ),
+        Goal::Release(target) if former.is_some_and(|it| it.series() == target.series) => Some(
+            "the former patch level returns only with your consent, and only if the cluster has \
+             enabled no new feature",
+        ),
         Goal::Release(_) => Some("only a backup brings the former release back"),
     }
 }
 
-pub(crate) fn end_of_rollback(goal: Goal, last: &[String]) -> Option<String> {
-    let loss = loss(goal)?;
+pub(crate) fn end_of_rollback(job: &Job, last: &[String]) -> Option<String> {
+    let loss = loss(job)?;
     Some(format!(
         "Rollback ends with the last restart, that of {}. After it, {loss}.",
         listed(last)

@@ -48,8 +48,8 @@ pub(crate) fn word(wait: Wait, waits: bool) -> runner::Wait {
                 notices.push(Notice::Held(vec![Entry::Item(text)]));
             }
             Reason::LimitReached { done } => notices.push(Notice::Paused(at_limit(done))),
-            Reason::LastNodes { goal, nodes } => {
-                notices.extend(roll_plan::end_of_rollback(goal, &nodes).map(Notice::AskLast));
+            Reason::LastNodes { job, nodes } => {
+                notices.extend(roll_plan::end_of_rollback(&job, &nodes).map(Notice::AskLast));
             }
         }
     }

@@ -62,7 +62,7 @@ pub(crate) fn of_action(context: Context<'_>, action: &Action) -> Option<Guidanc
             guidance.needs.machines = nodes.keys().cloned().collect();
             guidance.needs.awaited = nodes.keys().cloned().collect();
             if roll.ends_with(&hosts) {
-                guidance.notice = roll_plan::end_of_rollback(job.goal, &names).map(Notice::Remark);
+                guidance.notice = roll_plan::end_of_rollback(job, &names).map(Notice::Remark);
             }
         }
         _ => return None,
