@@ -21,6 +21,7 @@ import evictions  # noqa: E402
 import helm  # noqa: E402
 import histories  # noqa: E402
 import layout_stories  # noqa: E402
+import manual  # noqa: E402
 import moves  # noqa: E402
 import recoveries  # noqa: E402
 import roles  # noqa: E402
@@ -30,7 +31,7 @@ from sandbox import Sandbox  # noqa: E402
 
 # The longest stories come first.
 STORIES = (rollouts.STORIES + helm.STORIES + histories.STORIES + moves.STORIES + recoveries.STORIES + layout_stories.STORIES + evictions.STORIES
-           + roles.STORIES)
+           + manual.STORIES + roles.STORIES)
 KNOWN = STORIES + [it for it in histories.ALL if it not in STORIES]
 # A story needs the most processor time for its setup.
 SECONDS_BETWEEN_STARTS = 4
