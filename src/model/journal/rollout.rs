@@ -102,7 +102,7 @@ pub(crate) struct Loaded {
     /// Whether that is a guess, which still needs a look at `system.config`.
     #[serde(default, rename = "isUnchecked", skip_serializing_if = "std::ops::Not::not")]
     pub is_unchecked: bool,
-    /// If its file is unknown: the hash of one that `system.config` has ruled out.
+    /// If its file is unknown: the hash of one that it is known to lack.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lacks: Option<String>,
     /// The release that the node has last reported, unless it may have started with another since.
@@ -221,6 +221,9 @@ impl Ledger {
                 loaded.is_unchecked = true;
                 loaded.lacks = None;
             }
+        } else if !is_steady && loaded.process.is_some() && loaded.file.is_none() {
+            // The server is older than this file.
+            loaded.lacks = Some(hash.into());
         }
 
         loaded
