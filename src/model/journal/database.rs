@@ -179,6 +179,16 @@ impl DatabaseRecovery {
 }
 
 impl DatabaseTask {
+    pub(crate) const fn moves_data(&self) -> bool {
+        !matches!(
+            self,
+            Self::Write { .. }
+                | Self::RestartPod { .. }
+                | Self::Configure { .. }
+                | Self::Exclude { .. }
+        )
+    }
+
     /// Returns the name under which the journal records that this task is done on a node. `None` if
     /// the node's answers show that.
     pub(crate) fn mark(&self, node: &str) -> Option<String> {

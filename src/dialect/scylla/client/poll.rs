@@ -45,7 +45,7 @@ use std::{
 };
 use tokio::{
     sync::{Notify, RwLock},
-    time::timeout,
+    time::{sleep, timeout},
 };
 use uuid::Uuid;
 
@@ -94,6 +94,8 @@ pub struct Focus {
     listeners: Arc<Mutex<Vec<Uuid>>>,
     directory: Directory,
     calm_since: Arc<Mutex<Option<Instant>>>,
+    /// Whether a recovery copies or repairs data, which takes hours.
+    moves_data: Arc<AtomicBool>,
 }
 
 impl Focus {
@@ -103,6 +105,8 @@ impl Focus {
         let active = journal.and_then(|journal| journal.active_database_recovery());
         let lost: Vec<_> = object.spec.recovery.declared_dead().collect();
         let leader = active.and_then(|it| it.led.as_ref()).map(|led| led.leader);
+        let last = active.and_then(|it| it.last.as_ref());
+        self.moves_data.store(last.is_some_and(|it| it.task.moves_data()), Ordering::Relaxed);
         let rank = |node: &&ScyllaNode| {
             (
                 leader == Some(node.host()),
@@ -193,6 +197,8 @@ pub fn remote(
 
 struct Poll {
     shared: Shared,
+    /// The usual pause between two polls.
+    every: Duration,
     /// Whether a poll fails if the REST API does not answer.
     needs_rest: bool,
     /// The replicas of the data, and when they were read.
@@ -230,6 +236,11 @@ impl StatusSource<ScyllaNode> for Poll {
     type Error = ReadFailure;
 
     async fn ask(&mut self) -> Result<ScyllaNode, ReadFailure> {
+        // The quick polls of a machine only shorten the restarts, and would slow its streams down.
+        if self.shared.focus.moves_data.load(Ordering::Relaxed) {
+            sleep(Dialect::ScyllaDb.poll_every().saturating_sub(self.every)).await;
+        }
+
         let _turn = self.shared.quiet.clone().read_owned().await;
         if let Some(node) = self.confirm_idle().await {
             return Ok(node);
@@ -246,7 +257,8 @@ impl StatusSource<ScyllaNode> for Poll {
 }
 
 impl Poll {
-    fn start(self, every: Duration) -> (Refuses, Follow<ScyllaNode>) {
+    fn start(mut self, every: Duration) -> (Refuses, Follow<ScyllaNode>) {
+        self.every = every;
         let (refuses, changed) = (self.refuses.clone(), self.shared.changed.clone());
         (refuses, Follow::poll(self, every, changed))
     }
@@ -254,6 +266,7 @@ impl Poll {
     fn new(shared: &Shared, routes: Vec<Route>, remote: Option<Uuid>) -> Self {
         Self {
             shared: shared.clone(),
+            every: Duration::ZERO,
             needs_rest: remote.is_none(),
             placement: None,
             position: None,
