@@ -42,5 +42,12 @@ pub(in crate::dialect::scylla) fn record(observed: &Observation, journal: &mut J
     gone.extend(answers.iter().flat_map(|it| &it.removed).copied().map(HostId));
     // Release 0.2 took the nil id for a host.
     gone.insert(HostId(Uuid::nil()));
+    // A stranger is gone once a member runs in its pod.
+    let is_succeeded = |pod| journal.node(pod).host.is_some_and(|host| members.contains(&host));
+    for (host, record) in &journal.unresponsive {
+        if record.pod.as_ref().is_some_and(is_succeeded) {
+            gone.insert(*host);
+        }
+    }
     journal.unresponsive.retain(|host, _| !gone.contains(host) || members.contains(host));
 }
