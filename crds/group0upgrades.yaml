@@ -458,6 +458,14 @@ spec:
                   skipRepair:
                     description: "For ScyllaDB clusters only: leave the final repair to another tool, such as ScyllaDB Manager."
                     type: boolean
+                  toRelease:
+                    description: |-
+                      For ScyllaDB clusters only: the release with which the survivors rejoin, such as 2026.1. The pod
+                      template must have its image. ScyllaDB does not document this way, and this field is your consent.
+                    maxLength: 14
+                    nullable: true
+                    pattern: ^[0-9]{1,4}\.[0-9]{1,4}(\.[0-9]{1,4})?$
+                    type: string
                 type: object
               roll:
                 description: |-
@@ -865,7 +873,7 @@ spec:
                     result:
                       description: >-
                         Complete or Cancelled for a move, RolledOut or RolledBack for a rollout,
-                        Recovered or Withdrawn for a recovery.
+                        Recovered, Incomplete or Withdrawn for a recovery.
                       maxLength: 64
                       type: string
                     runID:

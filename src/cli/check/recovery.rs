@@ -134,7 +134,9 @@ pub(crate) fn refused(refusals: &[Refusal], commands: &Commands) -> (u8, String)
         let about = if nodes.is_empty() { "the cluster".into() } else { nodes.join(", ") };
         text += &(printable(&format!("- {about}: {message}")) + "\n");
     }
-    if let Some(it) = refusals.iter().find(|it| it.code == RefusalCode::Tablets) {
+    let has_no_procedure =
+        |it: &&Refusal| matches!(it.code, RefusalCode::Tablets | RefusalCode::MixedReleases);
+    if let Some(it) = refusals.iter().find(has_no_procedure) {
         text += &terminal::plan(&snapshot::lines(&it.nodes, commands), "", WIDTH);
     }
     (if is_needless { 1 } else { 2 }, text)

@@ -8,10 +8,12 @@ use super::{
     waits::{GIVE_UP_AFTER, Waits},
 };
 use crate::{
+    dialect::scylla::recovery::INCOMPLETE,
     model::{
         blocker::{Approval, Blocker},
         error::Error,
         finding::RefusalCode,
+        journal::{Action, MaintenanceTask as Task},
         outline::{Entry, Section},
         plan::Plan,
         progress::End,
@@ -21,12 +23,16 @@ use crate::{
 
 pub(crate) const ARE_OFF: &str = "Is every lost node off, so that it can never start again?";
 
+pub(crate) const NO_CONSENT: &str =
+    "ScyllaDB does not document this way. To go on all the same, add --accept undocumented.";
+
 #[derive(Default)]
 pub(crate) struct Recovery {
     remarks: Vec<String>,
     is_brief: bool,
     /// Whether the command ends in place of its question.
     is_dry_run: bool,
+    lacks_consent: bool,
     watch: Watch,
     waits: Waits,
 }
@@ -37,12 +43,41 @@ impl Recovery {
         Self { remarks, is_brief, is_dry_run, ..Self::default() }
     }
 
+    /// Without the consent to its jump, the command ends in place of its question, too.
+    pub fn lacking_consent(self, lacks_consent: bool) -> Self {
+        Self { lacks_consent, ..self }
+    }
+
     fn show_plan(&self, console: &Console, whole: &[String], brief: &[String]) {
         let lines = if self.is_brief { brief } else { whole };
         // The last line repeats the loss, so it stands right before the question.
         let (steps, summary) = lines.split_at(lines.len().saturating_sub(1));
         console.show_plan(Section::read(&[steps, &self.remarks, summary].concat()));
     }
+}
+
+/// Says whether an ending calls its recovery complete, and returns the work that it leaves.
+pub(crate) fn verdict(ending: &[String]) -> (bool, &[String]) {
+    match ending {
+        [first, left @ ..] if first == INCOMPLETE => (false, left),
+        all => (true, all),
+    }
+}
+
+/// Words the failure of a download, a snapshot or the copy of the schema before a jump.
+fn failed_safeguard(plan: &Plan) -> Option<String> {
+    let failed = plan.journal.failed_action.as_ref().filter(|_| !plan.actions.is_empty())?;
+    let is_safeguard = matches!(
+        failed.action,
+        Action::Maintain { task: Task::Prepare(_) | Task::SaveSchema { .. }, .. }
+    );
+
+    is_safeguard.then(|| {
+        format!(
+            "Could not {}: {}. No node has changed. Remove the cause, and run this command again.",
+            failed.action, failed.error
+        )
+    })
 }
 
 /// Returns the commands of the first open step of a plan. A step that is done has none.
@@ -79,11 +114,15 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
         let (events, shown) = (&console.events.clone(), plan.report.database_recovery.as_ref());
         let lines = shown.map_or(&[][..], |shown| &shown.lines);
         if plan.journal.database_recovery.as_ref().is_some_and(|it| it.ended_at.is_some()) {
-            events.say(
-                "The recovery is complete. `group0-operator health` shows the cluster. Left to do:",
-            );
-            events.show(Section::read(lines));
-            return Ok(Some(COMPLETE));
+            let (is_complete, left) = verdict(lines);
+            let result = if is_complete { "The recovery is complete." } else { INCOMPLETE };
+            events.say(format!("{result} `group0-operator health` shows the cluster. Left to do:"));
+            events.show(Section::read(left));
+            return Ok(Some(if is_complete { COMPLETE } else { HALTED }));
+        }
+        if let Some(text) = failed_safeguard(plan) {
+            events.say(text);
+            return Ok(Some(STOPPED));
         }
         let begun = plan.journal.active_database_recovery();
         // A recovery that has begun is past its question.
@@ -106,6 +145,9 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
                 self.show_plan(console, lines, &plan.report.guidance.brief);
                 if self.is_dry_run {
                     return Ok(Some(PLANNED));
+                } else if self.lacks_consent {
+                    events.say(NO_CONSENT);
+                    return Ok(Some(RECOVERY_REFUSED));
                 } else if !console.confirms(ARE_OFF).await {
                     return Ok(Some(NOT_CONFIRMED));
                 }

@@ -4,6 +4,7 @@ use super::args::HealthOptions;
 use crate::{
     cli::{check::source::Cluster, driver::commands},
     dialect::scylla::{
+        cluster::{facts::Facts, release::Release, way::Way},
         findings::finding::ExplainedFinding,
         health::{Health, Status, assess},
         procedure::commands::Commands,
@@ -42,6 +43,18 @@ impl<'a> Judged<'a> {
     /// No option makes a cluster healthy of which nothing is known.
     pub fn status(&self) -> Status {
         if self.health.members.is_empty() { Status::Unknown } else { Status::of(self.counted()) }
+    }
+
+    /// Returns the way on which the cluster would get a lost majority back, if that is known.
+    pub fn way(&self) -> Option<Way> {
+        let survey = &self.cluster.survey;
+        let nodes: Vec<_> = survey.facts().collect();
+
+        let can_recover = |facts: &&Facts| {
+            facts.group.is_some() && facts.version.parse().is_ok_and(Release::can_recover)
+        };
+        let has_tablets = survey.activity.as_ref()?.has_tablets;
+        (!nodes.is_empty() && nodes.iter().all(can_recover)).then(|| Way::of(&nodes, has_tablets))
     }
 
     /// Returns the commands for the unfinished runs, and for the cluster, each after the sentence that says when to run it.

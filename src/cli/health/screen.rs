@@ -54,6 +54,9 @@ pub(super) fn text(judged: &Judged<'_>, is_on_machines: bool, layout: Layout) ->
         let _ = write!(text, "\n{}\n", map(&health.members, layout.width));
         text +=
             &field("voters", &health.voters.as_ref().map_or("there is no group 0".into(), voters));
+        if let Some(way) = judged.way() {
+            text += &field("recovery", &way.to_string());
+        }
         for (number, operation) in health.operations.iter().enumerate() {
             let age = operation.since.map(|since| format!(", for {}", span(since, at)));
             let label = if number == 0 { "running" } else { "" };

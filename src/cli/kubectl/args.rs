@@ -2,6 +2,10 @@
 
 use super::explain::DIALECTS;
 use crate::{
+    cli::recover::args::{LITTLE_SPACE, UNDOCUMENTED},
+    model::request,
+};
+use crate::{
     cli::{
         health::args::{GATE_EXIT_CODES, HEALTH_EXIT_CODES, HealthOptions, Remove, Stop, formats},
         help,
@@ -168,8 +172,12 @@ pub struct RecoverArguments {
     #[arg(long)]
     pub(super) dry_run: bool,
     /// Go on in spite of a risk that a refusal has named.
-    #[arg(long, value_name = "RISK", value_parser = ["little-space"])]
-    pub(super) accept: Option<String>,
+    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [LITTLE_SPACE, UNDOCUMENTED])]
+    pub(super) accept: Vec<String>,
+    /// Let the survivors rejoin with this release, whose image you have committed. ScyllaDB does not
+    /// document this way, so it needs --accept undocumented.
+    #[arg(long, value_name = "RELEASE")]
+    pub(super) to: Option<request::Target>,
     /// A Secret with the keys username and password of a superuser.
     #[arg(long, value_name = "NAME")]
     pub(super) credentials_secret: Option<String>,

@@ -4,19 +4,24 @@ use crate::{
     cli::{
         check::args::{CheckArguments, Lost},
         machines::on_machines,
+        roll::values::command,
     },
+    model::request::Target,
     platform::machines::host::hooks::Hooks,
 };
 use clap::Args;
 use std::path::PathBuf;
 use uuid::Uuid;
 
+pub(in crate::cli) const LITTLE_SPACE: &str = "little-space";
+pub(in crate::cli) const UNDOCUMENTED: &str = "undocumented";
+
 /// Arguments of `recover`.
 #[derive(Args, Debug)]
 #[command(override_usage = "group0-operator recover [OPTIONS] --hosts <HOST>")]
 #[command(about = None, long_about = None, mut_args = on_machines, after_help = "After a kill, run the same command again.\n\n\
     Exit code: 0 if the cluster is recovered, or with --dry-run has a plan, 1 if no recovery is needed, 2 if a safety check refuses \
-    it or a step has failed, 3 if the plan was not confirmed.")]
+    it, a step has failed or the cluster is not whole at the end, 3 if the plan was not confirmed.")]
 pub struct RecoverArguments {
     /// The host ids of the permanently lost nodes, separated by commas. Without this option, the
     /// command lists the members that do not answer.
@@ -55,8 +60,16 @@ pub struct RecoverArguments {
     #[arg(long, value_name = "NUMBER", overrides_with = "retry")]
     pub(super) retry: Option<u32>,
     /// Go on in spite of a risk that a refusal has named.
-    #[arg(long, value_name = "RISK", value_parser = ["little-space"])]
-    pub(super) accept: Option<String>,
+    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [LITTLE_SPACE, UNDOCUMENTED])]
+    pub(super) accept: Vec<String>,
+    /// Let the survivors rejoin with this release, such as 2026.1. That recovers 2025.1 with tablets.
+    /// ScyllaDB does not document this way, so it needs --accept undocumented.
+    #[arg(long, value_name = "RELEASE")]
+    pub(super) to: Option<Target>,
+    /// Installs $RELEASE, as in `upgrade`: apt, dnf, a command, or a local script as @FILE. It may run
+    /// again after a failure.
+    #[arg(long, value_name = "COMMAND", value_parser = command)]
+    pub(super) install: Option<String>,
     /// The Prometheus port of the nodes, which shows how far vnodes have been copied.
     #[arg(long, value_name = "PORT", default_value_t = 9180)]
     pub(super) metrics_port: u16,
@@ -71,11 +84,17 @@ pub struct RecoverArguments {
     #[command(flatten)]
     pub(super) hooks: Hooks,
     /// Starts an empty node in the place of the lost $NODE, with replace_node_first_boot: $HOST_ID
-    /// and seeds: $SEEDS. It runs once for each lost node, also if it fails.
+    /// and seeds: $SEEDS, on $RELEASE. It runs once for each lost node, also if it fails.
     #[arg(long, value_name = "COMMAND")]
     pub(super) replace: Option<String>,
     /// Runs nodetool $ARGUMENTS on $NODE, and prints its output. Without --ssh, it is used only if
     /// the REST API cannot be reached from here.
     #[arg(long, value_name = "COMMAND")]
     pub(super) nodetool: Option<String>,
+}
+
+impl RecoverArguments {
+    pub(super) fn accepts(&self, risk: &str) -> bool {
+        self.accept.iter().any(|accepted| accepted == risk)
+    }
 }

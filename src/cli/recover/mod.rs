@@ -2,6 +2,7 @@
 //! terminal in place of the `Group0Upgrade`.
 
 pub(super) mod args;
+pub(super) mod jump;
 mod routes;
 
 use super::{
@@ -42,7 +43,7 @@ use crate::{
         standin::new_object,
     },
 };
-use args::RecoverArguments;
+use args::{LITTLE_SPACE, RecoverArguments};
 use k8s_openapi::jiff::Timestamp;
 use std::{collections::BTreeSet, path::PathBuf};
 use uuid::Uuid;
@@ -144,7 +145,10 @@ async fn plan_recovery(
     if has_begun && stored.is_none() {
         events.say(WITHOUT_JOURNAL);
     }
-    let outcome = recovery::plan(&situation);
+    let open = stored.as_ref().filter(|_| begun.is_some());
+    let target = jump::target(arguments, open, &situation)?;
+    let installer = jump::installer(arguments)?;
+    let outcome = recovery::plan_with(&situation, target);
     let has_leader = cluster.survey.facts().any(|it| it.recovery_leader.is_some());
     if begun.is_none() && outcome.is_ok() && recovery::is_over(&situation) && !has_leader {
         events.say("Group 0 is recovered, and only its journal would let this command finish the rest. `recovery-plan` with the same --lost prints what is left, such as the repair.");
@@ -152,12 +156,13 @@ async fn plan_recovery(
     }
     let ways = match &outcome {
         Ok(plan) => {
-            routes::of_recovery(&source, hooks, &mut cluster, plan, arguments.accept.is_some())
-                .await
-                .map_err(|lines| {
+            let (accepts, jump) = (arguments.accepts(LITTLE_SPACE), target.zip(Some(&installer)));
+            routes::of_recovery(&source, hooks, &mut cluster, plan, accepts, jump).await.map_err(
+                |lines| {
                     events.show(Section::read(&lines));
                     RECOVERY_REFUSED
-                })
+                },
+            )
         }
         // A survivor may be restarting.
         Err(_) if begun.is_some() => Ok(Vec::new()),
@@ -186,13 +191,14 @@ async fn plan_recovery(
         remarks,
         !arguments.show_commands && arguments.cluster.output == Output::Text,
         arguments.dry_run,
-    );
+    )
+    .lacking_consent(target.is_some() && jump::lacks_consent(arguments, open));
 
-    let (object, was_contradicted) =
-        recovery_object(arguments, stored.clone().filter(|_| begun.is_some()), &lost);
+    let (object, was_contradicted) = recovery_object(arguments, open.cloned(), &lost);
     let mut site = machines((keeper, object), &source, cluster, hooks.clone(), events);
     (site.is_assumed_down, site.to_replace) = (arguments.assume_down, situation.to_replace);
     site.metrics_port = arguments.metrics_port;
+    site.installer = installer;
     if was_contradicted && !arguments.dry_run && !console.confirms(ARE_OFF).await {
         return Ok(NOT_CONFIRMED);
     }
@@ -212,7 +218,11 @@ fn refuse(events: &Events, (code, text): (u8, String), stored: Option<&Group0Upg
     events.emit(Event::Refused { text, reasons: None });
     let ended = stored.and_then(last_recovery).filter(|_| code == 1);
     if let Some((ended, led)) = ended.and_then(|it| Some((it, it.led.as_ref()?))) {
-        events.say("The last recovery is complete. It left this to do:");
+        events.say(if ended.is_incomplete() {
+            "The last recovery has ended before the cluster was whole. It left this to do:"
+        } else {
+            "The last recovery is complete. It left this to do:"
+        });
         events.show(Section::read(&recovery::leader::afterwards(
             ended.loss.as_deref(),
             led,
@@ -236,6 +246,9 @@ pub(super) fn recovery_object(
     object.spec.recovery.skip_repair = arguments.skip_repair;
     object.spec.recovery.add_nodes = arguments.add_nodes;
     object.spec.recovery.allow_newer_release |= arguments.allow_newer_release;
+    if let Some(target) = arguments.to {
+        object.spec.recovery.to_release = Some(target.to_string());
+    }
     let mut journal = object.status.as_mut().and_then(|it| it.journal.as_mut());
     // The person may have suspended another writer since.
     if let Some(it) = &mut journal {

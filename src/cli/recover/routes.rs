@@ -6,10 +6,10 @@ use crate::{
         space,
     },
     dialect::scylla::{client::ask::Access, cluster::answer::Node, recovery::RecoveryPlan},
-    model::{outline::item, text::printable},
+    model::{outline::item, request::Target, text::printable},
     platform::machines::{
         host::hooks::Hooks,
-        polled::{preflight, views},
+        polled::{jump::Installer, preflight, views},
     },
 };
 use futures::future::join_all;
@@ -40,13 +40,14 @@ pub(super) async fn of_recovery(
     cluster: &mut Cluster,
     plan: &RecoveryPlan,
     accepts_little_space: bool,
+    jump: Option<(Target, &Installer)>,
 ) -> Result<Vec<String>, Vec<String>> {
     let space = space::of_removals(source, cluster, plan, accepts_little_space).await?;
     let nodes = cluster.survey.nodes.iter();
     let nodes: Vec<_> =
         nodes.filter_map(|it| Some((it, cluster.found.routes.get(&it.name)?))).collect();
     let heading = "The plan needs these routes, which do not work. This run has changed nothing.";
-    preflight::try_routes(&source.settings.access, hooks, plan, &nodes)
+    preflight::try_routes(&source.settings.access, hooks, plan, &nodes, jump)
         .await
         .map(|ways| ways.into_iter().chain(space.iter().map(item)).collect())
         .map_err(|lines| [vec![heading.into()], lines].concat())

@@ -8,7 +8,7 @@ pub use operator::{Webhook, measurements};
 use super::{
     check::{args::Lost, ssh::Warnings},
     driver::{console::Console, drive, inherited, recovery::Recovery, roll::Rolling},
-    recover::{args::RecoverArguments, recovery_object, valid},
+    recover::{args::RecoverArguments, jump::lacks_consent, recovery_object, valid},
     roll::args::RollArguments,
     upgrade::args::UpgradeArguments,
 };
@@ -128,8 +128,10 @@ pub async fn run(
         Line::Recover(it) => {
             let lost = it.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect();
             let stored = valid(serde_json::from_value(journal).map_err(wrong)?, &mut site.keeper)?;
+            let procedure =
+                Recovery::default().lacking_consent(lacks_consent(&it, stored.as_ref()));
             site.object = recovery_object(&it, stored, &lost).0;
-            return drive(&mut site, Recovery::default(), console, Warnings::default())
+            return drive(&mut site, procedure, console, Warnings::default())
                 .await
                 .map(|it| it.exit_code);
         }

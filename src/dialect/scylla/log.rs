@@ -4,8 +4,9 @@ use crate::model::{observe::Mishap, text::shortened};
 
 /// The first line of a server's log, and the signs of its end.
 pub(crate) const START: &str = "Scylla version";
-pub(crate) const SIGNS: [&str; 8] = [
+pub(crate) const SIGNS: [&str; 9] = [
     START,
+    "Assertion `",
     "Startup failed",
     "Bad configuration",
     "configuration file",

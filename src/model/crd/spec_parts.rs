@@ -369,6 +369,11 @@ pub struct Recovery {
     /// watches a cluster can so stay as it is in Git. kubectl group0 recover sets this field.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub despite_dry_run: bool,
+    /// For ScyllaDB clusters only: the release with which the survivors rejoin, such as 2026.1. The pod
+    /// template must have its image. ScyllaDB does not document this way, and this field is your consent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(regex(pattern = r"^[0-9]{1,4}\.[0-9]{1,4}(\.[0-9]{1,4})?$"), length(max = 14))]
+    pub to_release: Option<String>,
 }
 
 impl Default for Recovery {
@@ -385,6 +390,7 @@ impl Default for Recovery {
             add_nodes: false,
             allow_newer_release: false,
             despite_dry_run: false,
+            to_release: None,
         }
     }
 }

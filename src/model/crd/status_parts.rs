@@ -426,7 +426,7 @@ pub struct Run {
     /// When the run or the recovery ended.
     #[schemars(with = "TimeSchema")]
     pub ended_at: Time,
-    /// Complete or Cancelled for a move, RolledOut or RolledBack for a rollout, Recovered or Withdrawn for a recovery.
+    /// Complete or Cancelled for a move, RolledOut or RolledBack for a rollout, Recovered, Incomplete or Withdrawn for a recovery.
     #[schemars(length(max = 64))]
     pub result: String,
     /// Why no client has tested the change of a rollout. Absent if clients have, and for a rollback.

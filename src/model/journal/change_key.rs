@@ -41,6 +41,11 @@ pub(crate) fn of_start(node: &PodName) -> String {
     format!("start {node} with recovery_leader")
 }
 
+/// Counts the restarts that were meant to give a survivor a newer release.
+pub(crate) fn of_install(node: &PodName) -> String {
+    format!("install the release on {node}")
+}
+
 fn of_maintenance(node: &PodName, task: &MaintenanceTask) -> Option<String> {
     let key = match task {
         MaintenanceTask::RaiseLogins { .. } => "give system_auth more replicas".into(),

@@ -102,6 +102,10 @@ pub enum MaintenanceTask {
     },
     /// Open the readiness gate of the pod with this `uid`.
     Admit { uid: String },
+    /// Read a row of each keyspace at `QUORUM`.
+    ReadKeyspaces,
+    /// Give the row of a peer in `system.peers` its `present` address.
+    MovePeer { former: std::net::IpAddr, present: std::net::IpAddr },
 }
 
 /// The work on a node between its stop and its start.
@@ -150,6 +154,11 @@ impl MaintenanceTask {
             }
             Self::CompareViews => f.write_str("check that each built view is listed as built"),
             Self::SaveSchema { file } => write!(f, "save the schema in {file}"),
+            Self::ReadKeyspaces => f.write_str("read each keyspace at QUORUM"),
+            Self::MovePeer { former, present } => {
+                write!(f, "tell {node} that its peer {former} has the address {present} now")
+            }
+            Self::Prepare(it) if it.is_of_recovery() => write!(f, "take a snapshot on {node}"),
             Self::Prepare(it) if it.settings.is_empty() => write!(f, "prepare {node}"),
             Self::Prepare(it) => {
                 let keys: Vec<_> = it.settings.keys().map(String::as_str).collect();

@@ -13,6 +13,7 @@ mod database;
 mod hosts;
 mod job;
 mod maintenance;
+mod marks;
 mod recovery;
 mod roll;
 mod rollout;

@@ -286,6 +286,8 @@ impl RunState {
             MaintenanceTask::SaveSchema { .. } => self.has_saved_schema = true,
             MaintenanceTask::CompareMetadata
             | MaintenanceTask::VersionSchema
+            | MaintenanceTask::ReadKeyspaces
+            | MaintenanceTask::MovePeer { .. }
             | MaintenanceTask::Restart { .. }
             | MaintenanceTask::Admit { .. } => {}
         }
@@ -301,6 +303,12 @@ impl Journal {
         task: &MaintenanceTask,
         outcome: &Result<(), crate::model::act::Failure>,
     ) {
+        if let Some(recovery) = self.database_recovery.as_mut().filter(|it| it.ended_at.is_none())
+            && recovery.settle(&node.name, task, outcome)
+        {
+            return;
+        }
+
         let mut run = RunState::load(self);
 
         if *task == MaintenanceTask::CompareMetadata {

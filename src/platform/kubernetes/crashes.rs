@@ -92,7 +92,7 @@ pub(crate) async fn crash(pods: &Api<Pod>, pod: &Pod, container: String) -> Opti
     }
 }
 
-/// Adds the error in the log of each pod that has failed in a roll.
+/// Adds the error in the log of each pod that has failed in a roll, or in its restart for a recovery.
 pub(super) async fn add_errors(
     client: &Client,
     reader: &Reader,
@@ -101,11 +101,16 @@ pub(super) async fn add_errors(
     hosting: &mut Hosting,
 ) {
     let journal = object.status.as_ref().and_then(|status| status.journal.as_ref());
-    let Some(roll) = journal.and_then(|journal| journal.roll.as_ref()) else { return };
+    let Some(journal) = journal else { return };
+    let failed_turns = || journal.roll.iter().flat_map(|roll| roll.in_stage(TurnStage::Failed));
     let pods = Api::namespaced(client.clone(), &reader.namespace);
 
     for (name, home) in &mut hosting.homes {
-        if roll.in_stage(TurnStage::Failed).any(|turn| turn.node == name.name)
+        let has_crashed = home.inspection.as_ref().is_some_and(|it| it.mishap.is_some());
+        let rejoins =
+            journal.active_database_recovery().is_some_and(|it| it.without_group.contains(name));
+
+        if (failed_turns().any(|turn| turn.node == name.name) || (rejoins && has_crashed))
             && let Some(inspection) = &mut home.inspection
             && let Ok(Some(pod)) = reader.pod(&name.name)
         {

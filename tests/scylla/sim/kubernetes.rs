@@ -126,7 +126,12 @@ impl Kubernetes {
     pub fn act(&mut self, action: &Action) -> Option<String> {
         match action {
             Action::Own { .. } => self.is_owned = true,
-            Action::Disown { .. } | Action::TouchSet { .. } => {}
+            Action::Disown { .. }
+            | Action::TouchSet { .. }
+            | Action::Maintain {
+                task: group0_operator::model::journal::MaintenanceTask::ReadKeyspaces,
+                ..
+            } => {}
             other => return Some(format!("the operator would {other}")),
         }
         None

@@ -49,6 +49,7 @@ pages! {
     "scylladb/ssh",
     "scylladb/upgrade",
     "scylladb/recover-kubernetes",
+    "scylladb/recover-release",
     "scylladb/recover-reference",
     "scylladb/rollback-kubernetes",
     "scylladb/route",

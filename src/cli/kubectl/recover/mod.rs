@@ -14,13 +14,18 @@ use super::{
     write::{self, Consent},
 };
 use crate::{
-    cli::terminal::{self, text_width},
-    dialect::scylla::recovery::pods::is_isolation,
+    cli::{
+        driver::recovery::{NO_CONSENT, verdict},
+        recover::args::{LITTLE_SPACE, UNDOCUMENTED},
+        terminal::{self, text_width},
+    },
+    dialect::scylla::recovery::{INCOMPLETE, pods::is_isolation},
     model::{
         blocker::BlockerKind,
         crd::{DueCommand, Group0Upgrade, OtherWriter},
         error::Error,
         outline,
+        request::Target,
         text::printable,
     },
 };
@@ -86,6 +91,7 @@ impl Run<'_> {
             let status = self.object.status.clone().unwrap_or_default();
             let recovery = status.recovery.unwrap_or_default();
             let next = next::of(&self.object, &self.arguments.lost, self.arguments.add_nodes);
+            let next = next::with_release(next, &self.object, self.arguments.to);
             if self.arguments.dry_run
                 && let Some(code) = self.end_dry_run(&next).await
             {
@@ -118,6 +124,7 @@ impl Run<'_> {
                 }
                 Next::Declare(patch) => self.declare(&patch).await?,
                 Next::AddNodes => self.add_nodes().await?,
+                Next::Jump(target) => self.ask_for_release(target).await?,
                 Next::Approve if has_asked => {
                     return Ok(self
                         .end("The plan has changed. Run this command again to read it.", REFUSED));
@@ -161,7 +168,7 @@ impl Run<'_> {
                         FAILED,
                     ));
                 }
-                Next::Done => return Ok(self.conclude(recovery.plan)),
+                Next::Done => return Ok(self.conclude(&recovery.plan)),
                 Next::NotNeeded => {
                     return Ok(self.end(
                         &format!(
@@ -203,6 +210,7 @@ impl Run<'_> {
         let spec = &self.object.spec;
         let undo = json!({"dryRun": spec.dry_run, "recovery": {
             "addNodes": spec.recovery.add_nodes.then_some(true),
+            "toRelease": spec.recovery.to_release,
             "carryOut": spec.recovery.carry_out,
             "despiteDryRun": spec.recovery.despite_dry_run,
             "confirmDead": spec.recovery.confirm_dead,
@@ -224,6 +232,19 @@ impl Run<'_> {
         self.object.spec.recovery.add_nodes.then_some(()).ok_or_else(|| Error::failure(dropped))
     }
 
+    async fn ask_for_release(&mut self, target: Target) -> Result<(), Error> {
+        self.declare(&json!({"recovery": {"toRelease": target.to_string()}})).await?;
+        if self.object.spec.recovery.to_release.is_none() {
+            let dropped = "--to needs the operator and the CRD of release 0.4. Upgrade the chart";
+            return Err(Error::failure(dropped));
+        }
+        Ok(())
+    }
+
+    fn accepts(&self, risk: &str) -> bool {
+        self.arguments.accept.iter().any(|accepted| accepted == risk)
+    }
+
     /// Shows the plan. Returns the change that approves it, or why there is none.
     async fn show_plan(&self) -> Result<Change, String> {
         let change = decide(&self.object, &Request::Approve, Timestamp::now())
@@ -242,7 +263,7 @@ impl Run<'_> {
                     .into(),
             );
         }
-        match space::check(self.cluster, &self.object, self.arguments.accept.is_some()).await {
+        match space::check(self.cluster, &self.object, self.accepts(LITTLE_SPACE)).await {
             Ok(sentences) => follows.extend(sentences),
             Err(lines) => {
                 terminal::write(&terminal::plan(&lines, "", text_width()));
@@ -273,6 +294,9 @@ impl Run<'_> {
             Ok(change) => change,
             Err(why) => return Ok(Some(why)),
         };
+        if self.arguments.to.is_some() && !self.accepts(UNDOCUMENTED) {
+            return Ok(Some(NO_CONSENT.trim_end_matches('.').into()));
+        }
         if !self.arguments.yes && !io::stdin().is_terminal() {
             return Ok(Some("Standard input is no terminal, so add --yes and --lost".into()));
         }
@@ -302,9 +326,13 @@ impl Run<'_> {
         self.object.status.iter().flat_map(|it| &it.other_writers)
     }
 
-    fn conclude(&mut self, mut left: Vec<String>) -> u8 {
+    fn conclude(&mut self, ending: &[String]) -> u8 {
+        let (is_complete, left) = verdict(ending);
+        let mut left = left.to_vec();
+        let result = if is_complete { "The recovery is complete." } else { INCOMPLETE };
+
         self.say(&format!(
-            "The recovery is complete. `{}` shows the cluster. Left to do:",
+            "{result} `{}` shows the cluster. Left to do:",
             command(&self.object, "health")
         ));
         for it in self.other_writers() {
@@ -312,7 +340,7 @@ impl Run<'_> {
             left.extend(it.command.iter().map(outline::command));
         }
         terminal::write(&terminal::plan(&left, "", text_width()));
-        0
+        if is_complete { 0 } else { FAILED }
     }
 
     /// Each command reaches the same API server as this one.

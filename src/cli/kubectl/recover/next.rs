@@ -8,6 +8,7 @@ use crate::{
         ConfirmedDead, DueCommand, Group0Upgrade, Group0UpgradeStatus, Phase,
         UnresponsiveHostStatus,
     },
+    model::request::Target,
 };
 use serde_json::{Value, json};
 
@@ -19,6 +20,8 @@ pub(super) enum Next {
     Declare(Value),
     /// Asks for a plan with new nodes.
     AddNodes,
+    /// Asks for a plan in which the survivors rejoin with this release.
+    Jump(Target),
     Approve,
     /// Restarts a container, or prepares that, with the user's rights.
     Restart(DueCommand),
@@ -31,6 +34,18 @@ pub(super) enum Next {
     Failed,
     Done,
     NotNeeded,
+}
+
+/// Asks for the release of `--to` once the loss is declared, unless the spec names it.
+pub(super) fn with_release(next: Next, object: &Group0Upgrade, wanted: Option<Target>) -> Next {
+    let spec = &object.spec.recovery;
+    let is_new = |target: &Target| spec.to_release != Some(target.to_string());
+    let is_open = !matches!(next, Next::Unseen | Next::Declare(_) | Next::Done | Next::NotNeeded);
+
+    match wanted.filter(is_new) {
+        Some(target) if is_open && !spec.confirm_dead.is_empty() => Next::Jump(target),
+        _ => next,
+    }
 }
 
 /// `named` has the pods and hosts of `--lost`.

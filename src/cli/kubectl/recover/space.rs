@@ -36,7 +36,8 @@ pub(super) async fn check(
             obstacles: Vec::new(),
             ..situation(database, Some(&lost), false)
         };
-        match recovery::plan(&input) {
+        let wanted = object.spec.recovery.to_release.as_ref().and_then(|text| text.parse().ok());
+        match recovery::plan_with(&input, recovery::jump::target(&input, wanted)) {
             Ok(plan) => return of_removals(&source, database, &plan, accepts_little_space).await,
             Err(refusals) => why = refusals.into_iter().next().map_or(why, |it| it.message),
         }

@@ -2,18 +2,42 @@
 
 use crate::{
     dialect::scylla::{
+        cluster::release::Behavior,
         node::{Observation, ScyllaNode},
-        procedure::writes::{LEADER_KEY, REPLACE_KEY},
+        procedure::writes::{IGNORE_KEY, LEADER_KEY, REPLACE_KEY},
     },
     model::{
         crd::Group0UpgradeSpec,
-        journal::{DatabaseRecovery, DatabaseTask, LeaderPlan, Write},
+        journal::{
+            Action, DatabaseRecovery, DatabaseTask, Journal, LeaderPlan, MaintenanceTask, Write,
+        },
         observe::{NodeFacts as _, PodName},
     },
 };
 
 fn starts_with_key(observed: &Observation, led: &LeaderPlan, node: &PodName) -> bool {
     super::would_start(observed, node, |it| it.has(LEADER_KEY, Some(&led.leader.to_string())))
+}
+
+/// Whether this action belongs to the jump of an approved recovery, and changes no setting.
+pub(super) fn permits_maintenance(
+    observed: &Observation,
+    journal: &Journal,
+    action: &Action,
+) -> bool {
+    let recovery = journal.active_database_recovery().filter(|it| it.jump().is_some());
+    let (Some(recovery), Action::Maintain { task, .. }) = (recovery, action) else { return false };
+
+    match task {
+        MaintenanceTask::Prepare(work) => work.settings.is_empty() && work.command.is_none(),
+        MaintenanceTask::SaveSchema { .. } => true,
+        MaintenanceTask::MovePeer { present, .. } => {
+            let leader = recovery.led.as_ref().map(|led| led.leader.0);
+            let mut members = observed.answers().flat_map(|node| &node.facts.members);
+            members.any(|member| member.host_id == leader && member.peer == *present)
+        }
+        _ => false,
+    }
 }
 
 /// Whether this task gives a silent survivor without a group id the start that was meant for it.
@@ -56,9 +80,22 @@ pub(super) fn is_harmless(
     let has_key = |it: &ScyllaNode| it.facts.recovery_leader == Some(led.leader.0);
     let is_doomed = |host, is_replaced| {
         let fate = led.fates.get(host).filter(|fate| fate.is_replaced == is_replaced);
-        fate.filter(|_| are_clear && leader.facts.excluded.contains(&host.0))
+        let is_barred =
+            leader.facts.excluded.contains(&host.0) || !leader.facts.has(Behavior::ExcludeNode);
+        fate.filter(|_| are_clear && is_barred)
+    };
+    let jumps = own.zip(recovery.jump()).is_some_and(|(own, target)| {
+        !own.facts.version.parse().is_ok_and(|release| target.is(release))
+    });
+    let has_snapshots = || {
+        let mut answering = observed.nodes.iter().filter(|(_, view)| view.node.known().is_some());
+        recovery.jump().is_none() || answering.all(|(name, _)| recovery.has_snapshot(&name.name))
     };
     match (task, own) {
+        (DatabaseTask::Configure { key, value }, _) if key == IGNORE_KEY => {
+            let mut hosts = value.iter().flat_map(|hosts| hosts.split(','));
+            are_clear && hosts.all(|host| led.fates.keys().any(|lost| lost.to_string() == host))
+        }
         (DatabaseTask::Configure { key, value: Some(value) }, None) if key == REPLACE_KEY => led
             .fates
             .keys()
@@ -104,9 +141,16 @@ pub(super) fn is_harmless(
             group.0 == former
                 && match write {
                     Write::ForgetMembership if own.facts.group != Some(former) => false,
-                    Write::ForgetMembership if is_in_pods && !has_key(own) => false,
+                    Write::ForgetMembership
+                        if !jumps && !own.facts.has(Behavior::RecoveryLeader) =>
+                    {
+                        false
+                    }
+                    Write::ForgetMembership if !jumps && is_in_pods && !has_key(own) => false,
                     Write::ForgetMembership if !starts_with_key(observed, led, node) => false,
-                    Write::ForgetMembership if leads => is_furthest && recovery.loss.is_some(),
+                    Write::ForgetMembership if leads => {
+                        is_furthest && recovery.loss.is_some() && has_snapshots()
+                    }
                     Write::ForgetMembership => is_new(leader) && agree(),
                     Write::ClearLeader | Write::DeleteLog => have_joined,
                     Write::OrderRecovery | Write::ForgetGroup | Write::LeaveRecovery => false,
@@ -114,7 +158,7 @@ pub(super) fn is_harmless(
         }
         (DatabaseTask::RestartPod { .. }, Some(own)) => match own.facts.group {
             None => (leads || is_new(leader)) && starts_with_key(observed, led, node),
-            Some(group) if group == former => is_in_pods && !has_key(own),
+            Some(group) if group == former => is_in_pods && !has_key(own) && !jumps,
             Some(_) => is_in_pods && have_joined && own.facts.recovery_leader.is_some(),
         },
         (DatabaseTask::Exclude { hosts }, Some(own)) => {

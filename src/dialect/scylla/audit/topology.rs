@@ -77,6 +77,7 @@ pub(in crate::dialect::scylla) fn audit(
                 | Action::EnableRaftSchema { .. }
         );
         (may_roll && is_of_roll && !before.rolls_out())
+            || super::leader::permits_maintenance(observed, &plan.journal, action)
             || super::rollout::permits(spec, observed, before, plan)
             || (owes_repair(before)
                 && matches!(action, Action::Maintain { task: MaintenanceTask::RepairLogins, .. }))
@@ -86,7 +87,10 @@ pub(in crate::dialect::scylla) fn audit(
                 Action::Own { .. }
                     | Action::Disown { .. }
                     | Action::TouchSet { .. }
-                    | Action::Maintain { task: MaintenanceTask::CompareMetadata, .. }
+                    | Action::Maintain {
+                        task: MaintenanceTask::CompareMetadata | MaintenanceTask::ReadKeyspaces,
+                        ..
+                    }
                     | Action::UpgradeTopology { .. }
                     | Action::RecoverDatabase { .. }
             )

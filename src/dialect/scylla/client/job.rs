@@ -38,6 +38,15 @@ impl Job {
             Action::Maintain { task: MaintenanceTask::VersionSchema, .. } => {
                 return access.change_schema(route, ANY_CHANGE).await;
             }
+            Action::Maintain { task: MaintenanceTask::MovePeer { former, present }, .. } => {
+                return access.move_peer(route, *former, *present).await;
+            }
+            Action::Maintain { task: MaintenanceTask::ReadKeyspaces, .. } => {
+                let (access, route) = (access.clone(), route.clone());
+                return self
+                    .follow(action, async move { access.read_keyspaces(&route).await })
+                    .await;
+            }
             Action::RecoverDatabase { task, .. } => task,
             other => return Err(Failure::Refused(format!("ScyllaDB has no request to {other}"))),
         };

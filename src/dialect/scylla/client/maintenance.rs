@@ -56,8 +56,12 @@ impl Access {
             return Ok(());
         }
 
-        let consent = format!("{} to go on without snapshots", accept(Risk::NoSnapshot));
         let outcome = self.snapshot(route, &work.tag, &work.keyspaces).await;
+        if work.is_of_recovery() {
+            return outcome;
+        }
+
+        let consent = format!("{} to go on without snapshots", accept(Risk::NoSnapshot));
         outcome.map_err(|failure| named("the request for its snapshot", &consent, failure))
     }
 
@@ -73,7 +77,7 @@ impl Access {
         outcome.map_err(|failure| named("the request to deliver its hints", &consent, failure))
     }
 
-    async fn patient_session(&self, route: &Route) -> Result<Session, Failure> {
+    pub(super) async fn patient_session(&self, route: &Route) -> Result<Session, Failure> {
         let access = Self { limit: self.limit.max(SCHEMA_MAX), ..self.clone() };
         access.open(route).await.map_err(|why| Failure::Refused(format!("{route}: {why}")))
     }

@@ -14,6 +14,7 @@ mod gossip;
 mod idle;
 pub(crate) mod job;
 mod json;
+mod keyspaces;
 mod maintenance;
 mod metadata;
 mod metrics;

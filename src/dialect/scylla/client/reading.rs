@@ -2,7 +2,7 @@
 
 use super::{route::Route, sample::Sampler};
 use crate::dialect::scylla::{
-    cluster::{facts::Facts, release::Behavior, survey::Survey, view::View},
+    cluster::{facts::Facts, release::Behavior, survey::Survey, view::View, way},
     gate::advice::needs_placement,
     placement::Placement,
 };
@@ -44,7 +44,9 @@ impl Sampler<'_> {
             || (purpose == Purpose::Check && survey.nodes.iter().all(|it| it.answer.is_ok()));
         // The choice of a recovery's leader needs logs that are at rest.
         let has_leader = purpose == Purpose::Recovery
-            && survey.facts().any(|it| it.has(Behavior::RecoveryLeader));
+            && survey
+                .facts()
+                .any(|it| it.has(Behavior::RecoveryLeader) || way::nearest_target(&[it]).is_some());
         if (is_open || has_leader) && !survey.is_quiet() {
             self.again(survey, routes, gap).await;
         } else if purpose == Purpose::Check {

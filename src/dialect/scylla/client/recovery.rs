@@ -3,16 +3,22 @@
 
 use super::{
     ask::{Access, Session},
+    cql::Cell,
     repair::Scope,
     route::Route,
 };
 use crate::{
-    dialect::scylla::procedure::writes::{exclusion_path, is_in_recovery_mode, removal_path},
+    dialect::scylla::{
+        cluster::release::Behavior,
+        procedure::writes::{exclusion_path, is_in_recovery_mode, removal_path},
+    },
     model::{
         act::Failure,
         journal::{DatabaseTask, Write},
+        text::cql_string,
     },
 };
+use std::net::IpAddr;
 use uuid::Uuid;
 
 /// Substrings of the error that ScyllaDB returns when asked to remove a host that is no longer a
@@ -51,10 +57,13 @@ impl Access {
                 let facts = session.facts().await.map_err(|why| refused(why.to_string()))?;
                 if !facts.in_topology.contains(&host.0) {
                     return Ok(());
-                } else if !facts.excluded.contains(&host.0) {
+                }
+                let is_unaware = !facts.has(Behavior::ExcludeNode) && facts.is_left_out(host.0);
+                if !facts.excluded.contains(&host.0) && !is_unaware {
                     return Err(refused(format!("host {host} is not excluded")));
                 }
-                Ok(self.loopback(route).await?.patient().order(&removal_path(&host.0, &[])).await?)
+                let path = removal_path(&host.0, &facts.to_ignore(host.0));
+                Ok(self.loopback(route).await?.patient().order(&path).await?)
             }
             DatabaseTask::RepairTable { tablets, table, .. } => {
                 self.repair(route, table, &Scope::of(*tablets)).await
@@ -70,6 +79,33 @@ impl Access {
             | DatabaseTask::AddNode { .. }
             | DatabaseTask::Replace { .. } => Err(refused("only its platform can do that".into())),
         }
+    }
+
+    /// Moves a row of `system.peers` to another address. The new row comes first, so that the node
+    /// knows its peer after a kill in between.
+    pub(crate) async fn move_peer(
+        &self,
+        route: &Route,
+        former: IpAddr,
+        present: IpAddr,
+    ) -> Result<(), Failure> {
+        let failed = |why| Failure::Refused(format!("{route}: {why}"));
+        let mut session = self.patient_session(route).await?;
+
+        let mut rows = Vec::new();
+        let mut note = |[row]: [Cell<'_>; 1]| rows.extend(row.text().map(str::to_owned));
+        let reading = format!("SELECT JSON * FROM system.peers WHERE peer = '{former}'");
+        session.cql.each_row(&reading, &mut note).await.map_err(failed)?;
+
+        for row in rows {
+            let moved =
+                cql_string(&row.replace(&format!("\"{former}\""), &format!("\"{present}\"")));
+            let insertion = format!("INSERT INTO system.peers JSON {moved}");
+            session.cql.execute(&insertion).await.map_err(failed)?;
+        }
+
+        let deletion = format!("DELETE FROM system.peers WHERE peer = '{former}'");
+        session.cql.execute(&deletion).await.map_err(failed)
     }
 }
 

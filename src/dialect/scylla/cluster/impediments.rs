@@ -32,7 +32,7 @@ pub(crate) fn needs_leader<'a>(mut nodes: impl Iterator<Item = &'a Facts>) -> bo
 
 /// Whether a recovery with a leader is only printed for this node's release.
 pub(crate) fn is_left_to_person(facts: &Facts) -> bool {
-    !facts.has(Behavior::ExcludeNode)
+    facts.version.parse().is_ok_and(super::way::has_defects)
 }
 
 /// Returns each impediment with the pods that have it.

@@ -37,5 +37,6 @@ pub(crate) mod states;
 pub(crate) mod survey;
 pub(crate) mod view;
 pub(crate) mod voters;
+pub(crate) mod way;
 
 pub use safe_reading::may_read_cluster_status;

@@ -60,8 +60,8 @@ impl Cluster<'_> {
         }
 
         if needs_leader && self.facts().any(impediments::is_left_to_person) {
-            let message = "Before release 2026.1, a recovery with a leader is only printed, and a \
-                           person must carry it out.";
+            let message = "On this patch level, ScyllaDB's recovery has known defects. It is carried \
+                           out only with a newer release.";
             let finding = ExplainedFinding::new(Code::RecoveryObstacle, message);
             findings.push(finding.remedy("Upgrade to 2026.1 while the cluster is healthy."));
         }

@@ -7,6 +7,7 @@ use crate::{
         release::{Behavior, Release, Rule},
         survey::Survey,
         view::View,
+        way::Way,
     },
     model::finding::Code,
 };
@@ -99,16 +100,30 @@ impl Cluster<'_> {
 
     fn without_recovery(&self) -> Option<ExplainedFinding> {
         let has_tablets = self.survey.activity.as_ref().is_some_and(|it| it.has_tablets);
-        let message = "Tables use tablets, and a release before 2025.2 cannot recover group 0 \
-                       then. After the loss of the majority, the data must be loaded into a new \
-                       cluster.";
-        let remedy = if self.is_quorum_lost() {
-            "Change no release now. If the voters cannot return, take a snapshot on each survivor."
-        } else {
-            "Keep backups, and upgrade to 2026.1 while the cluster is healthy."
+        if !has_tablets || self.reference.has(Behavior::RecoveryLeader) {
+            return None;
+        }
+
+        let way = Way::of(&Vec::from_iter(self.facts()), has_tablets);
+        let message = format!(
+            "Tables use tablets, and a release before 2025.2 cannot recover group 0 then. After \
+             the loss of the majority, the data returns {way}."
+        );
+        let remedy = match way {
+            _ if !self.is_quorum_lost() => {
+                "Keep backups, and upgrade to 2026.1 while the cluster is healthy."
+            }
+            Way::Jump(_) => {
+                "Change no release yourself. If the voters cannot return, `recover` installs it at \
+                 the right moment."
+            }
+            _ => {
+                "Change no release now. If the voters cannot return, take a snapshot on each \
+                 survivor."
+            }
         };
-        (has_tablets && !self.reference.has(Behavior::RecoveryLeader))
-            .then(|| ExplainedFinding::new(Code::NoRecovery, message).remedy(remedy))
+
+        Some(ExplainedFinding::new(Code::NoRecovery, message).remedy(remedy))
     }
 
     /// Returns the findings about the parts of the metadata that the rule demands on Raft.

@@ -117,7 +117,7 @@ pub(crate) fn end_of_isolation(kubectl: &str, namespace: &str, pod: &str) -> Str
 /// Returns the line of `scylla.yaml` by which a new node ignores these lost hosts, if there are any.
 pub(crate) fn ignore_setting(hosts: &[Uuid]) -> Option<String> {
     let ids: Vec<_> = hosts.iter().map(Uuid::to_string).collect();
-    (!ids.is_empty()).then(|| format!("ignore_dead_nodes_for_replace: {}", ids.join(",")))
+    (!ids.is_empty()).then(|| format!("{}: {}", super::writes::IGNORE_KEY, ids.join(",")))
 }
 
 #[cfg(test)]

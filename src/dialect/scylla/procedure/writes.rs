@@ -28,6 +28,9 @@ pub(crate) const LEADER_KEY: &str = "recovery_leader";
 /// The setting that makes an empty node take the place of a host.
 pub(crate) const REPLACE_KEY: &str = "replace_node_first_boot";
 
+/// The setting that names the other lost hosts for a replacement, on a release without exclusions.
+pub(crate) const IGNORE_KEY: &str = "ignore_dead_nodes_for_replace";
+
 /// The tables with the snapshots and the log of each Raft group. The log is last, because its absence
 /// shows that the others are done.
 const LOG_TABLES: [&str; 3] = ["raft_snapshots", "raft_snapshot_config", "raft"];

@@ -3,7 +3,7 @@
 # folders have the same names. ScyllaDB's own keyspaces, views and indexes are left out.
 (set -e; for archive in survivor-*.tar; do
   mkdir -p "$archive.d"; tar -xf "$archive" -C "$archive.d"
-  for files in "$archive.d"/*/*/snapshots/group0; do
+  for files in "$archive.d"/*/*/snapshots/group0*; do
     IFS=/ read -r _ keyspace folder _ <<<"$files"
     grep -qE "^CREATE TABLE \"?$keyspace\"?\\.\"?${folder%-*}\"? " schema.cql || continue
     upload=${DATA:-/var/lib/scylla/data}/$keyspace/$folder/upload

@@ -9,10 +9,11 @@
 //! [`survivors`] reads the progress of each surviving node. [`refusal`] explains why no plan can be
 //! made. [`losses`] and [`exposure`] say which data is gone, and [`steps`] and [`leader`] list the commands.
 //! [`procedure`] chooses between these two, and [`text`] writes the plan for people.
-//! [`snapshot`] is the way on where no procedure fits. [`run`] carries a plan out.
+//! A [`jump`] adds a newer release. [`snapshot`] is the way on where no procedure fits. [`run`] carries a plan out.
 
 pub(crate) mod completion;
 pub(crate) mod exposure;
+pub(crate) mod jump;
 pub(crate) mod leader;
 pub mod losses;
 mod procedure;
@@ -32,6 +33,7 @@ pub use super::procedure::{pods, writes};
 use super::cluster::{
     answer::{Node, ReadFailure},
     facts::Migration,
+    jump::Target,
     shortfall,
     survey::Survey,
 };
@@ -52,6 +54,9 @@ use std::{
 use steps::RecoveryStep;
 use survivors::{Details, RecoveryStage, Survivor};
 use uuid::Uuid;
+
+/// The first line of the ending of a recovery after which the cluster is not whole.
+pub(crate) const INCOMPLETE: &str = "Group 0 works again, but the recovery is NOT complete.";
 
 /// The facts from which a plan is made.
 #[derive(Clone, Debug, Default)]
@@ -172,6 +177,14 @@ pub struct RecoveryPlan {
 
 /// Returns the plan, or all reasons why there is none.
 pub fn plan(situation: &RecoveryInput) -> Result<RecoveryPlan, Vec<Refusal>> {
+    plan_with(situation, jump::target(situation, None))
+}
+
+/// The same for survivors that rejoin with this release.
+pub(crate) fn plan_with(
+    situation: &RecoveryInput,
+    jump: Option<Target>,
+) -> Result<RecoveryPlan, Vec<Refusal>> {
     let survivors = survivors::of(situation);
     let Some(first) = survivors.first() else {
         let names = situation.nodes.iter().map(|node| node.name.clone()).collect();
@@ -182,13 +195,13 @@ pub fn plan(situation: &RecoveryInput) -> Result<RecoveryPlan, Vec<Refusal>> {
         return Err(vec![Refusal::new(RefusalCode::NoSurvivor, names, message)]);
     };
     leader::is_present(situation, &survivors)?;
-    if let Some(recovery) = LeaderRecovery::begun(situation, &survivors) {
+    if let Some(recovery) = LeaderRecovery::begun(situation, &survivors, jump) {
         let refusals = recovery.refusals();
         return if refusals.is_empty() { Ok(recovery.plan(true)) } else { Err(refusals) };
     }
     let known = survivors::members(&survivors);
-    let procedure = refusal::procedure(situation, &survivors, &known)?;
-    if let Some(recovery) = LeaderRecovery::new(situation, &survivors)
+    let procedure = refusal::procedure(situation, &survivors, &known, jump)?;
+    if let Some(recovery) = LeaderRecovery::new(situation, &survivors, jump)
         .filter(|_| procedure == Procedure::RecoveryLeader)
     {
         return Ok(recovery.plan(false));
@@ -351,7 +364,8 @@ pub(crate) fn remaining(
 
 /// Whether a recovery with a leader is past its first deletion.
 pub(crate) fn has_begun(situation: &RecoveryInput) -> bool {
-    LeaderRecovery::begun(situation, &survivors::of(situation)).is_some()
+    let jump = jump::target(situation, None);
+    LeaderRecovery::begun(situation, &survivors::of(situation), jump).is_some()
 }
 
 /// Whether any survivor has forgotten its former group 0. Then the recovery must be finished.

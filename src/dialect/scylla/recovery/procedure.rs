@@ -1,7 +1,7 @@
 //! Chooses the recovery procedure that fits the release and the topology of the survivors.
 
 use super::{
-    Procedure, leader, names,
+    Procedure, jump, leader, names,
     refusal::{Refusal, SafetyChecks},
     survivors::{RecoveryStage, Survivor},
 };
@@ -10,6 +10,7 @@ use crate::{
         cluster::{
             facts::Migration,
             release::{Behavior, Release},
+            way::Way,
         },
         findings::RESET_STATE,
     },
@@ -38,8 +39,21 @@ impl SafetyChecks<'_> {
             return Err(Refusal::new(RefusalCode::TopologyDiffers, names(on_raft), message));
         }
         let has_begun = self.survivors.iter().any(|node| node.reached != RecoveryStage::Nothing);
+        if let Some(target) = self.jump {
+            let message = "A recovery with the state `recovery` is under way, which cannot change \
+                           the release. Leave --to out, and remove spec.recovery.toRelease.";
+            let is_under_way = |node: &Survivor<'_>| node.reached != RecoveryStage::Nothing;
+            let refusal = self
+                .if_any(RefusalCode::AlreadyBegun, is_under_way, message)
+                .or_else(|| jump::refusal(target, self.survivors))
+                .or_else(|| self.leader_can_be_chosen());
+            return refusal.map_or(Ok(Procedure::RecoveryLeader), Err);
+        }
         if !on_raft.is_empty() && release >= Behavior::RecoveryLeader.since() && !has_begun {
             return self.leader_can_be_chosen().map_or(Ok(Procedure::RecoveryLeader), Err);
+        }
+        if let Some(refusal) = self.two_series() {
+            return Err(refusal);
         }
         if release >= Behavior::StartConditions.since() {
             let message = "This release recovers only a cluster whose schema and topology are on \
@@ -62,11 +76,11 @@ impl SafetyChecks<'_> {
         }
         let tablets = self.those(|node| node.details.has_tablets);
         if !tablets.is_empty() {
-            let message = "Some tables use tablets. After a recovery through the state \
-                           `recovery`, the cluster would look healthy but crash at the next \
-                           CREATE TABLE. Change no release now: such a node needs a majority to \
-                           start. Load snapshots of the survivors into a new cluster, as \
-                           `recovery-plan` prints.";
+            let message = format!(
+                "Some tables use tablets. After a recovery through the state `recovery`, the \
+                 cluster would look healthy but crash at the next CREATE TABLE. {}",
+                self.remaining_ways()
+            );
             return Err(Refusal::new(RefusalCode::Tablets, names(self.survivors), message));
         }
         Ok(Procedure::RecoveryState)
@@ -126,29 +140,56 @@ impl SafetyChecks<'_> {
         })
     }
 
-    fn release(&self) -> Result<Release, Refusal> {
-        let versions: BTreeSet<_> =
-            self.survivors.iter().map(|node| node.facts.version.as_str()).collect();
-        let releases: BTreeSet<_> = versions.iter().map(|text| text.parse::<Release>()).collect();
-        match releases.into_iter().collect::<Vec<_>>().as_slice() {
-            [Ok(release)] if release.can_recover() => Ok(*release),
-            [_] => {
-                let message = format!(
-                    "This program has no recovery procedure for release {}. It supports 5.2 to \
-                     6.2, and 2023.1 and later. Follow ScyllaDB's manual for your release.",
-                    versions.into_iter().collect::<Vec<_>>().join(", ")
-                );
-                Err(Refusal::new(RefusalCode::UnknownRelease, vec![], message))
-            }
-            _ => {
-                let message = format!(
-                    "The survivors run different releases: {}. Change no release now: a node with \
-                     other features needs a majority to start. Bring a lost voter back if you \
-                     can, or ask ScyllaDB's support.",
-                    versions.into_iter().collect::<Vec<_>>().join(", ")
-                );
-                Err(Refusal::new(RefusalCode::MixedReleases, vec![], message))
-            }
+    /// Refuses the state `recovery` for survivors of different series, on which it has never run.
+    fn two_series(&self) -> Option<Refusal> {
+        let releases: BTreeSet<Release> =
+            self.survivors.iter().filter_map(|node| node.facts.version.parse().ok()).collect();
+        let (oldest, newest) = (releases.first()?, releases.last()?);
+        if oldest.series() == newest.series() {
+            return None;
         }
+
+        let message = format!(
+            "The survivors run {oldest} and {newest}, which have no procedure in common. {}",
+            self.remaining_ways()
+        );
+        Some(Refusal::new(RefusalCode::MixedReleases, names(self.survivors), message))
+    }
+
+    /// Names the ways for survivors that no procedure recovers on their releases, the best first.
+    fn remaining_ways(&self) -> String {
+        let nodes: Vec<_> = self.survivors.iter().map(|node| node.facts).collect();
+        let warning = "Change no release yourself: such a node needs a majority to start.";
+        let copy = "load snapshots of the survivors into a new cluster, as `recovery-plan` prints";
+
+        match Way::of(&nodes, true) {
+            Way::Jump(target) => format!(
+                "{warning} The survivors can rejoin with {target}, which ScyllaDB does not \
+                 document. For that plan, {}. Otherwise {copy}.",
+                jump::request(target, self.situation.is_in_pods)
+            ),
+            _ => format!("{warning} Bring a lost voter back if you can. Otherwise {copy}."),
+        }
+    }
+
+    /// Returns the oldest release of the survivors.
+    fn release(&self) -> Result<Release, Refusal> {
+        let mut releases = BTreeSet::new();
+        let mut unknown = BTreeSet::new();
+        for version in self.survivors.iter().map(|node| node.facts.version.as_str()) {
+            match version.parse::<Release>() {
+                Ok(release) if release.can_recover() => releases.insert(release),
+                _ => unknown.insert(version),
+            };
+        }
+
+        releases.pop_first().filter(|_| unknown.is_empty()).ok_or_else(|| {
+            let message = format!(
+                "This program has no recovery procedure for release {}. It supports 5.2 to 6.2, \
+                 and 2023.1 and later. Follow ScyllaDB's manual for your release.",
+                Vec::from_iter(unknown).join(", ")
+            );
+            Refusal::new(RefusalCode::UnknownRelease, vec![], message)
+        })
     }
 }

@@ -12,6 +12,7 @@ use crate::{
         cluster::{
             answer::{Node, ReadFailure},
             facts::{Member, Migration},
+            jump::Target,
             liveness::Liveness,
             quorum,
             states::Standing,
@@ -146,13 +147,14 @@ pub(super) fn procedure(
     situation: &RecoveryInput,
     survivors: &[Survivor<'_>],
     members: &BTreeMap<Uuid, Location>,
+    jump: Option<Target>,
 ) -> Result<Procedure, Vec<Refusal>> {
     // A node that lacks some other table still is a witness.
     let is_witness =
         |node: &&Node| node.answer.as_ref().is_ok_and(|it| !situation.lost.contains(&it.host_id));
     let survey = Survey::of(situation.nodes.iter().filter(is_witness).cloned().collect());
     let view = View::of(&survey).ok_or_else(Vec::new)?;
-    let judge = SafetyChecks { situation, survivors, members, view };
+    let judge = SafetyChecks { situation, survivors, members, jump, view };
     if survivors.iter().all(|it| it.facts.is_before_raft()) {
         let message = "The cluster has no group 0 yet. Start the nodes that are down. Replace or \
                        remove lost nodes in the usual way.";
@@ -172,10 +174,10 @@ pub(super) fn procedure(
     refusals.extend(judge.left_too_early());
     refusals.extend(situation.obstacles.iter().cloned());
     let procedure = judge.by_topology();
-    // The checks above have the more exact advice.
-    if refusals.is_empty() && procedure.is_ok() {
-        refusals = judge.forbidding();
-    }
+    // The checks above have the more exact advice, but none sees a survivor that would not start.
+    let has_others = !refusals.is_empty() || procedure.is_err();
+    let of_findings = judge.forbidding().into_iter();
+    refusals.extend(of_findings.filter(|it| !has_others || it.code == RefusalCode::WouldNotStart));
     match procedure {
         Ok(procedure) if refusals.is_empty() => Ok(procedure),
         Ok(_) => Err(refusals),
@@ -197,6 +199,8 @@ pub(super) struct SafetyChecks<'a> {
     pub situation: &'a RecoveryInput,
     pub survivors: &'a [Survivor<'a>],
     pub members: &'a BTreeMap<Uuid, Location>,
+    /// The release with which the survivors rejoin.
+    pub jump: Option<Target>,
     view: View<'a>,
 }
 
@@ -223,9 +227,14 @@ impl SafetyChecks<'_> {
         let all = findings::of(&self.view, STUCK_AFTER)
             .into_iter()
             .filter(|it| matches!(it.grade, Grade::Certain | Grade::Doubt));
+        // The choice of the procedure has judged the releases.
+        let is_judged = |code: &RefusalCode| {
+            *code == RefusalCode::MixedReleases
+                || (*code == RefusalCode::Tablets && self.jump.is_some())
+        };
         all.filter_map(|it| {
             Some(Refusal::new(
-                policy(it.code).recovery?,
+                policy(it.code).recovery.filter(|code| !is_judged(code))?,
                 it.nodes.clone(),
                 format!("A recovery restarts each survivor. {}", it.text()),
             ))

@@ -25,7 +25,7 @@ impl Rehearsal {
         if has_tablets && !facts.has(Behavior::RecoveryLeader) {
             return Some(
                 "some tables use tablets, and releases before 2025.2 cannot recover a cluster \
-                 with tablets: keep a backup"
+                 with tablets without a newer release: keep a backup"
                     .into(),
             );
         }

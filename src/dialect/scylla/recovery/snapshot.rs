@@ -1,4 +1,4 @@
-//! The way on for a cluster with tablets before 2025.2, which no procedure recovers: its rows go into a
+//! The way on for a cluster that no procedure recovers on its releases: its rows go into a
 //! new cluster. No step changes or deletes data of the survivors.
 
 use crate::{
@@ -32,7 +32,7 @@ pub(crate) fn lines(survivors: &[String], commands: &Commands) -> Vec<String> {
     for (number, node) in (1..).zip(survivors) {
         let snapshot = of(node, Request::Nodetool("snapshot -t group0".into()));
         let pack =
-            format!("(cd {DATA} && sudo tar -c -- */*/snapshots/group0) >survivor-{number}.tar");
+            format!("(cd {DATA} && sudo tar -c -- */*/snapshots/group0*) >survivor-{number}.tar");
         lines.extend([snapshot, pack].map(|line| command(format!("{line}  # on {node}"))));
     }
     lines.extend([

@@ -50,9 +50,6 @@ pub(crate) fn lines(
         former.map(|group| format!("This plan is valid only for the former group 0 {group}.")),
     );
     lines.extend(plan.led.as_ref().map(|led| format!("The leader is host {}.", led.leader)));
-    if plan.led.is_some() && plan.steps.iter().all(|step| step.kind != StepKind::ExcludeHosts) {
-        lines.push(heading("This plan is advice: it has never run on a release before 2026.1."));
-    }
     lines.push(heading(
         "Save this plan, because the first replacement or removal erases the evidence of the \
          loss. Read it anew after each step: it marks the completed steps, and detects changes in \
@@ -154,7 +151,7 @@ fn summary(plan: &RecoveryPlan) -> String {
 }
 
 /// Returns the plan for a person who lets the program run its commands. Only the first step is that person's.
-pub(crate) fn brief(plan: &RecoveryPlan) -> Vec<String> {
+pub(crate) fn brief(plan: &RecoveryPlan, is_jump: bool) -> Vec<String> {
     let (mut lines, no_return) = (lost(plan), point_of_no_return(plan));
     let leader = plan
         .led
@@ -170,7 +167,7 @@ pub(crate) fn brief(plan: &RecoveryPlan) -> Vec<String> {
             _ if step.is_done() => " [done]".into(),
             StepKind::Isolate => format!(". This step is yours. {}", step.note),
             _ if Some(index) == no_return => " (the point of no return)".into(),
-            StepKind::ForgetGroup if plan.led.is_some() => {
+            StepKind::ForgetGroup if plan.led.is_some() && !is_jump => {
                 ". From now on, a crash of the leader takes the next step".into()
             }
             _ => String::new(),

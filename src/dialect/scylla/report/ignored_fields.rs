@@ -33,6 +33,7 @@ pub(in crate::dialect::scylla) fn without_effect(spec: &Group0UpgradeSpec) -> Ve
                 add_nodes: _,
                 allow_newer_release: _,
                 despite_dry_run: _,
+                to_release: _,
             },
         overrides,
         backup,

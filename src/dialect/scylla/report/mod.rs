@@ -205,7 +205,7 @@ fn ended(run_id: &str, recovery: &DatabaseRecovery) -> Option<Run> {
         run_id: recovery_id(run_id, recovery.plan_hash.get(..PLAN_NAME_CHARS).unwrap_or_default()),
         started_at: Time(recovery.began_at),
         ended_at: Time(recovery.ended_at?),
-        result: "Recovered".into(),
+        result: if recovery.is_incomplete() { "Incomplete" } else { "Recovered" }.into(),
         unwatched: None,
         approved_by: String::new(),
         overridden: Vec::new(),

@@ -34,7 +34,8 @@ pub(in crate::dialect::scylla) fn report(
     let is_led = journal.active_database_recovery().map_or_else(
         || {
             recovery.is_some()
-                && input.observed.answers().any(|it| it.facts.has(Behavior::RecoveryLeader))
+                && (input.spec.recovery.to_release.is_some()
+                    || input.observed.answers().any(|it| it.facts.has(Behavior::RecoveryLeader)))
         },
         |it| it.led.is_some(),
     );

@@ -20,6 +20,6 @@ mod steps;
 mod wording;
 
 pub(super) use context::migration::REQUEST_EVERY;
-pub(super) use drivers::{decide, recovery::approved_move};
+pub(super) use drivers::{decide, recovery::approved_move, rollout::owner::other_owner};
 pub(super) use policy::scylla_operator::admit;
 pub(super) use steps::topology::SETTLING;

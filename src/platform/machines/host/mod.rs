@@ -50,6 +50,16 @@ pub(super) struct Restart {
     pub is_down: bool,
 }
 
+/// The new node in the place of a lost host.
+pub(super) struct Successor {
+    pub lost: Uuid,
+    /// Addresses, with commas.
+    pub seeds: String,
+    pub release: String,
+    /// The other lost hosts, on a release that cannot exclude them.
+    pub ignored: Vec<Uuid>,
+}
+
 #[derive(Clone, Copy)]
 pub(super) struct Host<'a> {
     pub access: &'a Access,
@@ -327,11 +337,16 @@ impl<'a> Host<'a> {
     }
 
     /// A replacement wipes a disk or orders a machine, so it is never built in.
-    pub async fn replace(self, lost: Uuid, seeds: &str) -> Result<(), Failure> {
+    pub async fn replace(self, successor: &Successor) -> Result<(), Failure> {
         let command = self.hooks.replace.as_ref().ok_or_else(|| lacking("--replace"))?;
-        self.hooks
-            .act(lasting(command, self.route).env("HOST_ID", lost.to_string()).env("SEEDS", seeds))
-            .await
+        let ignored: Vec<_> = successor.ignored.iter().map(Uuid::to_string).collect();
+
+        let mut hook = lasting(command, self.route);
+        hook.env("HOST_ID", successor.lost.to_string())
+            .env("SEEDS", &successor.seeds)
+            .env("RELEASE", &successor.release)
+            .env("IGNORE", ignored.join(","));
+        self.hooks.act(&mut hook).await
     }
 
     /// Runs `nodetool`, and returns its output.

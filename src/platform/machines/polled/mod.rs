@@ -1,12 +1,13 @@
 //! The machines of `recover` and `move-topology`. [`tasks`] chooses the route of each task, which [`preflight`]
 //! tries first. The [`views`] of the survivors guard each task that a living host would make harmful.
 
+pub(crate) mod jump;
 pub(crate) mod preflight;
 pub(crate) mod tasks;
 pub(crate) mod views;
 
 use super::{
-    host::{Host, hooks::Hooks},
+    host::{Host, Successor, hooks::Hooks},
     inspections::{self, Inspections},
     record::{copies::Copies, keeper::Keeper, store::Store},
     site::{Halt, Replacements, Site},
@@ -26,8 +27,9 @@ use crate::{
                 route::Route,
                 ssh::Ssh,
             },
-            cluster::addresses::addresses,
+            cluster::{addresses::addresses, release::Release},
             procedure::commands::{self, Commands},
+            recovery::jump::lacks,
         },
     },
     engine::act::Platform,
@@ -41,6 +43,7 @@ use crate::{
     },
 };
 use futures::{StreamExt as _, future::join_all, stream};
+use jump::Installer;
 use k8s_openapi::jiff::Timestamp;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -79,6 +82,7 @@ pub(crate) struct Machines {
     /// The lost hosts that the user wants replaced.
     pub to_replace: BTreeSet<Uuid>,
     pub metrics_port: u16,
+    pub installer: Installer,
     copying: Copying,
     failed_hook: Option<String>,
 
@@ -123,6 +127,7 @@ impl Machines {
             is_assumed_down: false,
             to_replace: BTreeSet::new(),
             metrics_port: METRICS_PORT,
+            installer: Installer::default(),
             copying: Copying::default(),
             failed_hook: None,
             commands: Commands::default(),
@@ -254,7 +259,7 @@ impl Machines {
             }
             DatabaseTask::Replace { host, .. } => {
                 self.mark(node, task).await?;
-                let outcome = self.host(route).replace(host.0, &self.seeds()).await;
+                let outcome = self.host(route).replace(&self.successor(host.0)).await;
                 self.failed_hook = outcome.err().map(|why| why.reason().to_owned());
                 Ok(())
             }
@@ -264,6 +269,8 @@ impl Machines {
                 // The planner takes the silence after a restart for normal, so it would not show this.
                 let order = super::host::Restart {
                     precondition: precondition.into(),
+                    install: self.install(node, route)?,
+                    is_down: matches!(service, Some(Service::Ended(_))),
                     ..Default::default()
                 };
                 let first_line = |why| match why {
@@ -276,11 +283,68 @@ impl Machines {
                     ));
                 })
             }
+            DatabaseTask::RemoveExcluded { host } => {
+                let ignore = self.successor(host.0).ignored.into_iter().map(HostId).collect();
+                let removal = DatabaseTask::RemoveHost { host: *host, ignore };
+                let arguments = commands::nodetool(&removal).unwrap_or_default();
+                self.host(route).nodetool(&arguments).await.map(drop)
+            }
             _ => self
                 .host(route)
                 .nodetool(&commands::nodetool(task).unwrap_or_default())
                 .await
                 .map(drop),
+        }
+    }
+
+    /// Returns the install for the restart of a survivor, unless it is known to have the release.
+    fn install(&self, node: &PodName, route: &Route) -> Result<Option<String>, Failure> {
+        let journal = self.object.status.as_ref().and_then(|status| status.journal.as_ref());
+        let Some(target) = journal.and_then(|it| it.active_database_recovery()?.jump()) else {
+            return Ok(None);
+        };
+
+        let answer = self.all.get(node).map(|machine| machine.follow.last());
+        if answer.as_ref().and_then(Part::known).is_some_and(|it| !lacks(&it.facts, target)) {
+            return Ok(None);
+        }
+        self.installer.command(self.host(route), target).map(Some)
+    }
+
+    /// Carries out a task that prepares a jump. Returns `None` for any other.
+    async fn safeguard(
+        &self,
+        route: &Route,
+        task: &MaintenanceTask,
+    ) -> Option<Result<(), Failure>> {
+        let access = &self.shared.access;
+
+        Some(match task {
+            MaintenanceTask::SaveSchema { file } => {
+                self.installer.save_schema(access, route, file).await
+            }
+            MaintenanceTask::Prepare(work) => {
+                if let Some(release) = &work.release
+                    && let Err(failure) = self.installer.download(self.host(route), release).await
+                {
+                    return Some(Err(failure));
+                }
+                access.take_snapshot(route, work, |_| String::new()).await
+            }
+            _ => return None,
+        })
+    }
+
+    /// Returns what the new node for this lost host must know.
+    fn successor(&self, lost: Uuid) -> Successor {
+        let survivors = self.survivors();
+        let releases = survivors.iter().filter_map(|it| it.facts.version.parse::<Release>().ok());
+
+        Successor {
+            lost,
+            seeds: self.seeds(),
+            release: releases.min().map(|release| release.to_string()).unwrap_or_default(),
+            ignored: survivors.first().map(|it| it.facts.to_ignore(lost)).unwrap_or_default(),
         }
     }
 
@@ -456,6 +520,11 @@ impl Platform for Machines {
             let routes = self.all.values().map(|it| it.route.clone()).collect();
             return self.job.compare_metadata(self.shared.access.clone(), routes, action).await;
         }
+        if let Action::Maintain { task, .. } = action
+            && let Some(outcome) = Box::pin(self.safeguard(&route, task)).await
+        {
+            return outcome;
+        }
         let has_rest = answer.known().is_some_and(|node| node.api.mode.is_some());
         let task =
             if let Action::RecoverDatabase { task, .. } = action { Some(task) } else { None };
@@ -471,7 +540,8 @@ impl Platform for Machines {
             }
             Some((task, Way::Person)) => {
                 if !is_told {
-                    tasks::instruct(&self.events, &self.commands, &route, task, &self.seeds());
+                    let successor = |host| self.successor(host);
+                    tasks::instruct(&self.events, &self.commands, &route, task, successor);
                 }
                 tasks::await_person(task).await?;
             }

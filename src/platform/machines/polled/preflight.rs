@@ -1,15 +1,16 @@
 //! Tries every route that the open steps of a recovery need, and describes them. Changes nothing.
 
 use super::{
+    jump::Installer,
     tasks::{TaskKind, Way, can_press_enter},
     views,
 };
 use crate::{
     dialect::scylla::{
         client::{ask::Access, route::Route},
-        cluster::{answer::Node, facts::Facts},
-        procedure::writes::LEADER_KEY,
-        recovery::RecoveryPlan,
+        cluster::{answer::Node, facts::Facts, jump::Target},
+        procedure::writes::{IGNORE_KEY, LEADER_KEY},
+        recovery::{RecoveryPlan, jump::lacks, steps::StepKind},
     },
     model::{
         observe::{GroupId, Service},
@@ -29,6 +30,7 @@ pub(crate) async fn try_routes(
     hooks: &Hooks,
     plan: &RecoveryPlan,
     nodes: &[(&Node, &Route)],
+    jump: Option<(Target, &Installer)>,
 ) -> Result<Vec<String>, Vec<String>> {
     let of_node = async |&(node, route): &(&Node, &Route)| {
         let Ok(facts) = &node.answer else { return Vec::new() };
@@ -51,6 +53,12 @@ pub(crate) async fn try_routes(
             let result = result.unwrap_or_else(|_| Err("its machine does not answer".into()));
             results.push((result, node.name.clone()));
         }
+        if let Some((target, installer)) = jump
+            && lacks(facts, target)
+        {
+            let result = trial.install(target, installer).await;
+            results.push((result, node.name.clone()));
+        }
         results
     };
     let mut by_result = BTreeMap::<_, BTreeSet<_>>::new();
@@ -66,6 +74,12 @@ pub(crate) async fn try_routes(
         }
     }
     if plan.led.iter().flat_map(|led| led.fates.values()).any(|fate| fate.is_replaced) {
+        let has_exclusion = plan.steps.iter().any(|step| step.kind == StepKind::ExcludeHosts);
+        if hooks.replace.is_some() && !has_exclusion && plan.lost.len() > 1 {
+            ways.push(item(format!(
+                "on this release, your --replace must also set {IGNORE_KEY}: $IGNORE"
+            )));
+        }
         ways.push(item(match &hooks.replace {
             Some(command) => format!("each replacement: your --replace: {command}"),
             None => "each replacement: you start it when you are asked, or give --replace".into(),
@@ -119,6 +133,29 @@ impl Trial<'_> {
                  {option}"
             )),
         }
+    }
+
+    async fn install(&self, target: Target, installer: &Installer) -> Result<String, String> {
+        let Host { hooks, route, .. } = self.host;
+        let can_install =
+            if hooks.run_server() { hooks.stop.is_some() } else { route.ssh().is_some() };
+        if !can_install {
+            return Err(
+                "--install runs while the node is stopped. Give --ssh without --restart, or \
+                        --stop and --start"
+                    .into(),
+            );
+        }
+        if !self.has_rest {
+            return Err("its snapshot needs its REST API. Add --ssh, and check --api-port".into());
+        }
+
+        // A dry run may lack the option.
+        let Some(name) = &installer.changes.install else {
+            return Ok(format!("the install of {target}: give --install"));
+        };
+        installer.try_on(self.host, target).await?;
+        Ok(format!("the install of {target}: {name}"))
     }
 
     async fn built_in(&self, kind: TaskKind) -> Result<String, String> {

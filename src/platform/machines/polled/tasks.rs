@@ -1,12 +1,16 @@
 //! Chooses who carries out a task of a recovery: the REST API, a command of the user, ssh, or the person.
 
 use crate::{
-    dialect::scylla::{client::route::Route, procedure::commands::Commands},
+    dialect::scylla::{
+        client::route::Route,
+        procedure::{commands::Commands, pods::ignore_setting},
+    },
     model::{act::Failure, journal::DatabaseTask, progress::Events},
-    platform::machines::host::Host,
+    platform::machines::host::{Host, Successor},
 };
 use rustix::fs::{FileType, fstat};
 use std::io::{self, BufRead as _, IsTerminal as _};
+use uuid::Uuid;
 
 /// The kinds of task that CQL cannot do. Each has an option for a command of the user.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -96,14 +100,19 @@ pub(super) fn instruct(
     commands: &Commands,
     node: &Route,
     task: &DatabaseTask,
-    seeds: &str,
+    successor: impl Fn(Uuid) -> Successor,
 ) {
     let mut lines = commands.task(&node.to_string(), task);
     match task {
         DatabaseTask::Configure { value: Some(_), .. } => {
             lines.push("sudo pkill -HUP -x scylla".into());
         }
-        DatabaseTask::Replace { .. } => lines.push(format!("# and with seeds: {seeds}")),
+        DatabaseTask::Replace { host, .. } => {
+            let Successor { seeds, release, ignored, .. } = successor(host.0);
+            lines.push(format!("# and with seeds: {seeds}"));
+            lines.extend(ignore_setting(&ignored).map(|setting| format!("# and with {setting}")));
+            lines.push(format!("# It must run release {release}"));
+        }
         _ => {}
     }
     let end = if is_visible(task) {

@@ -128,6 +128,9 @@ impl<R: Reader> Sampled<R> {
             }
             Task::CompareMetadata => access.compare_metadata(&all()).await?,
             Task::Admit { .. } => return Err(Failure::Refused("only pods have a gate".into())),
+            Task::ReadKeyspaces | Task::MovePeer { .. } => {
+                return Err(Failure::Refused("only a recovery does that".into()));
+            }
             Task::CompareViews => access.compare_views(&all()).await?,
             Task::VersionSchema => access.change_schema(route, ANY_CHANGE).await?,
             Task::SaveSchema { file } if Path::new(file).exists() => {}

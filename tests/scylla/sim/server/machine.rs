@@ -96,6 +96,12 @@ impl Cluster {
                 "Feature 'SUPPORTS_RAFT_CLUSTER_MANAGEMENT' was previously enabled",
             ),
             (
+                host.group() == Some(FORMER)
+                    && release != host.machine.release
+                    && self.is_leaderless(),
+                "there is no raft quorum",
+            ),
+            (
                 host.group().is_none() && self.has_raft_feature.is_none() && !has(leader::KEY),
                 "persistent group 0 ID is not present",
             ),
@@ -106,6 +112,14 @@ impl Cluster {
             ),
         ];
         errors.into_iter().find(|it| it.0).map(|it| it.1)
+    }
+
+    /// Whether most voters of the former group 0 are down. The topology has the features of each node.
+    fn is_leaderless(&self) -> bool {
+        let voters = || self.hosts.iter().filter(|host| host.votes());
+        let down =
+            voters().filter(|host| host.ended.is_some() && host.machine.next_start.is_none());
+        matches!(self.topology, Topology::Done(_)) && down.count() > voters().count() / 2 + 1
     }
 
     pub(super) fn manage_services(&mut self, now: Millis) {

@@ -315,7 +315,8 @@ impl Cluster {
         } else {
             self.synchronizing.remove(&of);
         }
-        host.key = host.key_in_file;
+        let knows_leader = host.machine.release.unwrap_or(self.family) >= Family::V2026_1;
+        host.key = host.key_in_file.filter(|_| knows_leader);
         host.log.applied_at = now + takes;
         host.former = (host.process, ended);
         host.process = Process { since: now, normal_at: now + takes };
@@ -324,10 +325,11 @@ impl Cluster {
             (Some("recovery"), _) => Role::Recovery,
             (_, Some(group)) => Role::Member(group),
             (None, None) => Role::Discovering,
-            (Some(_), None) if self.family >= Family::V2026_1 => Role::Waiting,
+            (Some(_), None) if knows_leader => Role::Waiting,
             (Some(_), None) => Role::Stranded,
         };
-        if host.role == Role::Stranded {
+        // 2025.1 then serves rows, and a later start on 2026.1 still follows the leader.
+        if host.role == Role::Stranded && self.tablets.is_empty() {
             self.harm.push(format!("node {of} has started without a group 0, and never gets one"));
         }
         if host.is_left_out {

@@ -101,7 +101,7 @@ impl Cluster {
                     self.harm.push(format!("node {of} has lost the log of its own group"));
                 }
             }
-            _ if statement == "TRUNCATE system.discovery" && self.family >= Family::V2026_1 => {}
+            _ if statement == "TRUNCATE system.discovery" && self.family >= Family::V2025 => {}
             _ => self.harm.push(format!("no node understands: {statement}")),
         }
     }

@@ -2,6 +2,7 @@
 //! of the survivors show that, so the plan can be made anew at any point. [`steps`] lists what is left.
 
 pub(crate) mod give_up;
+pub(super) mod jump;
 mod refill;
 mod steps;
 
@@ -17,6 +18,7 @@ use crate::{
         cluster::{
             answer::ReadFailure,
             facts::{Member, Migration},
+            jump::Target,
             liveness::{Liveness, Views},
             placement::{AUTH, INTERNAL, Replication, WHOLE_CLUSTER},
             quorum::created,
@@ -71,31 +73,42 @@ pub(super) struct LeaderRecovery<'a> {
     leader: &'a Survivor<'a>,
     /// The former group 0. Nil if no survivor has a trace of it left.
     former: Uuid,
+    /// The release with which the survivors rejoin, unless each keeps its own.
+    jump: Option<Target>,
 }
 
 impl<'a> LeaderRecovery<'a> {
     /// Returns the recovery that would begin now.
-    pub fn new(input: &'a RecoveryInput, survivors: &'a [Survivor<'a>]) -> Option<Self> {
+    pub fn new(
+        input: &'a RecoveryInput,
+        survivors: &'a [Survivor<'a>],
+        jump: Option<Target>,
+    ) -> Option<Self> {
         let leader = choose(survivors)?;
-        Some(Self { input, survivors, leader, former: leader.facts.group? })
+        Some(Self { input, survivors, leader, former: leader.facts.group?, jump })
     }
 
     /// Returns the recovery in which a survivor has forgotten the former group 0, if there is one.
-    pub fn begun(input: &'a RecoveryInput, survivors: &'a [Survivor<'a>]) -> Option<Self> {
+    pub fn begun(
+        input: &'a RecoveryInput,
+        survivors: &'a [Survivor<'a>],
+        jump: Option<Target>,
+    ) -> Option<Self> {
         let of = |host: Uuid| survivors.iter().find(|node| node.facts.host_id == host);
         if let Some((begun, led)) = input.begun.as_ref().and_then(|it| Some((it, it.led.as_ref()?)))
             && !input.lost.contains(&led.leader.0)
         {
             let (leader, former) = (of(led.leader.0)?, begun.group.0);
             let has_left = survivors.iter().any(|node| node.facts.group != Some(former));
-            return has_left.then_some(Self { input, survivors, leader, former });
+            return has_left.then_some(Self { input, survivors, leader, former, jump });
         }
         let is_on_raft = |node: &Survivor<'_>| {
-            node.facts.has(Behavior::RecoveryLeader)
-                && node.facts.stored_topology == Migration::Raft
+            node.facts.stored_topology == Migration::Raft
                 && (node.facts.schema == Migration::Raft || node.facts.has_interrupted_join())
         };
-        if input.lost.is_empty() || !survivors.iter().all(is_on_raft) {
+        let knows_leader =
+            jump.is_some() || survivors.iter().any(|node| node.facts.has(Behavior::RecoveryLeader));
+        if input.lost.is_empty() || !knows_leader || !survivors.iter().all(is_on_raft) {
             return None;
         }
         let is_new = |node: &&Survivor<'_>| node.reached == RecoveryStage::Joined;
@@ -123,6 +136,7 @@ impl<'a> LeaderRecovery<'a> {
             survivors,
             leader,
             former: former.unwrap_or_default(),
+            jump,
         })
     }
 
@@ -206,6 +220,13 @@ impl<'a> LeaderRecovery<'a> {
                            declare that.";
             refusals.push(Refusal::new(RefusalCode::SurvivorStarting, away, message));
         }
+        refusals.extend(match self.jump {
+            None => super::jump::forgotten(self.survivors, self.input.is_in_pods),
+            Some(target) => {
+                let is_due = self.survivors.iter().any(|node| self.jumps(node));
+                super::jump::refusal(target, self.survivors).filter(|_| is_due)
+            }
+        });
         let restarts = self
             .survivors
             .iter()

@@ -13,9 +13,10 @@ use crate::{
         procedure::{
             pods,
             request::{NodeRequest, Request},
-            writes::REPLACE_KEY,
+            writes::{IGNORE_KEY, REPLACE_KEY},
         },
         recovery::{
+            jump,
             steps::{RecoveryStep, StepKind},
             survivors::{self, Survivor},
         },
@@ -43,7 +44,7 @@ impl LeaderRecovery<'_> {
         hosts.sort_by_key(|(_, fate)| (!fate.is_replaced, fate.node.len(), &fate.node));
         // Without the exclusion, each operation must be told of the lost hosts that are still members.
         let mut left = &self.input.lost & &self.leader.facts.in_topology;
-        left.retain(|_| !self.leader.facts.has(Behavior::ExcludeNode));
+        left.retain(|_| !self.leader_has(Behavior::ExcludeNode));
         let (mut replacements, mut removals, mut in_pods) =
             (Vec::new(), Vec::new(), BTreeSet::new());
         for (&HostId(host), fate) in hosts {
@@ -61,6 +62,7 @@ impl LeaderRecovery<'_> {
             }
             // Pods may share their settings, so the key names one lost host after the other.
             if self.input.is_in_pods && pods::is_pod(&fate.node) {
+                replacements.extend(self.ignoring(&fate.node, &left, has_left, led));
                 let setting = Request::AddSetting(format!("{REPLACE_KEY}: {host}"));
                 let mut order = self.order(&fate.node, setting, has_left, led);
                 order.done &= has_left
@@ -92,9 +94,13 @@ impl LeaderRecovery<'_> {
             );
             Some((unit, hosts.map(|(host, _)| placement.tablets_on(host.0)).sum()))
         };
+        let release = match jump::of_replacements(self.survivors, self.jump) {
+            Some(target) => format!(" with nodes of {target}"),
+            None => String::new(),
+        };
         let replace = RecoveryStep::new(
             StepKind::ReplaceHosts,
-            "Replace the lost nodes, one after the other",
+            &format!("Replace the lost nodes{release}, one after the other"),
             &self.replacing(),
             replacements,
         );
@@ -109,6 +115,30 @@ impl LeaderRecovery<'_> {
             RecoveryStep { left: left(false), ..remove },
             self.repair(led),
         ]
+    }
+
+    /// Returns the order that tells a new pod which other hosts are lost. The last one needs none.
+    fn ignoring(
+        &self,
+        pod: &str,
+        others: &BTreeSet<Uuid>,
+        has_left: bool,
+        led: &LeaderPlan,
+    ) -> Option<NodeRequest> {
+        if self.leader_has(Behavior::ExcludeNode) {
+            return None;
+        }
+
+        let ids: Vec<_> = others.iter().map(Uuid::to_string).collect();
+        let value = (!ids.is_empty()).then(|| ids.join(","));
+        let request = match &value {
+            Some(hosts) => Request::AddSetting(format!("{IGNORE_KEY}: {hosts}")),
+            None => Request::RemoveSetting(IGNORE_KEY.into()),
+        };
+
+        let mut order = self.order(pod, request, has_left, led);
+        order.done &= has_left || self.file_has(pod, IGNORE_KEY, value.as_deref()) != Some(false);
+        Some(order)
     }
 
     /// Returns the reading that shows the end of a replacement. If its new node was lost, too, tablets name

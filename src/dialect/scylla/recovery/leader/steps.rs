@@ -54,25 +54,29 @@ impl LeaderRecovery<'_> {
                 || node.facts.group != Some(self.former),
             ..NodeRequest::new(node.name, Request::Restart)
         };
-        let note = if self.input.is_in_pods {
+        // A restart would give a pod the new release while it has its former group.
+        let note = if self.input.is_in_pods && self.jump.is_none() {
             "This is harmless as long as a node has its group id. Each restarts now, so \
              that it has the key after a later crash, too."
         } else {
             "This is harmless as long as a node has its group id."
         };
-        let before = [
+        let mut before = vec![
             isolate(&names, self.input.is_in_pods, has_left, self.survivors),
             self.confirm(has_left),
-            RecoveryStep::new(
-                StepKind::NameLeader,
-                "Name the leader in scylla.yaml on every survivor",
-                note,
-                self.all()
-                    .map(name)
-                    .chain(self.all().filter(|_| self.input.is_in_pods).map(load))
-                    .collect(),
-            ),
         ];
+        before.extend(self.safeguard(has_left));
+        before.push(RecoveryStep::new(
+            StepKind::NameLeader,
+            "Name the leader in scylla.yaml on every survivor",
+            note,
+            self.all()
+                .map(name)
+                .chain(
+                    self.all().filter(|node| self.input.is_in_pods && !self.jumps(node)).map(load),
+                )
+                .collect(),
+        ));
         let after = self.regroup(led).into_iter().chain(self.refill(led)).chain(self.finish(led));
         let after = after.filter(|step| !step.orders.is_empty()).map(RecoveryStep::irreversible);
         before.into_iter().chain(after).collect()
@@ -229,20 +233,21 @@ impl LeaderRecovery<'_> {
                 [remove, self.write(node, Write::ClearLeader, is_clear)]
             }
         };
+        let after_crash = if self.jumps(leader) {
+            "After a crash, its former release serves rows, and the recovery goes on."
+        } else {
+            "From now on any start of the leader creates the new group 0, also one after a crash."
+        };
         [
             RecoveryStep::new(
                 StepKind::ForgetGroup,
                 "Forget the former group 0 on the leader only",
-                &format!(
-                    "From now on any start of the leader creates the new group 0, also one after \
-                     a crash. {}",
-                    undo(former)
-                ),
+                &format!("{after_crash} {}", undo(former)),
                 vec![self.forget(leader)],
             ),
             RecoveryStep::new(
                 StepKind::RestartLeader,
-                "Restart the leader",
+                &format!("Restart the leader{}", self.with_release([leader].into_iter())),
                 &format!(
                     "The step is done when the leader shows a group id other than {former}. {}",
                     undo(former)
@@ -254,11 +259,14 @@ impl LeaderRecovery<'_> {
                 StepKind::ExcludeHosts,
                 "Exclude the lost nodes",
                 "A lost node that starts then ends by itself.",
-                leader.facts.has(Behavior::ExcludeNode).then_some(exclude).into_iter().collect(),
+                self.leader_has(Behavior::ExcludeNode).then_some(exclude).into_iter().collect(),
             ),
             RecoveryStep::new(
                 StepKind::Rejoin,
-                "Let each other survivor join, one after the other",
+                &format!(
+                    "Let each other survivor join{}, one after the other",
+                    self.with_release(self.all().skip(1))
+                ),
                 &joined,
                 self.all().skip(1).flat_map(join).collect(),
             ),

@@ -7,18 +7,26 @@ use crate::{
         blocker::Blocker,
         finding::RefusalCode,
         journal::DatabaseRecovery,
-        observe::{NodeFacts as _, PodName, Service},
+        observe::{Inspection, NodeFacts as _, PodName, Service},
     },
 };
 
 /// A part of ScyllaDB's error for a write to group 0 in the state `synchronize`.
 const STILL_UPGRADING: &str = "currently upgrading to use Raft";
 
-const IN_MAINTENANCE_MODE: &str = "The survivor has ended while it joined the new group 0, and now \
-     fails to start. Keep its data and its group id. Start it with `maintenance_mode: true` and \
-     `maintenance_socket: workdir` in scylla.yaml. Run in `cqlsh WORKDIR/cql.m`: UPDATE \
-     system.scylla_local SET value = 'use_post_raft_procedures' WHERE key = \
-     'group0_upgrade_state'; then undo both settings, and restart it.";
+/// The assertion that fails if the first entry of a log does not follow its snapshot (`raft/log.hh`).
+/// A start without a group id resets the snapshot, and keeps the entries of an earlier attempt.
+const LOG_WITH_GAP: &str = "_first_idx <= _snapshot.idx";
+const NO_QUORUM: &str = "there is no raft quorum";
+/// A part of the error of a start with neither a group id nor `recovery_leader`.
+pub(super) const NO_GROUP: &str = "persistent group 0 ID is not present";
+
+const ENDED_IN_JOIN: &str =
+    "The survivor has ended while it joined the new group 0, and now fails to start.";
+const FINISH: &str = "UPDATE system.scylla_local SET value = 'use_post_raft_procedures' WHERE key = \
+                      'group0_upgrade_state'";
+const TOO_EARLY: &str = "The survivor has got the new release while it had its former group 0, and \
+                         fails to start. Keep its data, and start it on its former release again.";
 
 /// Records which processes must still restart.
 pub(super) fn note(input: &PlanInput<'_>, recovery: &mut DatabaseRecovery) {
@@ -48,14 +56,48 @@ pub(super) fn refusal(input: &PlanInput<'_>, step: &RecoveryStep, node: &str) ->
     }
 }
 
-/// Returns the cure for a node whose start must write to group 0, as after a change of its release.
-pub(super) fn failed_start(input: &PlanInput<'_>, node: &PodName) -> Option<Blocker> {
-    let inspection = input.observed.reach.hosting.inspection(node)?;
-    let Some(Service::Ended(error)) = &inspection.service else { return None };
+/// Returns the cure for a survivor whose start fails each time.
+pub(super) fn failed_start(
+    input: &PlanInput<'_>,
+    recovery: &DatabaseRecovery,
+    node: &PodName,
+) -> Option<Blocker> {
+    let error = start_error(input.observed.reach.hosting.inspection(node)?)?;
 
-    error.contains(STILL_UPGRADING).then(|| Blocker::RecoveryRefused {
-        code: RefusalCode::WouldNotStart,
-        nodes: vec![node.to_string()],
-        why: IN_MAINTENANCE_MODE.into(),
-    })
+    let why = if error.contains(STILL_UPGRADING) {
+        format!("{ENDED_IN_JOIN} Keep its data and its group id. {}", in_maintenance_mode(FINISH))
+    } else if error.contains(LOG_WITH_GAP) {
+        let leader = recovery.led.as_ref()?.leader;
+        let group = input.observed.answers().find(|it| it.host() == leader)?.facts.group?;
+        let deletion = format!("DELETE FROM system.raft WHERE group_id = {group}");
+        format!(
+            "{ENDED_IN_JOIN} Its log of that group has a gap. {} While it starts, restart the \
+             leader, host {leader}, which still takes that log for stored.",
+            in_maintenance_mode(&deletion)
+        )
+    } else if error.contains(NO_QUORUM) && error.contains(&recovery.group.to_string()) {
+        recovery.jump()?;
+        TOO_EARLY.into()
+    } else {
+        return None;
+    };
+
+    let nodes = vec![node.to_string()];
+    Some(Blocker::RecoveryRefused { code: RefusalCode::WouldNotStart, nodes, why })
+}
+
+/// systemd starts a server that has aborted again, but not one that has refused to start.
+fn start_error(inspection: &Inspection) -> Option<&String> {
+    match (&inspection.service, &inspection.mishap) {
+        (Some(Service::Ended(error)), _) => Some(error),
+        (Some(_), Some(crash)) if crash.text.contains(LOG_WITH_GAP) => Some(&crash.text),
+        _ => inspection.last_error.as_ref(),
+    }
+}
+
+fn in_maintenance_mode(statement: &str) -> String {
+    format!(
+        "Start it with `maintenance_mode: true` and `maintenance_socket: workdir` in scylla.yaml. \
+         Run in `cqlsh WORKDIR/cql.m`: {statement}; then undo both settings, and restart it."
+    )
 }

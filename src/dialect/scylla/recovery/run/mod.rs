@@ -8,8 +8,10 @@
 mod absent;
 mod completion;
 pub(in crate::dialect::scylla) mod due;
+mod ending;
 mod file;
 mod interrupted;
+mod jump;
 mod obstacles;
 mod rescue;
 mod seeds;
@@ -23,7 +25,10 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        cluster::{facts::Migration, impediments, release::Behavior, states::Work, survey::Survey},
+        cluster::{
+            facts::Migration, impediments, jump::Target, release::Behavior, states::Work,
+            survey::Survey,
+        },
         node::{PlanInput, without_strangers},
         observation::{self, addresses, answers},
         placement::{AUDIT, keyspace_of},
@@ -34,11 +39,10 @@ use crate::{
         blocker::{Approval, Blocker},
         crd::{Phase, RecoveryMode},
         finding::RefusalCode,
-        journal::{Completion, DatabaseRecovery, DatabaseTask, Journal, TableLoss, approval_hash},
+        journal::{DatabaseRecovery, DatabaseTask, Journal, TableLoss, approval_hash},
         observe::{GroupId, HostId, PodState},
-        outline,
         plan::{DatabaseRecoveryReport, Plan},
-        text::{listed, shell_word},
+        text::listed,
         timing::fresh,
     },
 };
@@ -49,8 +53,9 @@ use uuid::Uuid;
 /// A survivor that has not started after this time is reported like any other node that does not
 /// answer.
 const RESTART_PATIENCE: SignedDuration = SignedDuration::from_hours(1);
-const OLDER_RELEASE: &str =
-    "the procedure with recovery_leader has never run before release 2026.1";
+const OLDER_RELEASE: &str = "ScyllaDB's recovery has known defects before 2025.2.4 and 2025.3.3. \
+                             With --to 2026.1, or spec.recovery.toRelease, the survivors rejoin with a \
+                             release that has the fixes";
 const NEWER_RELEASE: &str = "the release is newer than this program knows. If its manual has the \
                              same steps, --allow-newer-release or spec.recovery.allowNewerRelease \
                              carries the plan out";
@@ -97,7 +102,7 @@ pub(in crate::dialect::scylla) fn decide(whole: &PlanInput<'_>) -> Outcome {
         .unwrap_or_default();
     let is_settled = |host: &Uuid| settled.contains(&HostId(*host));
     if active.is_none() && !lost.is_empty() && lost.iter().all(is_settled) {
-        return end(input, &situation(input, &answers::survey(whole), lost));
+        return ending::end(input, &situation(input, &answers::survey(whole), lost));
     }
     lost.retain(|host| !is_settled(host));
     if let Some(begun) = active.filter(|recovery| recovery.is_irreversible) {
@@ -141,7 +146,7 @@ pub(in crate::dialect::scylla) fn decide(whole: &PlanInput<'_>) -> Outcome {
         .and_then(|it| it.completion.as_ref())
         .is_some_and(|it| it.has_begun)
     {
-        return complete(input, &situation);
+        return ending::complete(input, &situation);
     }
     let is_led = journal.active_database_recovery().is_some_and(|it| it.led.is_some());
     let has_leader =
@@ -160,10 +165,11 @@ pub(in crate::dialect::scylla) fn decide(whole: &PlanInput<'_>) -> Outcome {
             };
             return Outcome::Recover(input.wait(Phase::Recovering, vec![waits]));
         }
-        return complete(input, &situation);
+        return ending::complete(input, &situation);
     }
-    let outcome = match recovery::plan(&situation) {
-        Ok(plan) => follow(input, &situation, &plan),
+    let target = recovery::jump::target(&situation, jump::wanted(input));
+    let outcome = match recovery::plan_with(&situation, target) {
+        Ok(plan) => follow(input, &situation, &plan, target),
         Err(refusals) => refused(input, refusals),
     };
     match outcome {
@@ -202,72 +208,6 @@ fn disabled(input: &PlanInput<'_>, mut report: DatabaseRecoveryReport) -> Outcom
     proceed_without(input, vec![Blocker::RecoveryDisabled], Some(report))
 }
 
-/// Group 0 works again by now. So a person may stop the rest, and a further loss is none of this recovery.
-fn complete(input: &PlanInput<'_>, situation: &RecoveryInput) -> Outcome {
-    let Some(active) = input.journal.active_database_recovery() else {
-        return end(input, situation);
-    };
-    let spec = &input.spec.recovery;
-    let goes_on = spec.carry_out
-        && spec.mode != RecoveryMode::Disabled
-        && active.lost.len() == situation.lost.len();
-    if goes_on && let Some(plan) = completion::plan(input, situation, active) {
-        return Outcome::Recover(plan);
-    }
-    // The ending leaves out what the journal calls done. It reads the topology from the nodes.
-    let done =
-        recovery::completion::wanted(active.completion.as_ref().filter(|_| goes_on), situation);
-    let completion =
-        active.completion.as_ref().map(|_| Completion { moves_topology: false, ..done });
-    let database_recovery = Some(DatabaseRecovery { completion, ..active.clone() });
-    end(&input.with(&Journal { database_recovery, ..input.journal.clone() }), situation)
-}
-
-/// Records the end of the recovery, and reports the work that is left for people.
-fn end(input: &PlanInput<'_>, situation: &RecoveryInput) -> Outcome {
-    let mut journal = input.journal.clone();
-    journal
-        .database_recovery
-        .iter_mut()
-        .for_each(|it| it.ended_at = it.ended_at.or(Some(input.now)));
-    // The commands delete data, so they need the seeds of every pod.
-    let hosting = &input.observed.reach.hosting;
-    let is_read = |pod| hosting.inspection(pod).is_some_and(|it| it.unread().is_none());
-    let namespace = Some(&*input.observed.object.namespace)
-        .filter(|it| !it.is_empty() && input.observed.nodes.keys().all(is_read));
-    let report = journal.database_recovery.as_ref().map(|recovery| {
-        let loss = recovery.loss.as_deref();
-        let lines = recovery.led.as_ref().map_or_else(
-            || {
-                let place = namespace.map(|it| ("kubectl".to_owned(), shell_word(it)));
-                let done = recovery.completion.clone().unwrap_or_default();
-                let (tasks, commands) = recovery::remaining(situation, place, &done);
-                let commands = commands.iter().map(outline::command).collect();
-                let settled = recovery.settled_hosts();
-                let further = situation.lost.iter().filter(|it| !settled.contains(&HostId(**it)));
-                let further = further.map(|host| {
-                    format!(
-                        "Host {host} was lost after the new group 0 had formed, and is still a \
-                         member. First do what `health` says about it."
-                    )
-                });
-                [further.collect(), tasks, commands, exposure::to_restore(loss.unwrap_or_default())]
-                    .concat()
-            },
-            |led| recovery::leader::afterwards(loss, led, input.spec.recovery.skip_repair),
-        );
-        DatabaseRecoveryReport {
-            step: StepKind::Done.name(),
-            lines,
-            hash: String::new(),
-            since: Some(recovery.began_at),
-            due: Vec::new(),
-            to_restore: recovery.to_restore().into_iter().collect(),
-        }
-    });
-    proceed_without(&input.with(&journal), Vec::new(), report)
-}
-
 /// Whether the last task of the recovery has failed and will be repeated.
 pub(in crate::dialect::scylla) fn will_repeat(journal: &Journal) -> bool {
     let last = journal.active_database_recovery().and_then(|recovery| recovery.last.as_ref());
@@ -303,7 +243,6 @@ fn situation(input: &PlanInput<'_>, survey: &Survey, lost: BTreeSet<Uuid>) -> Re
             .filter(|it| it.wants_replacement)
             .filter_map(|it| Some(it.host?.0))
             .collect(),
-        obstacles: obstacles::of(input, &read),
         skips_repair: input.spec.recovery.skip_repair,
         is_carried_out: input.spec.recovery.carry_out,
         adds_nodes: input.spec.recovery.add_nodes,
@@ -324,6 +263,8 @@ fn situation(input: &PlanInput<'_>, survey: &Survey, lost: BTreeSet<Uuid>) -> Re
             .collect(),
         ..read
     };
+    let target = recovery::jump::target(&situation, jump::wanted(input));
+    situation.obstacles = obstacles::of(input, &situation, target);
     let pods = situation.lost.iter().zip(recovery::names_of_the_lost(&situation));
     situation.claims = pods
         .filter_map(|(host, pod)| Some((*host, due::home(input, &pod)?.claims.clone())))
@@ -388,20 +329,26 @@ fn follow(
     input: &PlanInput<'_>,
     situation: &RecoveryInput,
     plan: &recovery::RecoveryPlan,
+    target: Option<Target>,
 ) -> Outcome {
     let active = input.journal.active_database_recovery();
     let stored = active.filter(|_| plan.led.is_none()).map(|recovery| recovery.group);
     let group = stored.or(plan.group.map(GroupId));
     let lost: BTreeSet<HostId> = situation.lost.iter().copied().map(HostId).collect();
-    let is_same =
-        |it: &&DatabaseRecovery| it.led.is_some() && (&it.led, &it.lost) == (&plan.led, &lost);
+    let is_same = |it: &&DatabaseRecovery| {
+        it.led.is_some() && (&it.led, &it.lost, it.jump()) == (&plan.led, &lost, target)
+    };
     let frozen = active.filter(is_same).filter(|_| recovery::has_begun(situation));
-    let hash = frozen.map(|it| it.plan_hash.clone()).or(group.map(|it| hash(it, &lost, plan)));
+    let hash =
+        frozen.map(|it| it.plan_hash.clone()).or(group.map(|it| hash(it, &lost, plan, target)));
     let hash = hash.unwrap_or_default();
     let is_done = plan.steps.iter().all(RecoveryStep::is_done);
     if frozen.is_some() && is_done {
         return match task::reread(input) {
-            Ok(()) => end(input, situation),
+            Ok(()) => match ending::read_keyspaces(input) {
+                Some(reading) => Outcome::Recover(reading),
+                None => ending::end(input, situation),
+            },
             Err(wait) => Outcome::Recover(runner::plan(input, Phase::Recovering, Err(wait))),
         };
     }
@@ -416,7 +363,7 @@ fn follow(
         due: due::fences(input, emptied.filter(|_| active.is_none()).map(String::as_str)),
         to_restore: Vec::new(),
         step: step.map_or(StepKind::AwaitSurvivors, |step| step.kind).name(),
-        lines: text::status_lines(plan, &commands(input, plan)),
+        lines: warned(text::status_lines(plan, &commands(input, plan)), situation, target),
         hash: hash.clone(),
         since: active.map(|recovery| recovery.began_at),
     };
@@ -427,7 +374,7 @@ fn follow(
     let by_hand =
         |why| proceed_without(input, vec![Blocker::RecoveryByHand { why }], Some(report.clone()));
     let Some(group) = group else { return by_hand(BEGUN_BY_HAND) };
-    if let Some(why) = only_by_hand(input, situation, plan) {
+    if let Some(why) = only_by_hand(input, situation, plan, target) {
         // Nobody can approve this plan.
         let report = DatabaseRecoveryReport { hash: String::new(), ..report };
         return proceed_without(input, vec![Blocker::RecoveryByHand { why }], Some(report));
@@ -470,10 +417,11 @@ fn follow(
         return Outcome::Recover(waits);
     }
     let mut planned = if spec.approved_plan_hash.as_ref() == Some(&hash) || must_finish {
-        let begun = active
+        let mut begun = active
             .cloned()
             .filter(|_| is_begun)
             .unwrap_or_else(|| begin(input, situation, plan, hash, group));
+        begun.done.extend(target.map(DatabaseRecovery::jump_mark));
         let changes = if is_begun { input.journal.changes.clone() } else { BTreeMap::new() };
         let (planned, due) =
             task::plan(&input.with(&Journal { changes, ..input.journal.clone() }), plan, begun);
@@ -483,11 +431,24 @@ fn follow(
         let approved = spec.approved_plan_hash.clone();
         let of = Approval::DatabaseRecovery { hash, approved };
         let mut asks = input.wait(Phase::Recovering, vec![Blocker::AwaitingApproval { of }]);
-        asks.report.guidance.brief = text::brief(plan);
+        asks.report.guidance.brief = warned(text::brief(plan, target.is_some()), situation, target);
         asks
     };
     planned.report.database_recovery = Some(report);
     Outcome::Recover(planned)
+}
+
+/// Puts the warning of a jump before the summary, which ends a plan.
+fn warned(
+    mut lines: Vec<String>,
+    situation: &RecoveryInput,
+    target: Option<Target>,
+) -> Vec<String> {
+    if let Some(target) = target {
+        let at = lines.len().saturating_sub(1);
+        lines.splice(at..at, recovery::jump::warning(situation, target));
+    }
+    lines
 }
 
 /// Returns the record of a plan that was just approved.
@@ -545,10 +506,11 @@ fn only_by_hand(
     input: &PlanInput<'_>,
     situation: &RecoveryInput,
     plan: &recovery::RecoveryPlan,
+    target: Option<Target>,
 ) -> Option<&'static str> {
     plan.led.as_ref()?;
     let answers = || situation.nodes.iter().flat_map(|node| &node.answer);
-    if answers().any(impediments::is_left_to_person) {
+    if target.is_none() && answers().any(impediments::is_left_to_person) {
         return Some(OLDER_RELEASE);
     } else if answers().any(|facts| facts.has(Behavior::Untested))
         && !input.spec.recovery.allow_newer_release
@@ -560,8 +522,14 @@ fn only_by_hand(
 
 /// Returns the hash (SHA-256, in hexadecimal) by which a person approves a recovery plan. It covers
 /// the former group 0 and the lost hosts. With a leader it also covers that leader, the fate and the
-/// claims of each lost host, and the loss. Without one it covers the new nodes, if any are wanted. It stays the same while the plan is carried out.
-fn hash(group: GroupId, lost: &BTreeSet<HostId>, plan: &recovery::RecoveryPlan) -> String {
+/// claims of each lost host, the loss, and the release of a jump.
+/// Without one it covers the new nodes, if any are wanted. It stays the same while the plan is carried out.
+fn hash(
+    group: GroupId,
+    lost: &BTreeSet<HostId>,
+    plan: &recovery::RecoveryPlan,
+    target: Option<Target>,
+) -> String {
     let lost: Vec<_> = lost.iter().map(ToString::to_string).collect();
     // Stored approvals of the procedure without a leader must stay valid.
     let is_covered = |loss: &&TableLoss| loss.tables.iter().any(|it| keyspace_of(it) != AUDIT);
@@ -577,9 +545,10 @@ fn hash(group: GroupId, lost: &BTreeSet<HostId>, plan: &recovery::RecoveryPlan) 
     let choices =
         choices.or(added.map(|it| format!(" adds {}", serde_json::json!([it.pods, it.nodes]))));
     approval_hash(&format!(
-        "group {} without {}{}",
+        "group {} without {}{}{}",
         group.0,
         lost.join(" "),
-        choices.unwrap_or_default()
+        choices.unwrap_or_default(),
+        target.map(|target| format!(" to {target}")).unwrap_or_default()
     ))
 }

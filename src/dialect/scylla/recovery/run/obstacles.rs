@@ -1,9 +1,12 @@
 //! The reasons outside of the database for which the operator refuses a recovery.
 
-use super::{due, file, seeds};
+use super::{due, file, jump, seeds};
 use crate::{
     dialect::scylla::{
-        cluster::impediments::{self, Impediment},
+        cluster::{
+            impediments::{self, Impediment},
+            jump::Target,
+        },
         node::PlanInput,
         observation::answers,
         recovery::{
@@ -17,10 +20,18 @@ use crate::{
         timing::fresh,
     },
 };
+use std::collections::BTreeMap;
+
+const ORDER_FOLLOWS: &str = "The StatefulSet also needs the podManagementPolicy Parallel, but only \
+                             after the change of its seeds. This refusal then has the command.";
 
 /// Returns the reasons why the operator must not restart the survivors' pods. For example, a pod's
 /// template may have changed after the pod was created.
-pub(super) fn of(input: &PlanInput<'_>, read: &RecoveryInput) -> Vec<Refusal> {
+pub(super) fn of(
+    input: &PlanInput<'_>,
+    read: &RecoveryInput,
+    target: Option<Target>,
+) -> Vec<Refusal> {
     let (lost, homes) = (&read.lost, &input.observed.reach.hosting.homes);
     let answers = |name: &PodName| {
         let view = input.observed.nodes.get(name);
@@ -28,13 +39,25 @@ pub(super) fn of(input: &PlanInput<'_>, read: &RecoveryInput) -> Vec<Refusal> {
         node.is_some_and(|node| !lost.contains(&node.facts.host_id))
     };
     // With a leader, a person may restart the container in a pod of scylla-operator.
-    let is_led = impediments::needs_leader(input.observed.answers().map(|node| &node.facts));
+    let is_led = target.is_some()
+        || impediments::needs_leader(input.observed.answers().map(|node| &node.facts));
     let stays = |name| is_led && homes.get(name).is_some_and(|it| it.is_managed);
     let (mut unknown, mut pods) = (Vec::new(), Vec::new());
+    let mut of_images = BTreeMap::<_, Vec<_>>::new();
     for (name, view) in &input.observed.nodes {
         let known = input.set_of(name.rack).ok().zip(view.pod.known());
-        unknown.extend((answers(name) && known.is_none()).then(|| name.name.clone()));
-        let is_same = homes.get(name).is_some_and(|it| it.differs_only_in_seeds);
+        let is_settled = known.is_some_and(|(set, _)| set.settled);
+        unknown.extend((answers(name) && !is_settled).then(|| name.name.clone()));
+
+        // The consent to a jump covers the whole template, which may need another user.
+        let of_image = jump::of_pod(input, target, name).filter(|_| answers(name) && is_settled);
+        let is_excused = of_image.is_some()
+            || jump::is_due(input, target, name)
+            || homes.get(name).is_some_and(|it| it.differs_only_in_seeds);
+        if let Some((code, message)) = of_image {
+            of_images.entry(message).or_default().push((code, name.name.clone()));
+        }
+
         pods.push(RestartedPod {
             name: name.name.clone(),
             place: (
@@ -43,7 +66,7 @@ pub(super) fn of(input: &PlanInput<'_>, read: &RecoveryInput) -> Vec<Refusal> {
             ),
             answers: answers(name),
             is_outdated: known.is_some_and(|(set, pod)| {
-                !set.settled || (pod.template_hash != set.template_hash && !is_same)
+                set.settled && pod.template_hash != set.template_hash && !is_excused
             }),
             is_ordered: known.is_some_and(|(set, _)| !set.parallel) && !stays(name),
         });
@@ -52,14 +75,22 @@ pub(super) fn of(input: &PlanInput<'_>, read: &RecoveryInput) -> Vec<Refusal> {
         refusal::against_restarts(&pods, &format!("kubectl -n {}", due::namespace(input)));
     let of_seeds = seeds::refusals(input, read, is_led);
     // A parallel StatefulSet starts its missing pods at once, so none of them may be a seed then.
-    found.retain(|it| of_seeds.is_empty() || it.code != RefusalCode::OrderedPods);
+    let mut later = Vec::new();
+    if !of_seeds.is_empty() {
+        later.extend(found.extract_if(.., |it| it.code == RefusalCode::OrderedPods));
+    }
+    for (message, pods) in of_images {
+        let code = pods[0].0;
+        found.push(Refusal::new(code, pods.into_iter().map(|(_, pod)| pod).collect(), message));
+    }
     if !unknown.is_empty() {
-        let message = "This pod or its StatefulSet cannot be read now, so the operator cannot \
-                       tell whether a restart would change the pod's ScyllaDB release. Wait, or \
-                       check that both exist.";
+        let message = "This pod or its StatefulSet has just changed, or cannot be read now. So the \
+                       operator cannot tell what a restart would change. Wait, or check that both \
+                       exist.";
         found.push(Refusal::new(RefusalCode::TemplatePending, unknown, message));
     }
     found.extend(of_seeds);
+    found.extend(later.into_iter().map(|it| Refusal { message: ORDER_FOLLOWS.into(), ..it }));
     let survivor = input.observed.nodes.keys().find(|name| answers(name));
     found.extend(of_impediments(input, is_led, survivor));
     let denied = input.observed.answers().find_map(|node| node.rehearsal.as_ref()?.denial());

@@ -77,7 +77,7 @@ pub(super) fn plan(input: &PlanInput<'_>, declared: &BTreeSet<Uuid>, mut waiting
     if input.observed.reach.hosting.is_outdated(node, INSPECT_EVERY) {
         waiting.report.guidance.needs.machines.insert(node.clone());
     }
-    if let Some(refusal) = interrupted::failed_start(input, node) {
+    if let Some(refusal) = interrupted::failed_start(input, recovery, node) {
         waiting.report.blockers = vec![refusal];
         return waiting;
     }
@@ -134,6 +134,8 @@ fn remedy(
     if !seen.file()?.has(LEADER_KEY, Some(&leader.to_string())) {
         return Some(naming);
     }
+    // The kubelet may have given a new pod the former ConfigMap.
+    let lacked_key = seen.last_error.as_ref().is_some_and(|it| it.contains(interrupted::NO_GROUP));
     // A run may be killed between the record of a restart and its request.
     let is_overdue = |it: &LastTask| {
         matches!(it.task, DatabaseTask::RestartPod { .. })
@@ -143,7 +145,7 @@ fn remedy(
                 .changes
                 .get(&change_key::of_start(node))
                 .is_none_or(|it| *it < STARTS_MAX)
-            && input.observed.reach.hosting.is_on_machines
+            && (input.observed.reach.hosting.is_on_machines || lacked_key)
             && input.now.duration_since(it.at) >= RESTART_AGAIN_AFTER
     };
     let repair = recovery.last.as_ref().filter(|it| it.task == naming || is_overdue(it))?;
@@ -151,7 +153,8 @@ fn remedy(
     let is_down = if input.observed.reach.hosting.is_on_machines {
         matches!(seen.service, Some(Service::Ended(_)))
     } else {
-        pod.since <= repair.at && input.now.duration_since(repair.at) >= POD_PATIENCE
+        (lacked_key || pod.since <= repair.at)
+            && input.now.duration_since(repair.at) >= POD_PATIENCE
     };
     // A survivor that starts before the leader finds the former group, and crashes.
     let may_start = input.journal.node(node).host == Some(leader)

@@ -1,6 +1,6 @@
 //! Gives the steps of an approved recovery their gates and tasks, and records each task that begins.
 
-use super::{due, interrupted};
+use super::{due, interrupted, jump};
 use crate::{
     dialect::scylla::{
         cluster::view::View,
@@ -15,6 +15,7 @@ use crate::{
         },
         recovery::{
             self,
+            leader::jump::address_correction,
             steps::{RecoveryStep, StepKind},
         },
     },
@@ -98,6 +99,12 @@ pub(super) fn plan(
     };
     let due = turn.as_ref().err().and_then(|wait| wait.due.clone());
     let mut planned = runner::plan(input, Phase::Recovering, turn);
+    if let [Action::RecoverDatabase { node, task: DatabaseTask::RestartPod { .. } }] =
+        &planned.actions[..]
+        && jump::is_due(input, recovery.jump(), node)
+    {
+        *planned.journal.changes.entry(change_key::of_install(node)).or_default() += 1;
+    }
     planned.journal.database_recovery = Some(after);
     (planned, due)
 }
@@ -258,6 +265,9 @@ impl Step for Observed<'_> {
             Request::Replace { .. } => by_a_person(NO_POD),
             _ => pending(),
         })?;
+        if let Some(action) = jump::safeguard(input, recovery, name, request) {
+            return Ok(action.into());
+        }
         // The pod of a lost node may be missing.
         let uid = input.pod(name).map(|pod| pod.uid.as_str());
         let uid = uid
@@ -289,14 +299,17 @@ impl Step for Observed<'_> {
         }
         runner::uncontested(input, action(name, &task))?;
         unsynced(input, recovery, name, &task)?;
+        if let Some(correction) = self.address_correction(name, &task) {
+            return Ok(correction.into());
+        }
+        let jumps = jump::is_due(input, recovery.jump(), name);
         match &task {
             DatabaseTask::Write { write: Write::ForgetMembership, .. }
                 if would_miss_leader(input, recovery, name) =>
             {
-                return Err(running(format!(
-                    "{name} must learn the leader's new address. If that lasts, restart it"
-                )));
+                return Err(jump::await_address(name, jumps));
             }
+            DatabaseTask::RestartPod { .. } if jumps => jump::may_install(input, name)?,
             DatabaseTask::Repair { .. } if placement(input).is_none() => return Err(pending()),
             DatabaseTask::RemoveExcluded { host } => has_room(input, recovery, *host, advance)?,
             DatabaseTask::Replace { host, .. } if !input.observed.reach.hosting.is_on_machines => {
@@ -348,6 +361,18 @@ impl Observed<'_> {
                 })
         };
         self.step.orders.iter().find(|order| !order.done && !is_joining(order))
+    }
+
+    /// Returns the action that must precede this task, if the node would seek the leader at a former address.
+    fn address_correction(&self, node: &PodName, task: &DatabaseTask) -> Option<Action> {
+        if !matches!(task, DatabaseTask::Write { write: Write::ForgetMembership, .. }) {
+            return None;
+        }
+
+        let leader = self.recovery.led.as_ref()?.leader.0;
+        let address = leader_address(self.input, self.recovery)?;
+        let task = address_correction(&self.input.node(node)?.facts, (leader, address))?;
+        Some(Action::Maintain { node: node.clone(), task })
     }
 
     fn restart_mark(&self, pod: &PodName, uid: &str) -> String {
@@ -420,8 +445,9 @@ impl Observed<'_> {
                 .until(self.order().and_then(|it| due::restart(self.input, it))));
         }
         // The key of a running replacement is put back. That replacement stays the last task.
-        if let (DatabaseTask::Configure { value: Some(value), .. }, Some((host, _))) =
+        if let (DatabaseTask::Configure { key, value: Some(value) }, Some((host, _))) =
             (task, recovery.replacing())
+            && key == REPLACE_KEY
             && *value == host.to_string()
         {
             recovery.done.insert(revert_mark(host));
@@ -434,7 +460,9 @@ impl Observed<'_> {
         let can_be_undone = recovery.led.is_some() && self.step.kind == StepKind::ForgetGroup;
         recovery.is_irreversible |= !self.step.reversible && !can_be_undone;
         match (self.step.kind, task) {
-            (StepKind::ReplaceHosts, DatabaseTask::Configure { value: Some(_), .. }) => {
+            (StepKind::ReplaceHosts, DatabaseTask::Configure { key, value: Some(_) })
+                if key == REPLACE_KEY =>
+            {
                 recovery
                     .restarted
                     .extend(self.input.pod(node).map(|pod| (node.clone(), pod.uid.clone())));

@@ -11,7 +11,7 @@ mod jobs;
 mod object;
 mod raft_move;
 pub(super) mod recovery;
-mod rollout;
+pub(super) mod rollout;
 
 use super::context::Context;
 use crate::{

@@ -62,7 +62,7 @@ pub(crate) fn text(fault: &CommitFault, audience: Audience<'_>) -> String {
             "the new template gives the container {container} a stop hook that decommissions the \
              node, which then never starts again. Let the hook run `nodetool drain` instead"
         ),
-        CommitFault::OtherOwner(change) => of_owner(change, audience),
+        CommitFault::OtherOwner(change) => of_owner(change, Some(audience)),
         CommitFault::BadConfiguration(finding) => finding.message.clone(),
         CommitFault::Hazard { hazard, file } => of_hazard(hazard, file.as_deref(), audience),
         CommitFault::AfterSpread(fault, spread) => after_spread(fault, spread, audience),
@@ -89,7 +89,8 @@ fn of_hazard(hazard: &Hazard, file: Option<&str>, audience: Audience<'_>) -> Str
     )
 }
 
-fn of_owner(change: &OwnerChange, audience: Audience<'_>) -> String {
+/// Only an audience can accept the risk.
+pub(crate) fn of_owner(change: &OwnerChange, audience: Option<Audience<'_>>) -> String {
     let OwnerChange { namespace, set, from, to, image, mounts } = change;
     let name = |account: &Account| match account {
         Account::Id(0) => "root".to_owned(),
@@ -112,13 +113,16 @@ fn of_owner(change: &OwnerChange, audience: Audience<'_>) -> String {
     });
     let patch = json!({"spec": {"template": {"spec": {"initContainers": [container]}}}});
 
+    let consent = audience.map_or_else(String::new, |audience| {
+        format!(" If the user stays or owns the files, {}.", audience.accept(Risk::OtherUser))
+    });
+
     format!(
         "the server's user changes from {} to {}{origin}, and ScyllaDB refuses files of another \
-         owner. Keep the user with securityContext.runAsUser. If the user stays or owns the files, \
-         {}. Or add this init container, also in Git: `kubectl patch -n {} statefulset/{set} -p {}`",
+         owner. Keep the user with securityContext.runAsUser.{consent} \
+         Or add this init container, also in Git: `kubectl patch -n {} statefulset/{set} -p {}`",
         name(from),
         name(to),
-        audience.accept(Risk::OtherUser),
         shell_word(namespace),
         shell_word(&patch.to_string())
     )

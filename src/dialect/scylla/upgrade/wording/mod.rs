@@ -5,7 +5,7 @@
 mod audience;
 pub(super) mod client_plan;
 mod command_obstacle;
-mod commit_fault;
+pub(super) mod commit_fault;
 mod hazard;
 mod machine_fault;
 pub(super) mod machine_plan;

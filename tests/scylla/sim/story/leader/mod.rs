@@ -3,6 +3,7 @@
 
 mod answers;
 mod brakes;
+mod jumps;
 mod reverts;
 mod tasks;
 
@@ -23,7 +24,7 @@ use group0_operator::{
         act::{Failure, Stored},
         builders,
         crd::DueKind,
-        journal::Action,
+        journal::{Action, MaintenanceTask},
         observe::{Fence, HostId, Part, PodState, Reach, Seeding},
     },
 };
@@ -121,6 +122,8 @@ pub struct Leader {
     has_stale_peers: bool,
     /// Whether the answers lack their details, as the first ones to a new operator do.
     is_first_poll: bool,
+    /// The release of the template, if the story is about that.
+    template: Option<Family>,
 }
 
 fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
@@ -147,6 +150,7 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
             refused_write: None,
             has_stale_peers: false,
             is_first_poll: false,
+            template: None,
             is_managed: seed % 3 == 2,
         },
         cluster,
@@ -273,16 +277,31 @@ impl Story for Leader {
                 .fence(world.story.fence.clone().filter(|_| world.is_lost(of)))
                 .seeding((world.story.seed == Some(of)).then_some(Seeding::InTemplate))
                 .is_managed(world.story.is_managed);
+            let own = host.machine.release.unwrap_or(world.cluster.family);
+            let home = match world.story.template {
+                Some(next) => home.images(own.version(), next.version()),
+                None => home,
+            };
             (pod_name(of), home.build())
         };
         let hosting = builders::hosting(hosts().map(home))
             .job_pods(world.story.job_pods.clone())
             .refused_write(world.story.refused_write.clone())
             .build();
-        world.api.observe(pods, Reach { hosting, ..Reach::default() }, "v1")
+        let mut observed = world.api.observe(pods, Reach { hosting, ..Reach::default() }, "v1");
+        if let Observed::Scylla(observation) = &mut observed
+            && let Part::Known { value: set, .. } = &mut observation.sets[0]
+        {
+            set.on_delete |= world.story.template.is_some();
+        }
+        observed
     }
 
     fn act(world: &mut World<Self>, action: &Action) -> Option<Result<(), Failure>> {
+        if let Action::Maintain { task, .. } = action {
+            world.story.has_stale_peers &= !matches!(task, MaintenanceTask::MovePeer { .. });
+            return Some(Ok(()));
+        }
         let Action::RecoverDatabase { node, task } = action else { return None };
         world.judge_task(task);
         let outcome = world.carry_out(node.ordinal as usize, task);

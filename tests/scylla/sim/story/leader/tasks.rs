@@ -71,6 +71,7 @@ impl World<Leader> {
                 if self.story.is_managed && (0..of).any(|it| self.is_lost(it)) {
                     self.cluster.harm.push(format!("pod {of} is deleted, and never recreated"));
                 }
+                self.take_template(of);
                 self.cluster.renew(of, true, takes, self.now);
             }
             DatabaseTask::Replace { claims, .. } if *claims == [claim(of, node.id)] => {
@@ -82,6 +83,7 @@ impl World<Leader> {
                 self.arm([(Trap::OtherLost, lost.count() > 1)]);
                 self.api.delete_pod(of);
                 self.cluster.empty_disk(of, takes, self.now);
+                self.cluster.hosts[of].machine.release = self.story.template;
             }
             DatabaseTask::RestartPod { .. }
             | DatabaseTask::Replace { .. }

@@ -49,3 +49,18 @@ fn a_survivor_that_no_longer_starts_is_sent_into_maintenance_mode() {
     world.story.killed_after = None;
     expect(&mut world, &line, 2, "maintenance_mode: true");
 }
+
+#[test]
+fn a_follower_with_a_gap_in_its_log_gets_the_deletion_and_the_restart_of_the_leader() {
+    let mut world = cluster(5);
+    let line = world.lose_majority();
+    world.run_until(&line, |cluster| cluster.hosts[4].machine.next_start.is_some());
+
+    let machine = &mut world.cluster.hosts[4].machine;
+    machine.next_start = None;
+    machine.error = Some("Assertion `_first_idx <= _snapshot.idx + index_t{1}' failed".into());
+
+    let group = world.cluster.founded.unwrap().id;
+    expect(&mut world, &line, 2, &format!("DELETE FROM system.raft WHERE group_id = {group};"));
+    expect(&mut world, &line, 2, "restart the leader");
+}

@@ -5,7 +5,7 @@ use crate::sim::{
     kubernetes::pod_name,
     recorder,
     server::{
-        Family, Host, Millis, SECOND, Topology,
+        Cluster, Family, Host, Millis, Role, SECOND, Topology,
         leader::KEY,
         machine::{self, GOSSIP_KEY, RAFT_KEY},
     },
@@ -111,6 +111,11 @@ impl simulation::World for World<Upgrade> {
             {
                 return Err(Failure::Refused("view shop.by_item is not listed as built".into()));
             }
+            Action::Maintain { task: MaintenanceTask::ReadKeyspaces, .. }
+                if self.story.fails_reads =>
+            {
+                return Err(Failure::Refused("Reads at QUORUM fail in shop.".into()));
+            }
             Action::Maintain { task, .. } => self.maintain(of, task),
             Action::RecoverDatabase { task, .. } => self.recover(of, task),
             other => self.cluster.harm.push(format!("no machine can {other}")),
@@ -193,6 +198,7 @@ impl World<Upgrade> {
                 );
                 self.story.has_compared_views |= has_moved;
             }
+            MaintenanceTask::ReadKeyspaces => {}
             MaintenanceTask::RepairLogins => self.cluster.has_empty_auth = false,
             MaintenanceTask::VersionSchema => self.cluster.lacks_schema_version = false,
             MaintenanceTask::SaveSchema { .. } => {
@@ -220,6 +226,31 @@ impl World<Upgrade> {
         }
     }
 
+    /// Installs the release that the stored recovery names, as the machines' platform does.
+    fn install_for_jump(&mut self, of: usize, task: &DatabaseTask) {
+        let marks = &self.story.journal["status"]["journal"]["databaseRecovery"]["done"];
+        let mut marks = marks.as_array().into_iter().flatten().filter_map(Value::as_str);
+        let target = marks.find_map(|mark| mark.strip_prefix("release ")).map(Family::of);
+
+        let host = &self.cluster.hosts[of];
+        let present = host.machine.installed.unwrap_or(self.cluster.family);
+        let next = target.unwrap_or(present);
+        let has_snapshots = self.story.snapshots.len() == self.survivors().count();
+        let is_led = !self.cluster.tablets.is_empty() && self.cluster.has_raft_feature.is_none();
+        self.judge(
+            task,
+            &[
+                (next != present && host.group().is_some(), "it has its former group"),
+                (next != present && !has_snapshots, "a survivor has no snapshot"),
+                (is_led && next < Family::V2026_1, "its release knows no leader"),
+            ],
+        );
+
+        if next != present && !self.story.ignores_installs {
+            self.cluster.hosts[of].machine.installed = Some(next);
+        }
+    }
+
     fn recover(&mut self, of: usize, task: &DatabaseTask) {
         let lacks_key = self.cluster.has_raft_feature.is_none()
             && !self.cluster.hosts[of].machine.file.contains_key(KEY);
@@ -227,6 +258,7 @@ impl World<Upgrade> {
             DatabaseTask::Configure { key, value } => self.configure(of, key, value.as_ref()),
             DatabaseTask::RestartPod { .. } => {
                 self.judge(task, &[(lacks_key, "that strands the survivor")]);
+                self.install_for_jump(of, task);
                 self.cycle(of, true);
             }
             DatabaseTask::Write { write, group } => {
@@ -253,7 +285,14 @@ impl World<Upgrade> {
                 let rack = self.cluster.hosts[of].machine.rack;
                 self.cluster.settings.insert("replace_node_first_boot".into(), host.0);
                 self.cluster.empty_disk(of, SECOND, self.now);
-                self.cluster.hosts[of].machine.rack = rack;
+                let release = self
+                    .survivors()
+                    .filter(|it| it.group().is_some() && it.role != Role::Empty)
+                    .map(|it| it.machine.release)
+                    .min()
+                    .unwrap();
+                let machine = &mut self.cluster.hosts[of].machine;
+                (machine.rack, machine.installed, machine.release) = (rack, release, release);
             }
             DatabaseTask::Repair { .. }
             | DatabaseTask::RepairTable { .. }
@@ -273,6 +312,16 @@ impl World<Upgrade> {
         let events = events.try_iter().map(|it| it.to_string()).collect::<Vec<_>>().join("\n");
         trace::line(|| format!("command {line}: {code:?}\n{events}"));
         (code, events)
+    }
+
+    /// Kills a command after each new write, until the cluster is in this state.
+    pub(super) fn run_until(&mut self, line: &str, holds: impl Fn(&Cluster) -> bool) {
+        self.story.killed_after = Some([].into());
+        while !holds(&self.cluster) {
+            let (code, events) = self.run(line);
+            assert_eq!((code, &self.cluster.harm[..]), (None, &[][..]), "{events}");
+        }
+        self.story.killed_after = None;
     }
 
     /// Runs a command until it says that it is complete, and demands that every member shows its effect then.

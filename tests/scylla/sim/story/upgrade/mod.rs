@@ -8,6 +8,7 @@ mod answers;
 mod cases;
 mod checkpoints;
 mod interrupted;
+mod jumps;
 mod machines;
 mod pods;
 mod record;
@@ -115,6 +116,11 @@ pub struct Upgrade {
     has_saved_schema: bool,
     /// The nodes that have delivered their hints.
     without_hints: BTreeSet<usize>,
+    /// Whether the install of `recover` leaves the former release, and whether reads at `QUORUM` fail.
+    #[serde(skip)]
+    ignores_installs: bool,
+    #[serde(skip)]
+    fails_reads: bool,
     loses_role: bool,
     loses_view: bool,
     has_compared_views: bool,

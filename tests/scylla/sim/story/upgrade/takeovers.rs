@@ -41,7 +41,7 @@ impl World<Upgrade> {
 }
 
 /// Lets the first person sleep after each write in turn. That person must do nothing after waking.
-fn after_each_write(new: impl Fn() -> (World<Upgrade>, String), colleague: Colleague) {
+pub(super) fn after_each_write(new: impl Fn() -> (World<Upgrade>, String), colleague: Colleague) {
     let mut takeovers = 0;
     for writes in 1.. {
         let (mut world, line) = new();

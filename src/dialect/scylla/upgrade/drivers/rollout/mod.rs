@@ -11,7 +11,7 @@ mod commit;
 mod drift;
 mod first_sight;
 mod outlook;
-mod owner;
+pub(crate) mod owner;
 mod reports;
 mod review;
 mod runs;

@@ -11,9 +11,13 @@ use crate::{
         upgrade::{
             context::Context,
             reason::pod::{Account, OwnerChange},
+            wording::commit_fault,
         },
     },
-    model::{observe::User, request::Risk},
+    model::{
+        observe::{Layout, User},
+        request::Risk,
+    },
 };
 
 pub(crate) fn change(context: Context<'_>, drift: &Drift) -> Option<OwnerChange> {
@@ -25,27 +29,36 @@ pub(crate) fn change(context: Context<'_>, drift: &Drift) -> Option<OwnerChange>
     drift.outdated.iter().find_map(|host| {
         let pod = context.node(*host)?;
         let running = answers::running_release(context.input, pod)?;
-        let layout = context.hosting().layout(pod)?;
-        let (present, next) = (layout.present.as_ref().ok()?, layout.next.as_ref().ok()?);
-
         let next_release = match drift.image {
             ImageChange::To(target) => target.release(),
             ImageChange::Same | ImageChange::ToUnknown => running,
         };
-        let from = account(present.user, running);
-        let to = account(next.user, next_release);
-        if from == to || to == Account::Id(0) || next.changes_owner {
-            return None;
-        }
 
-        Some(OwnerChange {
-            namespace: layout.namespace.clone(),
-            set: layout.set.clone(),
-            from,
-            to,
-            image: next.image.clone(),
-            mounts: next.data_mounts.clone(),
-        })
+        of_pod(context.hosting().layout(pod)?, running, next_release)
+    })
+}
+
+/// Words that refusal for a pod in a recovery, which has no consent to it.
+pub(crate) fn other_owner(layout: &Layout, running: Release, next: Release) -> Option<String> {
+    Some(commit_fault::of_owner(&of_pod(layout, running, next)?, None))
+}
+
+fn of_pod(layout: &Layout, running: Release, next_release: Release) -> Option<OwnerChange> {
+    let (present, next) = (layout.present.as_ref().ok()?, layout.next.as_ref().ok()?);
+
+    let from = account(present.user, running);
+    let to = account(next.user, next_release);
+    if from == to || to == Account::Id(0) || next.changes_owner {
+        return None;
+    }
+
+    Some(OwnerChange {
+        namespace: layout.namespace.clone(),
+        set: layout.set.clone(),
+        from,
+        to,
+        image: next.image.clone(),
+        mounts: next.data_mounts.clone(),
     })
 }
 

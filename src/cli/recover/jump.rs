@@ -1,0 +1,66 @@
+//! The options of a recovery in which the survivors get a newer release.
+
+use super::args::{RecoverArguments, UNDOCUMENTED};
+use crate::{
+    cli::roll::values::script,
+    dialect::scylla::recovery::{RecoveryInput, jump, survivors},
+    model::{
+        crd::Group0Upgrade,
+        error::Error,
+        request::{Changes, Target},
+    },
+    platform::machines::polled::jump::Installer,
+};
+
+pub(super) fn installer(arguments: &RecoverArguments) -> Result<Installer, Error> {
+    let mut changes = Changes { install: arguments.install.clone(), ..Changes::default() };
+    if let Some(name) = &arguments.install
+        && let Some(path) = name.strip_prefix('@')
+    {
+        changes.scripts.insert(name.clone(), script(path)?);
+    }
+
+    Ok(Installer { changes, journal: arguments.journal.clone() })
+}
+
+/// Returns the release of the jump, which may be that of the `begun` recovery. Fails if an option
+/// for it is missing.
+pub(super) fn target(
+    arguments: &RecoverArguments,
+    begun: Option<&Group0Upgrade>,
+    situation: &RecoveryInput,
+) -> Result<Option<Target>, Error> {
+    let stored = begun.and_then(|object| object.spec.recovery.to_release.as_ref()?.parse().ok());
+    let wanted = arguments.to.or(stored);
+    if wanted.is_none() && arguments.install.is_some() {
+        return Err(Error::mistake("--install needs the release: add --to, such as --to 2026.1"));
+    }
+
+    let Some(target) = jump::target(situation, wanted) else {
+        return Ok(None);
+    };
+    if arguments.to.is_some_and(|to| to != target) {
+        return Err(Error::mistake(format!(
+            "this recovery has begun with --to {target}; finish it with that release"
+        )));
+    }
+
+    let is_due = survivors::of(situation).iter().any(|node| jump::lacks(node.facts, target));
+    if is_due && arguments.install.is_none() && !arguments.dry_run {
+        return Err(Error::mistake(format!(
+            "a survivor needs {target}, so give --install: apt, dnf, or your command that installs \
+             the release"
+        )));
+    }
+
+    Ok(Some(target))
+}
+
+/// Whether the plan may only be shown, because nobody has consented to its jump.
+pub(in crate::cli) fn lacks_consent(
+    arguments: &RecoverArguments,
+    begun: Option<&Group0Upgrade>,
+) -> bool {
+    let has_begun = begun.is_some_and(|object| object.spec.recovery.to_release.is_some());
+    arguments.to.is_some() && !has_begun && !arguments.accepts(UNDOCUMENTED)
+}

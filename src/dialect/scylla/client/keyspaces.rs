@@ -1,0 +1,102 @@
+//! Reads the users' keyspaces as a client does, at the end of a recovery.
+
+use super::{
+    ask::{Access, Session},
+    cql::{Cell, CqlFailure},
+    route::Route,
+};
+use crate::{
+    dialect::scylla::placement::{AUDIT, INTERNAL},
+    model::{act::Failure, text::listed},
+};
+use cassandra_protocol::{consistency::Consistency, frame::message_error::ErrorType};
+use std::{collections::BTreeMap, time::Duration};
+use tokio::time::sleep;
+
+/// A node that has just joined may time out for a moment.
+const ATTEMPTS: u32 = 3;
+const PAUSE: Duration = Duration::from_secs(5);
+
+fn quoted(name: &str) -> String {
+    format!("\"{}\"", name.replace('"', "\"\""))
+}
+
+impl Access {
+    /// Reads one row of one table of each keyspace at `QUORUM`. Is refused if replicas are missing
+    /// or fail. A keyspace that the role may not read is left out.
+    pub(crate) async fn read_keyspaces(&self, route: &Route) -> Result<(), Failure> {
+        let mut session = self
+            .patient_session(route)
+            .await
+            .map_err(|why| Failure::Unknown(why.reason().into()))?;
+        let mut tables = session.first_tables().await?;
+
+        let mut errors = BTreeMap::new();
+        for attempt in 0..ATTEMPTS {
+            if attempt > 0 {
+                sleep(PAUSE).await;
+            }
+
+            errors = session.failed_reads(&tables).await?;
+            tables.retain(|keyspace, _| errors.contains_key(keyspace));
+            if tables.is_empty() {
+                break;
+            }
+        }
+
+        let Some(example) = errors.values().next() else {
+            return Ok(());
+        };
+        Err(Failure::Refused(format!(
+            "Reads at QUORUM fail in {}. `health` says what the cluster lacks. The first error \
+             is: {example}",
+            listed(&Vec::from_iter(errors.keys()))
+        )))
+    }
+}
+
+impl Session {
+    /// Returns the first table of each keyspace of the users.
+    async fn first_tables(&mut self) -> Result<BTreeMap<String, String>, Failure> {
+        let mut tables = BTreeMap::new();
+        let note = |[keyspace, table]: [Cell<'_>; 2]| {
+            if let (Some(keyspace), Some(table)) = (keyspace.text(), table.text())
+                && !INTERNAL.contains(&keyspace)
+                && keyspace != AUDIT
+            {
+                tables.entry(keyspace.to_owned()).or_insert_with(|| table.to_owned());
+            }
+        };
+
+        let columns = ["keyspace_name", "table_name"];
+        match self.cql.scan("system_schema.tables", columns, 0, note).await {
+            Ok(()) | Err(CqlFailure::Refused { .. }) => Ok(tables),
+            Err(why) => Err(Failure::Unknown(why.to_string())),
+        }
+    }
+
+    /// Returns the error of each keyspace whose replicas do not answer.
+    async fn failed_reads(
+        &mut self,
+        tables: &BTreeMap<String, String>,
+    ) -> Result<BTreeMap<String, String>, Failure> {
+        let mut errors = BTreeMap::new();
+
+        for (keyspace, table) in tables {
+            let statement = format!("SELECT * FROM {}.{} LIMIT 1", quoted(keyspace), quoted(table));
+            match self.cql.execute_at(&statement, Consistency::Quorum).await {
+                Ok(())
+                | Err(CqlFailure::Refused {
+                    code: ErrorType::Unauthorized | ErrorType::Invalid | ErrorType::Syntax,
+                    ..
+                }) => {}
+                Err(CqlFailure::Refused { message, .. }) => {
+                    errors.insert(keyspace.clone(), message);
+                }
+                Err(why) => return Err(Failure::Unknown(format!("{statement}: {why}"))),
+            }
+        }
+
+        Ok(errors)
+    }
+}

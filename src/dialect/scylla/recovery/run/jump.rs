@@ -1,0 +1,158 @@
+//! Carries out the steps of a jump, and refuses pods that would not start with its release.
+
+use super::task::running;
+use crate::{
+    dialect::scylla::{
+        cluster::{jump::Target, release::Release},
+        node::PlanInput,
+        procedure::{request::Request, runner::Wait},
+        recovery::{jump, leader::jump::DESCRIBE},
+        upgrade,
+    },
+    model::{
+        blocker::Blocker,
+        finding::RefusalCode,
+        journal::{Action, DatabaseRecovery, MaintenanceTask, Preparation, change_key},
+        observe::PodName,
+    },
+};
+use std::collections::BTreeMap;
+
+/// One run asks a machine so often to install the release.
+const INSTALLS_MAX: u32 = 3;
+
+/// Returns the release that the spec asks for.
+pub(super) fn wanted(input: &PlanInput<'_>) -> Option<Target> {
+    input.spec.recovery.to_release.as_ref()?.parse().ok()
+}
+
+/// Whether this node answers, and gets another release in its next restart.
+pub(super) fn is_due(input: &PlanInput<'_>, target: Option<Target>, node: &PodName) -> bool {
+    input.node(node).zip(target).is_some_and(|(node, target)| jump::lacks(&node.facts, target))
+}
+
+/// Returns the action for a request of the step with the snapshots.
+pub(super) fn safeguard(
+    input: &PlanInput<'_>,
+    recovery: &DatabaseRecovery,
+    node: &PodName,
+    request: &Request,
+) -> Option<Action> {
+    let target = recovery.jump()?;
+    let tag = DatabaseRecovery::snapshot_tag(target);
+
+    let task = match request {
+        Request::Cql(statements) if *statements == [DESCRIBE] => {
+            MaintenanceTask::SaveSchema { file: format!("schema-{tag}-{}.cql", recovery.group.0) }
+        }
+        Request::Nodetool(arguments) if arguments.ends_with(&tag) => {
+            MaintenanceTask::Prepare(Box::new(Preparation {
+                tag,
+                settings: BTreeMap::new(),
+                replaced: BTreeMap::new(),
+                release: is_due(input, Some(target), node).then(|| target.to_string()),
+                keeps_packages: false,
+                snapshot: true,
+                keyspaces: Vec::new(),
+                command: None,
+                hinted: Vec::new(),
+            }))
+        }
+        _ => return None,
+    };
+
+    Some(Action::Maintain { node: node.clone(), task })
+}
+
+/// Fails if this machine has ignored the earlier installs.
+pub(super) fn may_install(input: &PlanInput<'_>, node: &PodName) -> Result<(), Wait> {
+    let count = input.journal.changes.get(&change_key::of_install(node)).copied();
+    if !input.observed.reach.hosting.is_on_machines || count < Some(INSTALLS_MAX) {
+        return Ok(());
+    }
+
+    let why = format!(
+        "It still runs its former release after {INSTALLS_MAX} requests to install the new one. \
+         Correct --install."
+    );
+    let nodes = vec![node.to_string()];
+    Err(Wait::on([Blocker::RecoveryRefused { code: RefusalCode::WouldNotStart, nodes, why }]))
+}
+
+/// Says why the template of a survivor's pod does not fit. Without a jump, that is a new release.
+pub(super) fn of_pod(
+    input: &PlanInput<'_>,
+    target: Option<Target>,
+    name: &PodName,
+) -> Option<(RefusalCode, String)> {
+    let hosting = &input.observed.reach.hosting;
+    let home = hosting.homes.get(name).filter(|_| !hosting.is_on_machines)?;
+    let running: Release = input.node(name)?.facts.version.parse().ok()?;
+    let next = home.image.next_target().filter(|_| home.image.changes);
+
+    let Some(target) = target else {
+        let next = next.filter(|next| !next.is(running) && !home.is_managed)?;
+        return Some((RefusalCode::TemplatePending, unasked(input, next, running)));
+    };
+
+    // A series in the tag does not say which patch level the pod gets.
+    let has_target = |image: Target| image == target || target.is(image.release());
+    if home.is_managed && !target.is(running) {
+        let message = "scylla-operator gives a pod no other release while a node is down. Remove \
+                       spec.recovery.toRelease: `recovery-plan` then prints the remaining way.";
+        return Some((RefusalCode::TemplatePending, message.into()));
+    }
+    if !next.map_or(target.is(running), has_target) {
+        let message = format!(
+            "The pod's successor would not run {target}. Commit the image of {target} to its \
+             StatefulSet, with the updateStrategy OnDelete, and delete no pod."
+        );
+        return Some((RefusalCode::TemplatePending, message));
+    }
+    if target.is(running) {
+        return None;
+    }
+
+    if let Some(set) = input.set_of(name.rack).ok().filter(|set| !set.on_delete) {
+        let message = format!(
+            "Kubernetes would give this pod the new release too early. Set the updateStrategy \
+             OnDelete, also in Git: kubectl patch -n {} statefulset/{} -p \
+             '{{\"spec\":{{\"updateStrategy\":{{\"type\":\"OnDelete\",\"rollingUpdate\":null}}}}}}'",
+            super::due::namespace(input),
+            set.name
+        );
+        return Some((RefusalCode::TemplatePending, message));
+    }
+
+    let owner = upgrade::other_owner(hosting.layout(name)?, running, target.release())?;
+    Some((RefusalCode::WouldNotStart, format!("With {target}, {owner}")))
+}
+
+fn unasked(input: &PlanInput<'_>, next: Target, running: Release) -> String {
+    let nodes: Vec<_> = input.observed.answers().map(|node| &node.facts).collect();
+    let undo = format!("commit the image of {running} again");
+    let cause = format!(
+        "The pod runs {running}, but its template has {next}, which starts only with a majority."
+    );
+
+    if crate::dialect::scylla::cluster::way::objection(next, &nodes).is_some() {
+        return format!("{cause} Delete no pod, and {undo}.");
+    }
+
+    let forward = format!(
+        "Delete no pod. To let the survivors rejoin with {next}, run `kubectl group0 recover --to \
+         {next}`, or set spec.recovery.toRelease"
+    );
+    if nodes.iter().all(|facts| jump::lacks(facts, next)) {
+        format!("{cause} {forward}. Or {undo}.")
+    } else {
+        format!("{cause} {forward}.")
+    }
+}
+
+/// Fails while a survivor lacks the leader's address, and only gossip can bring it.
+pub(super) fn await_address(name: &PodName, is_due: bool) -> Wait {
+    // A new pod would get the new release.
+    let remedy = if is_due { "check its network" } else { "restart it" };
+    running(format!("{name} must learn the leader's new address. If that lasts, {remedy}"))
+}
