@@ -32,7 +32,7 @@ def story(user: User, program: str, rebuilds: bool) -> None:
                 new = user.cluster.add(place, "r1")
                 new.settings = {"seeds": seeds} | dict.fromkeys(re.findall(r"(\w+): false", advice), False)
                 new.start(program)
-        assert process.wait() == 0 and len(asked) == 2 * rebuilds
+        assert process.wait() == (0 if rebuilds else 2) and len(asked) == 2 * rebuilds
     finally:
         process.terminate()
 
@@ -40,7 +40,7 @@ def story(user: User, program: str, rebuilds: bool) -> None:
         health = user.run("health")
         assert health.returncode == 1 and "TooFewNodes" in health.stdout, health.stdout
         assert "rows" not in first.try_cql("SELECT id FROM shop.rows", "QUORUM")
-    for statement in re.findall(r"ALTER KEYSPACE .*?;", screen.partition("The recovery is complete")[2]):
+    for statement in re.findall(r"ALTER KEYSPACE .*?;", screen.partition("Left to do")[2]):
         first.cql(statement)
     for node in filter(lambda it: it.runs(), user.cluster.nodes):
         assert node.cql("SELECT upgrade_state FROM system.topology LIMIT 1") == [["done"]]

@@ -32,12 +32,12 @@ def cure_in_maintenance_mode(user: User, node: Node, advice: str) -> None:
     starts = node.log().count("initialization completed")
     for line in settings:
         set_key(node, line)
-    node.run("systemctl restart --no-block scylla-server")
+    node.run("systemctl reset-failed; systemctl restart --no-block scylla-server")
     until("the maintenance mode", lambda: node.log().count("initialization completed") > starts)
-    user.shell(shlex.join(["cqlsh", str(socket), "-e", re.findall("UPDATE .*?;", advice)[0]]), node)
+    user.shell(shlex.join(["cqlsh", str(socket), "-e", re.findall("(?:UPDATE|DELETE) .*?;", advice)[0]]), node)
     for line in settings:
         remove_key(node, line)
-    node.run("systemctl restart scylla-server")
+    node.run("systemctl restart --no-block scylla-server")
 
 
 def story(user: User, program: str, kills_leader: bool = False, fails_to_start: bool = False) -> None:

@@ -18,6 +18,10 @@ from user import User
 PATIENCE = 7200
 
 
+def release_of(program: str) -> str:
+    return subprocess.check_output([program, "--version"], text=True).partition("-")[0]
+
+
 class Agent(ThreadingHTTPServer):
     def __init__(self, user: User, loss: Loss) -> None:
         super().__init__((f"{user.cluster.net}.250", 0), Request)
@@ -26,14 +30,17 @@ class Agent(ThreadingHTTPServer):
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def options(self) -> list[str]:
-        url = f"http://{self.user.cluster.net}.250:{self.server_port}/?NODE=$NODE&HOST_ID=$HOST_ID&SEEDS=$SEEDS"
+        url = f"http://{self.user.cluster.net}.250:{self.server_port}/?NODE=$NODE&HOST_ID=$HOST_ID&SEEDS=$SEEDS&RELEASE=$RELEASE&IGNORE=$IGNORE"
         return ["--replace", f'curl -fsS --noproxy "*" "{url}"']
 
     def replace(self, given: dict[str, str]) -> None:
         with self.lock:
             successor = next(it for it in self.user.cluster.nodes if it.address == given["NODE"]).successor()
             successor.settings = {"replace_node_first_boot": given["HOST_ID"]} | ({"seeds": given["SEEDS"]} if "SEEDS" in given else {})
-            successor.spawn(self.loss.program)
+            if "IGNORE" in given:
+                successor.settings["ignore_dead_nodes_for_replace"] = given["IGNORE"]
+            new = self.user.programs.new
+            successor.spawn(new if new and given.get("RELEASE") == release_of(new) else self.loss.program)
             successor.has_served = True
             self.replaced.append(given["HOST_ID"])
 
@@ -165,7 +172,7 @@ def on_gossip(user: User) -> None:
     loss = lose(user, old, [], cluster.nodes[2:])
     started, journal = starts(loss), str(cluster.folder / "journal.json")
     result = user.run("recover", "--lost", ",".join(loss.lost), "--journal", journal, "--yes")
-    assert result.returncode == 0, result.stdout + result.stderr
+    assert result.returncode == 2 and "QUORUM fail in shop" in " ".join(result.stdout.split()), result.stdout + result.stderr
     user.say(f"recovered with {starts(loss) - started} restarts")
     first.cql("ALTER KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 2}")
     cluster.allow_the_move(old)

@@ -42,8 +42,8 @@ class Database:
     def __init__(self, namespace, image, program):
         self.namespace, self.image = namespace, image
         self.plugin = [program, "kubectl", "-n", namespace]
-        self.set = "db" if namespace.endswith(("plain", "seeded", "old", "usual", "lasting", "foreign")) else "db-dc-a"
-        self.pods = [f"{self.set}-{ordinal}" for ordinal in range(5 if namespace.endswith("five") else 3)]
+        self.set = "db" if namespace.endswith(("plain", "seeded", "old", "usual", "lasting", "foreign", "jump", "jump5")) else "db-dc-a"
+        self.pods = [f"{self.set}-{ordinal}" for ordinal in range(5 if namespace.endswith(("five", "jump5")) else 3)]
         self.racks = "abc" if namespace.endswith("racks") else "a"
         if len(self.racks) > 1:
             self.pods = [f"db-dc-{rack}-0" for rack in self.racks]
@@ -132,7 +132,7 @@ class Database:
 
     @contextlib.contextmanager
     def client(self, pod=None, limit=120):
-        if self.namespace.endswith(("usual", "foreign")):
+        if self.namespace.endswith(("usual", "foreign", "jump", "jump5")):
             # No port-forward reaches the pod's IP. This route is in the network namespace of kind's engine.
             status = self.get(f"pod/{pod or self.pods[2]}")["status"]
             run("ip", "route", "replace", status["podIP"], "via", status["hostIP"])
@@ -150,13 +150,13 @@ class Database:
             finally:
                 forward.kill()
 
-    def fill(self):
+    def fill(self, has_tablets=False):
         """Writes rows at ALL, and remembers their tokens."""
         self.tokens = {}
         with self.client() as client:
             release = [int(it) for it in client.cql("SELECT version FROM system.versions")[0][0].split(".")[:2]]
-            # Earlier releases cannot recover tablets.
-            usual = TABLETS if release >= [2025, 2] else "'enabled': false"
+            # Earlier releases recover tablets only by a jump.
+            usual = TABLETS if has_tablets or release >= [2025, 2] else "'enabled': false"
             for name, copies, tablets in ("shop", 3, usual), ("single", 1, usual), ("ring", 2, "'enabled': false"):
                 client.cql(f"CREATE KEYSPACE IF NOT EXISTS {name} WITH replication = {{'class': 'NetworkTopologyStrategy', '{self.dc}': {copies}}} "
                            + ("" if release < [6] else f"AND tablets = {{{tablets}}}"))

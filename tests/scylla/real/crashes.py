@@ -1,0 +1,71 @@
+"""A survivor is killed after each write of the start in which it gets the new release, and joins the new group 0."""
+import json
+import threading
+import time
+
+from cluster import until
+from interrupted import HELD, remove_key, set_key
+from jump import TABLES, Recovery, found
+from loss import lose
+
+INJECTIONS = "error_injections_at_startup:"
+FOUND = "found group 0 with group id"
+# The injection that holds the start after a write, and the last line that it logs before.
+HOLDS = {
+    "discovered": ("stop_after_sending_join_node_request", FOUND),
+    "bootstrapped": ("stop_after_bootstrapping_initial_raft_configuration", FOUND),
+    "started": ("join_group0_pause_before_config_check", FOUND),
+    "joined": ("stop_after_joining_group0", "successfully joined group 0"),
+    "synchronizing": ("sleep_in_synchronize", HELD),
+}
+POINTS = [f"{role}-{point}" for role in ("leader", "follower") for point in ["forgotten", *HOLDS]] + ["follower-log"]
+
+
+def kill_at(node, point, seconds=3):
+    sign = HOLDS[point][1]
+    count = node.log().count(sign)
+    until(point, lambda: node.log().count(sign) > count)
+    time.sleep(seconds)
+    remove_key(node, INJECTIONS)
+    node.run("systemctl kill -s KILL scylla-server || true")
+
+
+def kill_with_log(node):
+    """The follower has entries of the new group, but not its id. No injection holds that moment, so the id is deleted."""
+    until("the join", lambda: len(node.cql("SELECT DISTINCT group_id FROM system.raft")) == 2)
+    node.cql("DELETE value FROM system.scylla_local WHERE key = 'raft_group0_id'")
+    node.run("systemctl kill -s KILL scylla-server")
+
+
+def story(user, point):
+    role, moment = point.split("-")
+    nodes = found(user, 4)
+    recovery = Recovery(user, lose(user, user.programs.old, TABLES, nodes[2:]))
+    recovery.choose_release()
+
+    plan = user.run("recover", *recovery.options, "--dry-run", "-o", "json").stdout
+    is_leader = {it: it.host_id() in " ".join(plan.split()).partition("The leader is host")[2][:40] for it in recovery.loss.survivors}
+    [victim] = [it for it, leads in is_leader.items() if leads == (role == "leader")]
+    if moment in HOLDS:
+        set_key(victim, f"{INJECTIONS} [{HOLDS[moment][0]}]")
+        threading.Thread(target=kill_at, args=(victim, moment), daemon=True).start()
+
+    kills = []
+
+    def act(event):
+        text = json.dumps(event)
+        if kills or victim.address not in text:
+            return
+        if moment == "forgotten" and "forget group 0" in text:
+            until("the deletion", lambda: not any(it for it, in victim.cql("SELECT value FROM system.scylla_local WHERE key = 'raft_group0_id'")))
+            victim.run("systemctl kill -s KILL scylla-server")
+            kills.append(text)
+        elif moment == "log" and "and keep its data" in text:
+            recovery.process.terminate()
+            kill_with_log(victim)
+            kills.append(text)
+
+    recovery.finish(act)
+    assert "KILL" in victim.whole_log() or "injection" in victim.whole_log()
+    user.say(f"{point}: {recovery.runs} runs of `recover`")
+    recovery.verify()
