@@ -41,12 +41,13 @@ struct Audit<'a, N> {
 
 impl<N: NodeFacts> Audit<'_, N> {
     fn no_action_while_paused(&self) -> Option<String> {
-        let only_recovers = self.spec.recovery.despite_dry_run
-            && self
-                .plan
-                .actions
-                .iter()
-                .all(|it| matches!(it, Action::RecoverDatabase { .. } | Action::Own { .. }));
+        let recovers = |action: &Action| match action {
+            Action::RecoverDatabase { .. } | Action::Own { .. } => true,
+            Action::Maintain { task, .. } => task.is_of_recovery(),
+            _ => false,
+        };
+        let only_recovers =
+            self.spec.recovery.despite_dry_run && self.plan.actions.iter().all(recovers);
         let is_stopped = self.spec.paused || (self.spec.dry_run && !only_recovers);
         (is_stopped && !self.plan.actions.is_empty())
             .then(|| "to act although spec.paused or spec.dryRun is set".into())

@@ -94,7 +94,8 @@ spec:
         variables.spec.?recovery.?{{ $field }}.orValue(false) && !variables.old.?recovery.?{{ $field }}.orValue(false)
         ? 'recovery.{{ $field }}' : '',
         {{- end }}
-        !(variables.spec.?recovery.?toRelease.orValue('') in ['', variables.old.?recovery.?toRelease.orValue('')])
+        variables.spec.?recovery.?toRelease.hasValue() &&
+        variables.spec.?recovery.?toRelease != variables.old.?recovery.?toRelease
         ? 'recovery.toRelease' : '',
         variables.spec.?recovery.?replaceLostNodes.orValue(true) && !variables.old.?recovery.?replaceLostNodes.orValue(true)
         ? 'recovery.replaceLostNodes' : ''

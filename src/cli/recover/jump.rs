@@ -61,6 +61,10 @@ pub(in crate::cli) fn lacks_consent(
     arguments: &RecoverArguments,
     begun: Option<&Group0Upgrade>,
 ) -> bool {
-    let has_begun = begun.is_some_and(|object| object.spec.recovery.to_release.is_some());
-    arguments.to.is_some() && !has_begun && !arguments.accepts(UNDOCUMENTED)
+    let journal = begun.and_then(|object| object.status.as_ref()?.journal.as_ref());
+    let is_approved = journal.and_then(|it| it.active_database_recovery()?.jump()).is_some();
+    let is_wanted =
+        arguments.to.is_some() || begun.is_some_and(|it| it.spec.recovery.to_release.is_some());
+
+    is_wanted && !is_approved && !arguments.accepts(UNDOCUMENTED)
 }

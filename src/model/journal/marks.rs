@@ -20,6 +20,16 @@ impl Preparation {
     }
 }
 
+impl MaintenanceTask {
+    /// Whether only a recovery has this task.
+    pub(crate) fn is_of_recovery(&self) -> bool {
+        match self {
+            Self::Prepare(work) => work.is_of_recovery(),
+            other => matches!(other, Self::ReadKeyspaces | Self::MovePeer { .. }),
+        }
+    }
+}
+
 impl DatabaseRecovery {
     /// Returns the release with which the survivors rejoin, unless each keeps its own.
     pub(crate) fn jump(&self) -> Option<Target> {

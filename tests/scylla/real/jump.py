@@ -209,7 +209,7 @@ def halfway(user):
         recovery.choose_release()
     recovery.finish()
 
-    code, events = upgrade.run(user, "--resume", "--install", upgrade.installing(user.programs.new))
+    code, events = upgrade.run(user, "--resume")
     assert code == 0, events
     recovery.verify()
     assert second.runs()

@@ -50,7 +50,7 @@ impl Access {
         Err(Failure::Refused(format!(
             "Reads at QUORUM fail in {}. `health` says what the cluster lacks. The first error \
              is: {example}",
-            listed(&Vec::from_iter(errors.keys()))
+            listed(&errors.keys().collect::<Vec<_>>())
         )))
     }
 }

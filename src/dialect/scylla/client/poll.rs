@@ -28,7 +28,7 @@ use crate::{
     },
     model::{
         crd::{Dialect, Group0Upgrade, MAX_NODES, Phase},
-        journal::Journal,
+        journal::{DatabaseTask, Journal},
         observe::NodeFacts as _,
     },
 };
@@ -105,8 +105,8 @@ impl Focus {
         let active = journal.and_then(|journal| journal.active_database_recovery());
         let lost: Vec<_> = object.spec.recovery.declared_dead().collect();
         let leader = active.and_then(|it| it.led.as_ref()).map(|led| led.leader);
-        let last = active.and_then(|it| it.last.as_ref());
-        self.moves_data.store(last.is_some_and(|it| it.task.moves_data()), Ordering::Relaxed);
+        let task = active.and_then(|it| Some(&it.last.as_ref()?.task));
+        self.moves_data.store(task.is_some_and(DatabaseTask::moves_data), Ordering::Relaxed);
         let rank = |node: &&ScyllaNode| {
             (
                 leader == Some(node.host()),

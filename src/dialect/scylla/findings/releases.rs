@@ -104,7 +104,7 @@ impl Cluster<'_> {
             return None;
         }
 
-        let way = Way::of(&Vec::from_iter(self.facts()), has_tablets);
+        let way = Way::of(&self.facts().collect::<Vec<_>>(), has_tablets);
         let message = format!(
             "Tables use tablets, and a release before 2025.2 cannot recover group 0 then. After \
              the loss of the majority, the data returns {way}."

@@ -287,7 +287,7 @@ fn one_lost_pod_is_replaced_while_every_member_answers() {
 
 #[test]
 fn plan_and_ending_say_that_quorum_fails_without_new_nodes() {
-    let before = text::brief(&plan(&situation("r0-majority-lost")).unwrap());
+    let before = text::brief(&plan(&situation("r0-majority-lost")).unwrap(), false);
     let over = RecoveryInput { lost: LOST.into(), ..situation("r5-recovered") };
     for text in
         [before, remaining(&over, None, &Completion::default()).0].map(|lines| lines.join("\n"))

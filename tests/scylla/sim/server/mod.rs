@@ -48,6 +48,8 @@ pub enum Family {
     V6_2,
     /// From here on, `system.cluster_status` can abort a node.
     V2025,
+    /// From here on, `recovery_leader` exists. No host can be excluded yet.
+    V2025_4,
     /// The state of view building must move, too, and does so only after the topology.
     V2026_1,
     /// The topology is always on Raft.
@@ -62,6 +64,7 @@ impl Family {
             Self::V6_1,
             Self::V6_2,
             Self::V2025,
+            Self::V2025_4,
             Self::V2026_1,
             Self::V2026_2,
         ];
@@ -75,6 +78,7 @@ impl Family {
             Self::V6_1 => "6.1.5",
             Self::V6_2 => "6.2.3",
             Self::V2025 => "2025.1.14",
+            Self::V2025_4 => "2025.4.10",
             Self::V2026_1 => "2026.1.11",
             Self::V2026_2 => "2026.2.5",
         }
@@ -315,7 +319,7 @@ impl Cluster {
         } else {
             self.synchronizing.remove(&of);
         }
-        let knows_leader = host.machine.release.unwrap_or(self.family) >= Family::V2026_1;
+        let knows_leader = host.machine.release.unwrap_or(self.family) >= Family::V2025_4;
         host.key = host.key_in_file.filter(|_| knows_leader);
         host.log.applied_at = now + takes;
         host.former = (host.process, ended);

@@ -79,6 +79,18 @@ pub(super) fn may_install(input: &PlanInput<'_>, node: &PodName) -> Result<(), W
     Err(Wait::on([Blocker::RecoveryRefused { code: RefusalCode::WouldNotStart, nodes, why }]))
 }
 
+/// Whether the pod's successor gets a later patch level. A node in recovery mode starts that without
+/// a majority.
+pub(super) fn gets_patch(input: &PlanInput<'_>, name: &PodName) -> bool {
+    let home = input.observed.reach.hosting.homes.get(name).filter(|home| home.image.changes);
+    let next = home.and_then(|home| home.image.next_target());
+    let running = input.node(name).and_then(|node| node.facts.version.parse::<Release>().ok());
+
+    next.zip(running).is_some_and(|(next, running)| {
+        next.series == running.series() && next.patch.is_some() && next.release() > running
+    })
+}
+
 /// Says why the template of a survivor's pod does not fit. Without a jump, that is a new release.
 pub(super) fn of_pod(
     input: &PlanInput<'_>,

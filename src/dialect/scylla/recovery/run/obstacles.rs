@@ -50,8 +50,11 @@ pub(super) fn of(
         unknown.extend((answers(name) && !is_settled).then(|| name.name.clone()));
 
         // The consent to a jump covers the whole template, which may need another user.
-        let of_image = jump::of_pod(input, target, name).filter(|_| answers(name) && is_settled);
+        let gets_patch = !is_led && jump::gets_patch(input, name);
+        let of_image = jump::of_pod(input, target, name)
+            .filter(|_| answers(name) && is_settled && !gets_patch);
         let is_excused = of_image.is_some()
+            || gets_patch
             || jump::is_due(input, target, name)
             || homes.get(name).is_some_and(|it| it.differs_only_in_seeds);
         if let Some((code, message)) = of_image {

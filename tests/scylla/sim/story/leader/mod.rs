@@ -124,6 +124,8 @@ pub struct Leader {
     is_first_poll: bool,
     /// The release of the template, if the story is about that.
     template: Option<Family>,
+    /// The value of `ignore_dead_nodes_for_replace` in the shared file.
+    ignored: Option<String>,
 }
 
 fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
@@ -151,6 +153,7 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
             has_stale_peers: false,
             is_first_poll: false,
             template: None,
+            ignored: None,
             is_managed: seed % 3 == 2,
         },
         cluster,
@@ -271,7 +274,7 @@ impl Story for Leader {
             let claims = vec![tasks::claim(of, host.id)];
             let home = builders::home()
                 .claims(claims)
-                .inspection(inspection(&world.cluster.settings))
+                .inspection(inspection(&world.file()))
                 .traces(HostId(host.id), host.address().parse().unwrap())
                 .creation((world.story.deleted == Some(of)).then(|| "kubectl create".to_owned()))
                 .fence(world.story.fence.clone().filter(|_| world.is_lost(of)))
@@ -401,6 +404,18 @@ impl World<Leader> {
 #[test]
 fn lost_majorities_become_whole_clusters_without_harm() {
     assert_harmless::<Leader>(12);
+}
+
+#[test]
+fn on_2025_4_each_replacement_names_the_other_lost_hosts() {
+    for seed in 0..8 {
+        let mut world = new_world(seed, None);
+        world.cluster.family = Family::V2025_4;
+        world.follow_recovery(|cluster| !cluster.harm.is_empty());
+
+        assert_eq!(world.cluster.harm, [""; 0], "seed {seed}");
+        assert!(world.has_ended() && world.file().is_empty(), "seed {seed}");
+    }
 }
 
 #[test]

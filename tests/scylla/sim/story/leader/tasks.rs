@@ -11,9 +11,29 @@ use group0_operator::model::{
     journal::{DatabaseTask, Exposure, Write},
     observe::Claim,
 };
+use std::collections::BTreeMap;
 use uuid::Uuid;
 
+const IGNORE_KEY: &str = "ignore_dead_nodes_for_replace";
+
 impl World<Leader> {
+    /// Returns the keys of the shared `scylla.yaml`.
+    pub(super) fn file(&self) -> BTreeMap<String, String> {
+        let settings = self.cluster.settings.iter().map(|(key, id)| (key.clone(), id.to_string()));
+        settings.chain(self.story.ignored.clone().map(|hosts| (IGNORE_KEY.into(), hosts))).collect()
+    }
+
+    /// A replacement marks the hosts that it ignores as permanently down. Each must be a member.
+    fn ignore_lost_hosts(&mut self) {
+        for host in self.story.ignored.iter().flat_map(|hosts| hosts.split(',')) {
+            let host = host.parse().unwrap();
+            if self.cluster.removed.contains(&host) {
+                self.cluster.harm.push(format!("the ignored host {host} is no member"));
+            }
+            self.cluster.excluded.insert(host);
+        }
+    }
+
     /// Records harm if the operator should not have begun this task.
     pub(super) fn judge_task(&mut self, task: &DatabaseTask) {
         let tables = self.api.recovery().and_then(|it| it.loss.as_ref()).into_iter().flatten();
@@ -62,6 +82,9 @@ impl World<Leader> {
     pub(super) fn carry_out(&mut self, of: usize, task: &DatabaseTask) -> Result<(), Failure> {
         let (node, takes) = (self.cluster.hosts[of].clone(), self.start_takes());
         match task {
+            DatabaseTask::Configure { key, value } if key == IGNORE_KEY => {
+                self.story.ignored.clone_from(value)
+            }
             DatabaseTask::Configure { key, value: None } => drop(self.cluster.settings.remove(key)),
             DatabaseTask::Configure { key, value: Some(value) } => {
                 self.cluster.settings.insert(key.clone(), value.parse().unwrap());
@@ -82,6 +105,7 @@ impl World<Leader> {
                     self.cluster.hosts.iter().filter(|it| it.has_pod && self.lost.contains(&it.id));
                 self.arm([(Trap::OtherLost, lost.count() > 1)]);
                 self.api.delete_pod(of);
+                self.ignore_lost_hosts();
                 self.cluster.empty_disk(of, takes, self.now);
                 self.cluster.hosts[of].machine.release = self.story.template;
             }

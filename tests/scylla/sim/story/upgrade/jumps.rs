@@ -120,13 +120,21 @@ fn an_install_without_effect_ends_the_run() {
 
 #[test]
 fn survivors_of_two_releases_keep_them_until_the_upgrade_goes_on() {
-    let (mut world, line) = lost(Family::V2026_1, Family::V2026_2);
-    let (code, events) = world.run(&format!("{line} --yes"));
+    let mut world = cluster(5);
+    expect(&mut world, &format!("{INSTALL} --stop-after 1"), 0, "as you have asked");
+    let of_upgrade = world.story.journal.take();
+    for of in [0, 2, 3] {
+        world.lose(of, world.now);
+    }
+    world.pass(60 * SECOND);
+
+    let (code, events) = world.run(&format!("recover --yes --lost {}", hosts(&world)));
     assert_eq!(code, Some(0), "{events}");
     assert!(events.contains("with nodes of 2026.1.11") && events.contains("upgrade --resume"));
 
-    world.elsewhere().pass(30 * SECOND);
-    world.complete(INSTALL, |host| host.machine.release == Some(Family::V2026_2));
+    world.story.journal = of_upgrade;
+    world.pass(30 * SECOND);
+    world.complete("upgrade --resume --yes", |host| host.machine.release == Some(Family::V2026_2));
     assert_eq!(world.cluster.harm, [""; 0]);
 }
 
