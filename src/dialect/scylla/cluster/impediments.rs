@@ -30,11 +30,6 @@ pub(crate) fn needs_leader<'a>(mut nodes: impl Iterator<Item = &'a Facts>) -> bo
     nodes.all(|facts| facts.has(Behavior::RecoveryLeader) && facts.topology == Migration::Raft)
 }
 
-/// Whether a recovery with a leader is only printed for this node's release.
-pub(crate) fn is_left_to_person(facts: &Facts) -> bool {
-    facts.version.parse().is_ok_and(super::way::has_defects)
-}
-
 /// Returns each impediment with the pods that have it.
 pub(crate) fn of(
     pods: &BTreeMap<String, PodFacts>,

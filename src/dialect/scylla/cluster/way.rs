@@ -6,7 +6,6 @@
 
 use super::{
     facts::{Facts, Migration},
-    impediments::is_left_to_person,
     jump::Target,
     release::{Behavior, Release},
 };
@@ -104,6 +103,11 @@ pub(crate) fn objection(target: Target, nodes: &[&Facts]) -> Option<String> {
     }
 
     None
+}
+
+/// Whether a recovery with a leader is only printed for this node's release.
+pub(crate) fn is_left_to_person(facts: &Facts) -> bool {
+    facts.version.parse().is_ok_and(has_defects)
 }
 
 /// Whether this release has `recovery_leader` without its fixes. A survivor may then pull a schema

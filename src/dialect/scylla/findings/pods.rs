@@ -15,6 +15,7 @@ use crate::{
         pod::{NextFile, PodFacts},
         release::Release,
         shortfall::USUAL_COPIES,
+        way::is_left_to_person,
     },
     model::{
         finding::Code,
@@ -59,7 +60,7 @@ impl Cluster<'_> {
             findings.push(finding.remedy(impediment.remedy()));
         }
 
-        if needs_leader && self.facts().any(impediments::is_left_to_person) {
+        if needs_leader && self.facts().any(is_left_to_person) {
             let message = "On this patch level, ScyllaDB's recovery has known defects. It is carried \
                            out only with a newer release.";
             let finding = ExplainedFinding::new(Code::RecoveryObstacle, message);

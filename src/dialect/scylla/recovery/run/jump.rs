@@ -1,6 +1,5 @@
 //! Carries out the steps of a jump, and refuses pods that would not start with its release.
 
-use super::task::running;
 use crate::{
     dialect::scylla::{
         cluster::{jump::Target, release::Release},
@@ -166,5 +165,7 @@ fn unasked(input: &PlanInput<'_>, next: Target, running: Release) -> String {
 pub(super) fn await_address(name: &PodName, is_due: bool) -> Wait {
     // A new pod would get the new release.
     let remedy = if is_due { "check its network" } else { "restart it" };
-    running(format!("{name} must learn the leader's new address. If that lasts, {remedy}"))
+    let step = format!("{name} must learn the leader's new address. If that lasts, {remedy}");
+
+    Wait::on([Blocker::RecoveryStepRunning { step }])
 }

@@ -26,8 +26,8 @@ use super::{
 use crate::{
     dialect::scylla::{
         cluster::{
-            facts::Migration, impediments, jump::Target, release::Behavior, states::Work,
-            survey::Survey,
+            facts::Migration, jump::Target, release::Behavior, states::Work, survey::Survey,
+            way::is_left_to_person,
         },
         node::{PlanInput, without_strangers},
         observation::{self, addresses, answers},
@@ -510,7 +510,7 @@ fn only_by_hand(
 ) -> Option<&'static str> {
     plan.led.as_ref()?;
     let answers = || situation.nodes.iter().flat_map(|node| &node.answer);
-    if target.is_none() && answers().any(impediments::is_left_to_person) {
+    if target.is_none() && answers().any(is_left_to_person) {
         return Some(OLDER_RELEASE);
     } else if answers().any(|facts| facts.has(Behavior::Untested))
         && !input.spec.recovery.allow_newer_release
