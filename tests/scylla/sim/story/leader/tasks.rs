@@ -83,7 +83,7 @@ impl World<Leader> {
         let (node, takes) = (self.cluster.hosts[of].clone(), self.start_takes());
         match task {
             DatabaseTask::Configure { key, value } if key == IGNORE_KEY => {
-                self.story.ignored.clone_from(value)
+                self.story.ignored.clone_from(value);
             }
             DatabaseTask::Configure { key, value: None } => drop(self.cluster.settings.remove(key)),
             DatabaseTask::Configure { key, value: Some(value) } => {
