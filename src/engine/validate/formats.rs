@@ -1,7 +1,7 @@
 //! Checks values in the user's file against the patterns and formats of the CRD, and describes each
 //! pattern in words. A test fails if the CRD has a pattern that this module does not check.
 
-use crate::model::crd::{CONSENT, DURATION, HOST_ID, HOUR, OBJECT_NAME};
+use crate::model::crd::{CONSENT, DURATION, HOST_ID, HOUR, OBJECT_NAME, RELEASE};
 use k8s_openapi::jiff::Timestamp;
 use kube::core::Duration;
 
@@ -15,6 +15,7 @@ pub(super) fn wanted(
         (Some(DURATION), _) => (is_duration(text), "a duration like 90s, 5m or 1h30m"),
         (Some(CONSENT), _) => (is_consent(text), "RISK@RUN, as a halt has printed it"),
         (Some(HOUR), _) => (is_hour(text), "a time of the day like 22:00"),
+        (Some(RELEASE), _) => (is_release(text), "a release like \"2026.1\" or \"2026.1.11\""),
         (Some(HOST_ID), _) => {
             (uuid::Uuid::try_parse(text).is_ok() && text.len() == 36, "a host id (a UUID)")
         }
@@ -51,6 +52,13 @@ fn is_hour(text: &str) -> bool {
     text.split_once(':').is_some_and(|(hour, minute)| number(hour, 24) && number(minute, 60))
 }
 
+fn is_release(text: &str) -> bool {
+    let is_number =
+        |part: &str| (1..=4).contains(&part.len()) && part.chars().all(|c| c.is_ascii_digit());
+
+    (2..=3).contains(&text.split('.').count()) && text.split('.').all(is_number)
+}
+
 /// Whether the API server accepts this as the name of an object: a DNS subdomain.
 pub(super) fn is_object_name(text: &str) -> bool {
     let inner = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-' || c == '.';
@@ -69,7 +77,8 @@ mod tests {
         for line in yaml.lines().filter_map(|line| line.trim().strip_prefix("pattern: ")) {
             let pattern = line.trim_matches(['"', '\'']).replace("\\\\", "\\");
             assert!(
-                [CONSENT, DURATION, HOUR, HOST_ID, OBJECT_NAME].contains(&pattern.as_str()),
+                [CONSENT, DURATION, HOUR, HOST_ID, OBJECT_NAME, RELEASE]
+                    .contains(&pattern.as_str()),
                 "{pattern}"
             );
         }
@@ -83,6 +92,14 @@ mod tests {
         let rule = format!("self in ['{}']", names.join("', '"));
         let yaml = crd::yaml().unwrap().split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(yaml.contains(&message) && yaml.contains(&rule), "{message}; {rule}");
+    }
+
+    #[test]
+    fn releases_follow_the_crd_pattern() {
+        let good = ["2026.1", "2026.1.11"];
+        let bad = ["", "2026", "2026.", "v2026.1", "2026.1.11.2", "20260.1"];
+        assert!(good.iter().all(|text| is_release(text)));
+        assert!(!bad.iter().any(|text| is_release(text)));
     }
 
     #[test]

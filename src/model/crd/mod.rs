@@ -22,6 +22,7 @@ pub use protection::Protection;
 pub(crate) use rollout::CONSENT;
 pub use rollout::RolloutSpec;
 pub use spec::{Group0Upgrade, Group0UpgradeSpec};
+pub(crate) use spec_parts::RELEASE;
 pub use spec_parts::{
     Backup, ClusterRef, ConfirmedDead, DURATION, Deadlines, Dialect, GuardOverride, HOST_ID, HOUR,
     Mode, OBJECT_NAME, Pacing, Recovery, RecoveryMode, RollSpec, ScyllaAccess, Weekday, Window,

@@ -12,6 +12,7 @@ use std::time;
 pub const DURATION: &str = r"^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$";
 /// The pattern of a time of the day.
 pub const HOUR: &str = "^([01][0-9]|2[0-3]):[0-5][0-9]$";
+pub(crate) const RELEASE: &str = r"^[0-9]{1,4}\.[0-9]{1,4}(\.[0-9]{1,4})?$";
 /// The pattern of a host id.
 pub const HOST_ID: &str = "^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$";
 /// The pattern of the name of an object: a DNS subdomain.
@@ -372,7 +373,7 @@ pub struct Recovery {
     /// For ScyllaDB clusters only: the release with which the survivors rejoin, such as 2026.1. The pod
     /// template must have its image. ScyllaDB does not document this way, and this field is your consent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(regex(pattern = r"^[0-9]{1,4}\.[0-9]{1,4}(\.[0-9]{1,4})?$"), length(max = 14))]
+    #[schemars(regex(pattern = RELEASE), length(max = 14))]
     pub to_release: Option<String>,
 }
 
