@@ -30,7 +30,7 @@ const REFUSED: i32 = 3;
 #[derive(Debug)]
 pub struct Said {
     pub code: i32,
-    out: String,
+    pub out: String,
     err: String,
 }
 

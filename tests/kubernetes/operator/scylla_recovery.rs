@@ -141,11 +141,14 @@ async fn one_command_recovers_a_cluster_that_had_no_object() {
     assert_eq!(unconfirmed.code, 3, "{unconfirmed:?}");
     let recovery = scene.api::<Group0Upgrade>().get(SET).await.unwrap().spec.recovery;
     assert!(recovery.confirm_dead.is_empty() && !recovery.carry_out, "{recovery:?}");
-    let said = person.does("recover --yes --lost db-1,db-2");
-    assert!(said.contains("The recovery is complete"), "{said}");
+
+    let said = person.group0("recover --yes --lost db-1,db-2");
     // `group0-node` refuses each repair.
     let is_real = std::env::var_os("GROUP0_SCYLLA_PROGRAM").is_some();
-    assert_eq!(said.contains("The data is NOT repaired"), !is_real, "{said}");
+    let (code, result) = if is_real { (0, "recovery is complete") } else { (1, "NOT complete") };
+    assert!(said.code == code && said.out.contains(result), "{said:?}");
+    assert_eq!(said.out.contains("The data is NOT repaired"), !is_real, "{said:?}");
+
     let keyspace = "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', \
          'replication_factor': 1}";
     execute(&scene, 0, keyspace).await;

@@ -8,7 +8,7 @@ use group0_operator::{
     model::{
         blocker::Blocker,
         crd::{ConfirmedDead, Group0UpgradeSpec, Phase},
-        journal::{Action, DatabaseRecovery, DatabaseTask, Journal, Write},
+        journal::{Action, DatabaseRecovery, DatabaseTask, Journal, MaintenanceTask, Write},
         observe::{GroupId, HostId, Part, PodName},
         plan::Plan,
     },
@@ -89,6 +89,13 @@ fn begun() -> (Group0UpgradeSpec, Journal) {
     (spec, Journal { database_recovery: Some(recovery), ..journal() })
 }
 
+/// Returns them after the last step, which reads the keyspaces.
+fn after_the_reading() -> (Group0UpgradeSpec, Journal) {
+    let (spec, mut journal) = begun();
+    journal.database_recovery.as_mut().unwrap().done.insert("read keyspaces".into());
+    (spec, journal)
+}
+
 /// Returns the plan for this state after that approval.
 fn approved(state: &str) -> Plan {
     let ((spec, journal), observed) = (begun(), lost(state));
@@ -111,7 +118,12 @@ fn the_next_task_follows_from_what_the_survivors_report() {
     assert!(matches!(task("r1-recovery-set"), DatabaseTask::RestartPod { .. }));
     assert!(matches!(task("r2-recovery-mode"), DatabaseTask::RemoveHost { .. }));
     is_write("r4-cleared", Write::LeaveRecovery);
-    let over = approved("r5-recovered");
+
+    let last = approved("r5-recovered").actions;
+    assert!(matches!(last[..], [Action::Maintain { task: MaintenanceTask::ReadKeyspaces, .. }]));
+
+    let (spec, journal) = after_the_reading();
+    let over = plan(&spec, &lost("r5-recovered"), &journal, now());
     assert!(over.journal.database_recovery.unwrap().ended_at.is_some() && over.actions.is_empty());
 }
 
@@ -164,8 +176,12 @@ fn a_user_sees_each_step_of_the_recovery() {
     let states =
         ["r0-majority-lost", "r1-recovery-set", "r2-recovery-mode", "r4-cleared", "r5-recovered"];
     let during = states.map(|state| (state, screen::after(0, &approved, &lost(state), &begun)));
-    let all =
-        before.iter().chain(&during).flat_map(|(name, text)| ["=== ", name, "\n", text, "\n"]);
+    let ended = [("ended", screen::after(0, &approved, &lost(states[4]), &after_the_reading().1))];
+    let all = before
+        .iter()
+        .chain(&during)
+        .chain(&ended)
+        .flat_map(|(name, text)| ["=== ", name, "\n", text, "\n"]);
     expect_test::expect_file!["scylla_recovery.txt"].assert_eq(&all.collect::<String>());
 }
 
@@ -238,7 +254,7 @@ fn the_nil_id_is_no_member_and_leaves_a_stored_journal() {
 
 #[test]
 fn a_removed_host_is_not_said_to_answer() {
-    let (spec, mut journal) = begun();
+    let (spec, mut journal) = after_the_reading();
     journal.nodes.entry(pod(0)).or_default().host = Some(HostId(LOST[0].parse().unwrap()));
     let text = screen::after(180, &spec, &recovered_in_the_last_pod(false), &journal);
     assert!(text.contains("step Done") && !text.contains("confirm-alive"), "{text}");
