@@ -11,7 +11,7 @@ use crate::{
         facts::Facts,
         jump::Target,
         release::{Behavior, Release},
-        way,
+        way::{self, Way},
     },
     model::{finding::RefusalCode, journal::DatabaseRecovery, outline::item, text::listed},
 };
@@ -37,6 +37,15 @@ pub(crate) fn target(situation: &RecoveryInput, wanted: Option<Target>) -> Optio
     }
 
     wanted.filter(|target| survivors.iter().any(|node| lacks(node.facts, *target)))
+}
+
+/// Whether only a jump recovers these survivors in place.
+pub(super) fn is_needed(situation: &RecoveryInput) -> bool {
+    let survivors = survivors::of(situation);
+    let nodes: Vec<_> = survivors.iter().map(|node| node.facts).collect();
+    let has_tablets = survivors.iter().any(|node| node.details.has_tablets);
+
+    matches!(Way::of(&nodes, has_tablets), Way::Jump(_))
 }
 
 /// Says how a person asks for a jump.

@@ -2,7 +2,7 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::{jump::Target, release::Release},
+        cluster::{jump::Target, release::Release, way},
         node::PlanInput,
         procedure::{request::Request, runner::Wait},
         recovery::{jump, leader::jump::DESCRIBE},
@@ -146,7 +146,7 @@ fn unasked(input: &PlanInput<'_>, next: Target, running: Release) -> String {
         "The pod runs {running}, but its template has {next}, which starts only with a majority."
     );
 
-    if crate::dialect::scylla::cluster::way::objection(next, &nodes).is_some() {
+    if way::objection(next, &nodes).is_some() {
         return format!("{cause} Delete no pod, and {undo}.");
     }
 

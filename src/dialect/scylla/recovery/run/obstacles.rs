@@ -10,7 +10,7 @@ use crate::{
         node::PlanInput,
         observation::answers,
         recovery::{
-            RecoveryInput,
+            self, RecoveryInput,
             refusal::{self, Refusal, RestartedPod},
         },
     },
@@ -38,8 +38,11 @@ pub(super) fn of(
         let node = view.and_then(|view| fresh(input.spec, &view.node).ok());
         node.is_some_and(|node| !lost.contains(&node.facts.host_id))
     };
+    // The obstacles to a jump come with the refusal that offers it. scylla-operator permits none.
+    let may_jump = recovery::jump::is_needed(read) && homes.values().all(|it| !it.is_managed);
     // With a leader, a person may restart the container in a pod of scylla-operator.
     let is_led = target.is_some()
+        || may_jump
         || impediments::needs_leader(input.observed.answers().map(|node| &node.facts));
     let stays = |name| is_led && homes.get(name).is_some_and(|it| it.is_managed);
     let (mut unknown, mut pods) = (Vec::new(), Vec::new());

@@ -60,3 +60,15 @@ fn no_pod_restarts_before_the_image_and_the_consent_agree() {
     assert!(message(&mut world).contains("recover --to 2026.1"));
     assert!(world.api.recovery().is_none());
 }
+
+#[test]
+fn the_offer_of_a_jump_comes_with_the_obstacles_to_it() {
+    let mut world = with_jump(0);
+    (world.story.template, world.story.seed) = (Some(Family::V2025), Some(0));
+    world.api.edit().recovery.to_release = None;
+    message(&mut world);
+
+    let status = serde_json::to_string(&world.api.object.status).unwrap();
+    assert!(status.contains("recover --to 2026.1"), "{status}");
+    assert!(status.contains("The template names this pod as a seed"), "{status}");
+}
