@@ -21,6 +21,17 @@ fn quoted(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\""))
 }
 
+/// Whether the server has rejected the statement itself. Any other error says nothing about the role.
+fn is_forbidden(failure: &CqlFailure) -> bool {
+    matches!(
+        failure,
+        CqlFailure::Refused {
+            code: ErrorType::Unauthorized | ErrorType::Invalid | ErrorType::Syntax,
+            ..
+        }
+    )
+}
+
 impl Access {
     /// Reads one row of one table of each keyspace at `QUORUM`. Is refused if replicas are missing
     /// or fail. A keyspace that the role may not read is left out.
@@ -70,7 +81,8 @@ impl Session {
 
         let columns = ["keyspace_name", "table_name"];
         match self.cql.scan("system_schema.tables", columns, 0, note).await {
-            Ok(()) | Err(CqlFailure::Refused { .. }) => Ok(tables),
+            Ok(()) => Ok(tables),
+            Err(why) if is_forbidden(&why) => Ok(tables),
             Err(why) => Err(Failure::Unknown(why.to_string())),
         }
     }
@@ -85,11 +97,8 @@ impl Session {
         for (keyspace, table) in tables {
             let statement = format!("SELECT * FROM {}.{} LIMIT 1", quoted(keyspace), quoted(table));
             match self.cql.execute_at(&statement, Consistency::Quorum).await {
-                Ok(())
-                | Err(CqlFailure::Refused {
-                    code: ErrorType::Unauthorized | ErrorType::Invalid | ErrorType::Syntax,
-                    ..
-                }) => {}
+                Ok(()) => {}
+                Err(why) if is_forbidden(&why) => {}
                 Err(CqlFailure::Refused { message, .. }) => {
                     errors.insert(keyspace.clone(), message);
                 }
