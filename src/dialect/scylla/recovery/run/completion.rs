@@ -2,7 +2,7 @@
 //! [`crate::dialect::scylla::recovery::completion`] chooses them.
 
 use super::{
-    due,
+    due, repair,
     task::{self, by_a_person, running},
 };
 use crate::{
@@ -173,7 +173,8 @@ impl Step for (Stage, &Cluster<'_>) {
 
     fn progress(&self) -> Count {
         let (Stage::Repair, cluster) = self else { return Count::Nothing };
-        let Some(placement) = task::placement(cluster.members).filter(|_| cluster.absent.is_none())
+        let Some(placement) =
+            repair::placement(cluster.members).filter(|_| cluster.absent.is_none())
         else {
             return Count::Unread;
         };
@@ -309,9 +310,9 @@ impl Cluster<'_> {
     }
 
     fn repair(&self, advance: Option<&Advance>) -> Result<Task, Wait> {
-        let node = task::placement(self.members).and(self.unrepaired().next());
+        let node = repair::placement(self.members).and(self.unrepaired().next());
         let node = node.ok_or_else(|| running("read the tables to repair"))?;
-        let next = task::by_table(self.members, self.recovery, node, REPAIR);
+        let next = repair::by_table(self.members, self.recovery, node, REPAIR);
         Ok(task::paced(self.input, self.recovery, node, &next, advance))
     }
 }

@@ -13,6 +13,7 @@ mod file;
 mod interrupted;
 mod jump;
 mod obstacles;
+mod repair;
 mod rescue;
 mod seeds;
 mod task;

@@ -1,6 +1,9 @@
 //! Gives the steps of an approved recovery their gates and tasks, and records each task that begins.
 
-use super::{due, interrupted, jump};
+use super::{
+    due, interrupted, jump,
+    repair::{by_table, placement},
+};
 use crate::{
     dialect::scylla::{
         cluster::view::View,
@@ -31,7 +34,7 @@ use crate::{
     },
 };
 use k8s_openapi::jiff::SignedDuration;
-use std::{collections::BTreeSet, net::IpAddr};
+use std::net::IpAddr;
 
 /// If a task shows no effect, it is repeated after this time. Each task may be carried out twice.
 const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(30);
@@ -538,50 +541,6 @@ fn away(input: &PlanInput<'_>, recovery: &DatabaseRecovery) -> Option<String> {
         .map(|(name, _)| name.to_string())
 }
 
-pub(super) fn placement<'a>(input: &'a PlanInput<'_>) -> Option<&'a Placement> {
-    input.observed.answers().find_map(|it| it.details.as_ref()?.placement.as_deref())
-}
-
-/// Returns the next tables of a repair. Without the REST API a person may have to run each task, so the
-/// repair then stays whole.
-pub(super) fn by_table(
-    input: &PlanInput<'_>,
-    recovery: &DatabaseRecovery,
-    node: &PodName,
-    task: DatabaseTask,
-) -> DatabaseTask {
-    let DatabaseTask::Repair { tablets } = task else { return task };
-    let has_rest = input
-        .observed
-        .nodes
-        .get(node)
-        .and_then(|it| it.node.known())
-        .is_some_and(|it| it.api.mode.is_some());
-    let has_begun =
-        matches!(&recovery.last, Some(LastTask { task: DatabaseTask::RepairTable { .. }, .. }));
-    let all = placement(input).filter(|_| has_rest || has_begun).map(|it| it.to_repair(tablets));
-    let mut left = recovery.unrepaired(&node.name, tablets, all.unwrap_or_default());
-    next_tables(&mut left, tablets).map_or(task, |table| DatabaseTask::RepairTable {
-        tablets,
-        table,
-        is_last: left.is_empty(),
-    })
-}
-
-/// Takes the tables of one request. Each node repairs its vnodes, so many tables would cost a round for each table and
-/// node. A request has at most a tenth of those that are left, so that a failure repeats little.
-fn next_tables(left: &mut BTreeSet<String>, tablets: bool) -> Option<String> {
-    let most = if tablets { 1 } else { (left.len() / 10).min(50) };
-    let mut names = left.pop_first()?;
-    let keyspace = format!("{}.", names.split('.').next()?);
-    for _ in 1..most {
-        let Some(name) = left.first().and_then(|it| it.strip_prefix(&keyspace)) else { break };
-        names.extend([",", name]);
-        left.pop_first();
-    }
-    Some(names)
-}
-
 /// Fails until the disks of the survivors were read, and have room for the tablets of this host.
 fn has_room(
     input: &PlanInput<'_>,
@@ -649,21 +608,4 @@ fn is_whole(input: &PlanInput<'_>, recovery: &DatabaseRecovery) -> bool {
 fn is_idle(input: &PlanInput<'_>, name: &PodName) -> bool {
     let node = input.observed.nodes.get(name).and_then(|view| fresh(input.spec, &view.node).ok());
     node.is_some_and(|it| it.under_way.is_empty())
-}
-
-#[test]
-fn few_requests_repair_each_table_once() {
-    let all: BTreeSet<_> = (0..2_000).map(|it| format!("k{}.t{it}", it / 500)).collect();
-    let stored = serde_json::json!({"planHash": "", "group": uuid::Uuid::nil(), "lost": [], "beganAt": "2027-01-01T00:00:00Z"});
-    let mut recovery: DatabaseRecovery = serde_json::from_value(stored).unwrap();
-    let (mut repaired, mut requests) = (Vec::new(), 0);
-    while let Some(table) = next_tables(&mut recovery.unrepaired("a", false, all.clone()), false) {
-        let (keyspace, names) = table.split_once('.').unwrap();
-        repaired.extend(names.split(',').map(|it| format!("{keyspace}.{it}")));
-        recovery
-            .complete("a", &DatabaseTask::RepairTable { tablets: false, table, is_last: false });
-        requests += 1;
-    }
-    assert_eq!(repaired, Vec::from_iter(all));
-    assert!(requests < 100, "{requests}");
 }
