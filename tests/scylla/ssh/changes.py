@@ -50,6 +50,16 @@ class BadChanges(Changed):
         self.undo(text)
         self.assertEqual((self.files(), set(self.releases()), self.restarts()[:2]), ({SETTINGS}, {"2026.1.11"}, [0, 0]))
 
+    def test_a_crash_right_after_the_reading_does_not_refuse_the_rollback(self):
+        self.write("hook.py", 'if "compaction_static_shares" in given: crash_at("hostid/local")')
+        changed = self.machines[1]
+        self.expect(0, "complete", "roll", changed.address, *SHARES, *self.yes)
+
+        changed.run("rm /run/group0-roll.lock; touch /etc/scylla/armed")
+        self.expect(0, "rollback is complete", "roll", "--rollback", *self.yes)
+        self.assertIn("Segmentation fault", changed.whole_log())
+        self.assertEqual(self.files(), {SETTINGS})
+
     def test_clients_and_a_check_have_a_say(self):
         self.write("hook.py", 'serve_clients(served, address, 40 if "compaction_static_shares" in given else 2)', restarts=True)
         self.undo(self.expect(2, "its clients get more errors", "roll", *SHARES, "--watch", "2s", *self.yes))

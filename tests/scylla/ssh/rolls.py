@@ -20,10 +20,7 @@ class ThreeNodes(Case):
     def undo(self, text):
         """Runs the rollback with which this output ends."""
         line = shlex.split(text[text.rindex(str(self.cluster.program)):])
-        for _ in range(3):
-            result = subprocess.run([*line, "--yes"], cwd=self.cluster.folder, capture_output=True, text=True, timeout=180, check=False)
-            if "just crashed, run this command again" not in " ".join((result.stdout + result.stderr).split()):
-                break
+        result = subprocess.run([*line, "--yes"], cwd=self.cluster.folder, capture_output=True, text=True, timeout=180, check=False)
         self.assertTrue(result.returncode == 0 and "rollback is complete" in result.stdout, result.stdout + result.stderr)
 
     def files(self):

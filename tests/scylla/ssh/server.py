@@ -56,7 +56,13 @@ def change(served, address, name, column, value):
 
 def crash():
     print("Segmentation fault on shard 0.", flush=True)
-    os.kill(os.getpid(), signal.SIGSEGV)
+    signal.raise_signal(signal.SIGSEGV)
+
+
+def crash_at(words):
+    """Crashes at a request with these words, once the file `armed` exists, and a run has inspected the machine."""
+    signs = Path("/etc/scylla/armed"), Path("/run/group0-roll.lock")
+    replay.report = lambda _, request: words in request and all(it.exists() for it in signs) and crash()
 
 
 def drain(served, address, *_):

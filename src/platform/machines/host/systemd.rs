@@ -108,7 +108,10 @@ impl Systemd<'_> {
     pub async fn identify(self, access: &Access, own: Uuid) -> Result<(), Failure> {
         let is_own = match access.host_on(self.machine).await {
             Some(host) => host == own,
-            None => self.nodetool(access.api_port, "info").await?.text().contains(&own.to_string()),
+            None => {
+                let info = self.nodetool(access.api_port, "info").await?.text();
+                info.contains(&own.to_string()) || self.has_crashed_at_own_address().await?
+            }
         };
         is_own.then_some(()).ok_or_else(|| {
             Failure::Refused(format!(
@@ -117,6 +120,13 @@ impl Systemd<'_> {
                  your settings of ssh, and --api-port"
             ))
         })
+    }
+
+    /// A server in a crash loop can answer a reading, and be gone a moment later. Only the address
+    /// then shows whose machine this is.
+    async fn has_crashed_at_own_address(self) -> Result<bool, Failure> {
+        let addresses = self.task("crashed-at", &[]).await?.text();
+        Ok(addresses.split_whitespace().any(|address| address == self.machine.host()))
     }
 
     /// Returns the state of the service without anything from the log, and the file.

@@ -142,6 +142,10 @@ inspect)
   if [ ! -r "$file" ]; then echo none; exit; elif [ -w "$real" ] && [ -w "${real%/*}/" ]; then echo write; else echo read; fi
   cat -- "$file"
   ;;
+crashed-at)
+  # Prints the addresses of this machine, if its server has crashed.
+  case $(mishap) in crash* | ended*) hostname -I 2>/dev/null || true ;; esac
+  ;;
 survey)
   # Prints the flags of x86-64-v3 that the processor lacks, the installed release, the free KiB in $folder, and with
   # $measures the KiB of its data. A line is empty if that is not known.
