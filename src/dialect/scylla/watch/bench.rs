@@ -1,4 +1,4 @@
-//! Measures false halts and missed harm on generated traffic. `docs/scylladb/clients.md` has the command.
+//! Measures false halts and missed harm on generated traffic. `docs/scylladb/figures.md` has the command.
 
 use super::{
     share::{real, whole},
@@ -89,6 +89,10 @@ impl Cluster {
     }
 }
 
+/// The documented rates, of 100 rolls with each amount of traffic. The seeds are fixed.
+const FALSE_HALTS_MAX: u64 = 1;
+const MISSED_HARMS_MAX: u64 = 1;
+
 #[test]
 #[ignore = "a benchmark"]
 fn false_halts_and_missed_harm() {
@@ -113,6 +117,7 @@ fn false_halts_and_missed_harm() {
             "{rate:10}  {halted:14} of {count}  {caught:14} of {count}  {:14.0} s",
             waited / real(count)
         );
-        assert!(caught > halted);
+        assert!(halted <= FALSE_HALTS_MAX, "too many harmless rolls halt");
+        assert!(count - caught <= MISSED_HARMS_MAX, "too many harms pass the first node");
     }
 }
