@@ -3,7 +3,7 @@ on:
   push:
     branches: [main]
   pull_request:
-  # These two run `make test-all`, `make test-slow` and `make mutants`, each in a job of its own.
+  # These two run `make test-all`, `make test-slow`, `make mutants` and `make package-test`, each in a job of its own.
   schedule:
     - cron: '17 2 * * *'
   workflow_dispatch:
@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suites: ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '["ci"]' || '["all", "test-slow", "mutants"]') }}
+        suites: ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '["ci"]' || '["all", "test-slow", "mutants", "package-test"]') }}
     # Each mutant needs a build.
     timeout-minutes: ${{ matrix.suites == 'mutants' && 360 || 150 }}
     env:
