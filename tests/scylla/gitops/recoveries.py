@@ -4,11 +4,13 @@ import threading
 
 from database import LEADER_KEY, REPLACE_KEY
 from sandbox import Sandbox
+from scenes import replay
 from world import World, condition, expect, printed_annotation
 
 # The fence and the suspension of Flux each end one run.
 RUNS_MAX = 3
 FAILED, WAITS = 1, 3
+READ_TIMEOUT = 0x1200
 
 
 def without_majority(box: Sandbox) -> World:
@@ -37,13 +39,13 @@ def run_once(world: World, number: int, *options: str) -> tuple[int, str]:
     return process.returncode, output.read_text()
 
 
-def recover(world: World, codes: tuple[int, ...] = (WAITS,)) -> list[str]:
+def recover(world: World, codes: tuple[int, ...] = (WAITS,), last_code: int = 0) -> list[str]:
     """Follows only the printed commands. Returns the output of each run."""
     screens = []
     for number in range(RUNS_MAX):
         code, screen = run_once(world, number)
         screens.append(screen)
-        if code == 0:
+        if code == last_code:
             return screens
         assert code in codes, f"recover has exit code {code}: {screen}"
         last = [it for it in re.split(r"(?m)^\d\d:\d\d:\d\d  ", screen) if "kubectl" in it][-1]
@@ -69,6 +71,34 @@ def resume_flux(world: World, screen: str) -> None:
     expect(screen.partition("The recovery is complete")[2], "Flux", suspended["command"])
     world.shell(suspended["command"])
     world.until("nothing left to resume", lambda it: not it.get("otherWriters"))
+
+
+def recovery_whose_last_read_fails(box: Sandbox) -> None:
+    """A listing that times out is no empty one, and a keyspace without a quorum is not recovered."""
+    world = without_majority(box)
+    serve, timeouts = world.servers.query, []
+
+    def query(node, statement):
+        is_over = all(it.logs == {world.database.group} != {world.database.former} for it in world.database.members())
+        if is_over and "table_name FROM system_schema.tables" in statement and len(timeouts) < 3:
+            timeouts.append(statement)
+            return replay.error(READ_TIMEOUT, "timed out")
+        if 'FROM "shop".' in statement:
+            return replay.error(READ_TIMEOUT, "1 of 2 replicas have answered")
+        return serve(node, statement)
+
+    world.servers.query = query
+    expect(recover(world, last_code=FAILED)[-1], "NOT complete", "QUORUM fail in shop", "1 of 2 replicas")
+    assert len(timeouts) == 3
+
+
+def recovery_names_the_next_user(box: Sandbox) -> None:
+    world = lose_majority(World(box, {"dryRun": True}, release="2025.1.14"))
+    expect(run_once(world, 0, "--dry-run", "--to", "2026.1")[1], "Commit the image of 2026.1", "also needs an init container")
+
+    world.git.release, world.git.strategy = "2026.1.11", "OnDelete"
+    world.git.sync()
+    expect(run_once(world, 1, "--dry-run", "--to", "2026.1")[1], "data-owner")
 
 
 def recovery_with_each_sync(box: Sandbox) -> None:
@@ -142,4 +172,5 @@ def recovery_of_a_failed_replacement(box: Sandbox) -> None:
     recover_after_failed_start(box, REPLACE_KEY, "already exists", WAITS, FAILED)
 
 
-STORIES = [recovery_with_each_sync, recovery_with_late_syncs, recovery_of_a_failed_leader, recovery_of_a_failed_replacement]
+STORIES = [recovery_whose_last_read_fails, recovery_names_the_next_user,
+           recovery_with_each_sync, recovery_with_late_syncs, recovery_of_a_failed_leader, recovery_of_a_failed_replacement]

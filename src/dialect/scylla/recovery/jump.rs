@@ -39,13 +39,16 @@ pub(crate) fn target(situation: &RecoveryInput, wanted: Option<Target>) -> Optio
     wanted.filter(|target| survivors.iter().any(|node| lacks(node.facts, *target)))
 }
 
-/// Whether only a jump recovers these survivors in place.
-pub(super) fn is_needed(situation: &RecoveryInput) -> bool {
+/// Returns the release of the jump, if nothing else recovers these survivors in place.
+pub(super) fn needed(situation: &RecoveryInput) -> Option<Target> {
     let survivors = survivors::of(situation);
     let nodes: Vec<_> = survivors.iter().map(|node| node.facts).collect();
     let has_tablets = survivors.iter().any(|node| node.details.has_tablets);
 
-    matches!(Way::of(&nodes, has_tablets), Way::Jump(_))
+    match Way::of(&nodes, has_tablets) {
+        Way::Jump(target) => Some(target),
+        _ => None,
+    }
 }
 
 /// Says how a person asks for a jump.

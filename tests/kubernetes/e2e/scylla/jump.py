@@ -2,6 +2,7 @@
 import json
 import re
 import subprocess
+import tempfile
 import time
 
 import outages
@@ -47,7 +48,8 @@ def recover(database, image):
             commit(database, image)
         for command in outages.printed(text) + re.findall(r"`(kubectl patch [^`]+)`", text)[-1:]:
             say(f"person: {command}")
-            subprocess.run(["bash", "-c", command], check=True)
+            with tempfile.TemporaryDirectory() as folder:
+                subprocess.run(["bash", "-c", command], cwd=folder, check=True)
     assert code == 0 and "does NOT document" in words and "deleteLostClaims" in words
 
     usual.verify(database)

@@ -135,8 +135,35 @@ pub(super) fn of_pod(
         return Some((RefusalCode::TemplatePending, message));
     }
 
-    let owner = upgrade::other_owner(hosting.layout(name)?, running, target.release())?;
-    Some((RefusalCode::WouldNotStart, format!("With {target}, {owner}")))
+    None
+}
+
+/// Says why the server of this release could not open the files of a survivor's pod.
+pub(super) fn of_owner(
+    input: &PlanInput<'_>,
+    target: Target,
+    name: &PodName,
+) -> Option<(RefusalCode, String)> {
+    let hosting = &input.observed.reach.hosting;
+    let home = hosting.homes.get(name)?;
+    let running: Release = input.node(name)?.facts.version.parse().ok()?;
+    if hosting.is_on_machines || home.is_managed || target.is(running) {
+        return None;
+    }
+
+    let cure = upgrade::other_owner(hosting.layout(name)?, running, target.release())?;
+
+    // The cure names the new image, because only that one knows its user.
+    let has_image = home.image.next_target().is_some_and(|next| next.series == target.series);
+    let message = if has_image {
+        format!("With {target}, {cure}")
+    } else {
+        format!(
+            "With {target}, the server runs as another user, so the pod also needs an init \
+             container. This refusal has that patch once the template has the new image."
+        )
+    };
+    Some((RefusalCode::WouldNotStart, message))
 }
 
 fn unasked(input: &PlanInput<'_>, next: Target, running: Release) -> String {

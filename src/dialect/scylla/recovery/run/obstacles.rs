@@ -39,7 +39,8 @@ pub(super) fn of(
         node.is_some_and(|node| !lost.contains(&node.facts.host_id))
     };
     // The obstacles to a jump come with the refusal that offers it. scylla-operator permits none.
-    let may_jump = recovery::jump::is_needed(read) && homes.values().all(|it| !it.is_managed);
+    let offered = recovery::jump::needed(read);
+    let may_jump = offered.is_some() && homes.values().all(|it| !it.is_managed);
     // With a leader, a person may restart the container in a pod of scylla-operator.
     let is_led = target.is_some()
         || may_jump
@@ -60,7 +61,11 @@ pub(super) fn of(
             || gets_patch
             || jump::is_due(input, target, name)
             || homes.get(name).is_some_and(|it| it.differs_only_in_seeds);
-        if let Some((code, message)) = of_image {
+        let of_owner = match target.or(offered) {
+            Some(target) if answers(name) && is_settled => jump::of_owner(input, target, name),
+            _ => None,
+        };
+        for (code, message) in of_image.into_iter().chain(of_owner) {
             of_images.entry(message).or_default().push((code, name.name.clone()));
         }
 
