@@ -1,12 +1,13 @@
 """A survivor is killed after each write of the start in which it gets the new release, and joins the new group 0."""
 import json
+import re
 import threading
 import time
 
 from cluster import until
 from interrupted import HELD, remove_key, set_key
 from jump import TABLES, Recovery, found
-from loss import lose
+from loss import lose, voters
 
 INJECTIONS = "error_injections_at_startup:"
 FOUND = "found group 0 with group id"
@@ -39,13 +40,14 @@ def kill_with_log(node):
 
 def story(user, point):
     role, moment = point.split("-")
-    nodes = found(user, 4)
-    recovery = Recovery(user, lose(user, user.programs.old, TABLES, nodes[2:]))
+    found(user, 4)
+    recovery = Recovery(user, lose(user, user.programs.old, TABLES, voters(user)[-2:]))
     recovery.choose_release()
 
-    plan = user.run("recover", *recovery.options, "--dry-run", "-o", "json").stdout
-    is_leader = {it: it.host_id() in " ".join(plan.split()).partition("The leader is host")[2][:40] for it in recovery.loss.survivors}
-    [victim] = [it for it, leads in is_leader.items() if leads == (role == "leader")]
+    plan = user.run("recover", *recovery.options, "--dry-run")
+    leader = re.search(r"The leader is host ([\w-]+)", " ".join(plan.stdout.split()))
+    assert leader, plan
+    [victim] = [it for it in recovery.loss.survivors if (it.host_id() == leader[1]) == (role == "leader")]
     if moment in HOLDS:
         set_key(victim, f"{INJECTIONS} [{HOLDS[moment][0]}]")
         threading.Thread(target=kill_at, args=(victim, moment), daemon=True).start()
@@ -61,11 +63,12 @@ def story(user, point):
             victim.run("systemctl kill -s KILL scylla-server")
             kills.append(text)
         elif moment == "log" and "and keep its data" in text:
+            until("the stop", lambda: "Stopping scylla-server" in victim.whole_log())
             recovery.process.terminate()
             kill_with_log(victim)
             kills.append(text)
 
     recovery.finish(act)
-    assert "KILL" in victim.whole_log() or "injection" in victim.whole_log()
+    assert "status=9/KILL" in victim.whole_log()
     user.say(f"{point}: {recovery.runs} runs of `recover`")
     recovery.verify()

@@ -63,6 +63,9 @@ class Recovery:
 
     def choose_release(self):
         """Takes the release from the refusal. The plan is only shown until the consent."""
+        if not self.user.programs.new:
+            return
+
         refused = self.user.run("recover", *self.options, "--yes")
         found = re.search(r"with --to (\S+) and --install", refused.stdout)
         assert refused.returncode == 2 and found, refused
@@ -135,7 +138,7 @@ class Recovery:
         assert rows == {table: read(nodes[-1], table) for table in rows}
         assert nodes[-1].cql("LIST ALL PERMISSIONS OF clerk")
         nodes[-1].cql("CREATE TABLE shop.later (id int PRIMARY KEY)")
-        assert releases(self.user) == {release_of(self.user.programs.new)}
+        assert releases(self.user) == {release_of(self.user.programs.new or self.user.programs.old)}
 
 
 def releases(user):
@@ -191,9 +194,13 @@ def snapshot(user):
     for node in new:
         node.own["seeds"] = new[0].address
         node.start(user.programs.old)
-    load = "\n".join(re.findall(r"^    (.*)", printed.split("\n3. ")[1], re.MULTILINE))
+    create, *load = re.findall(r"^    (.*)", printed.split("\n3. ")[1], re.MULTILINE)
     login = f"SSL_VALIDATE=false cqlsh --ssl -u {cluster.access[1]} -p \"$(cat password)\""
-    user.say(user.shell(f"{place}NEW={new[0].address}\n{load.replace('cqlsh', login)}", new[0]))
+    created = user.shell(f"{place}NEW={new[0].address}\n{create.replace('cqlsh', login)} 2>&1 || true", new[0])
+    assert all("Role admin already exists" in error for error in re.findall(r"schema\.cql:.*", created)), created
+
+    user.say(user.shell(place + "\n".join(load), new[0]))
+    assert new[-1].cql("LIST ALL PERMISSIONS OF clerk")
     assert all(read(new[-1], table) == recovery.loss.tokens[table] for table in TABLES)
 
 

@@ -44,6 +44,7 @@ pub(crate) fn lines(survivors: &[String], commands: &Commands) -> Vec<String> {
         "4. On that node, create the schema, and load the tables. Their views fill by themselves"
             .into(),
         item("Set NEW to its address, and add your login to cqlsh."),
+        item("cqlsh may say that your own role exists already. It goes on after that error."),
         command(r#"cqlsh "$NEW" -f schema.cql"#),
     ]);
     let script = include_str!("load-snapshots.sh").lines();
