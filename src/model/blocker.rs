@@ -176,7 +176,7 @@ blockers! {
         "some pods of the StatefulSet {set} do not have its present pod template yet: wait until a \
          rolling restart has recreated them, or recreate them yourself"
     )),
-    /// A ScyllaDB pod that `spec.roll` has evicted is not back yet. Ends when it serves, all nodes see it
+    /// A ScyllaDB pod that the operator has evicted is not back yet. Ends when it serves, all nodes see it
     /// up, and it has caught up in group 0.
     RollWaits { why: String }: ByItself => row(format!("the roll waits for {why}")),
     /// Another writer has reverted the same change of `scylla.yaml` or of a pod template again and again, so the
@@ -190,12 +190,12 @@ blockers! {
     ConfigurationUnread { node: PodName, why: String }: ByItself => row(format!(
         "the next step needs scylla.yaml of {node}, which cannot be read: {why}"
     )).of(node),
-    /// The next ScyllaDB pod of `spec.roll` must not stop. Ends when the cause in the message does.
+    /// The next ScyllaDB pod of a roll must not stop. Ends when the cause in the message does.
     StopRefused { why: String }: ByItself => row(format!("the next pod must not stop now: {why}")),
-    /// No ScyllaDB pod of `spec.roll` may stop, although all nodes are up. Ends when a person has made the change
+    /// No ScyllaDB pod of a roll may stop, although all nodes are up. Ends when a person has made the change
     /// in the message.
     StopNeedsChange { why: String }: ByRepair => row(format!("the next pod must not stop: {why}")),
-    /// A ScyllaDB pod that `spec.roll` has evicted is not back after 30 minutes, or still forces gossip. Ends
+    /// A ScyllaDB pod that the operator has evicted is not back after 30 minutes, or still forces gossip. Ends
     /// when it serves without that key.
     RollFailed { pod: String, why: String }: ByRepair => row(format!(
         "{pod} has failed after its restart, so no further pod stops: {why}. Read its log with \

@@ -290,7 +290,7 @@ impl<S: Site> Procedure<S> for Rolling {
                 if run.approved.is_none() {
                     self.waits.say_once(
                         events,
-                        "Nodes of an earlier run have not passed their trial, so this run waits for them first."
+                        "Nodes of an earlier run have not passed their checks, so this run waits for them first."
                             .into(),
                     );
                 }

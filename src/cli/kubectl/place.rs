@@ -124,7 +124,7 @@ impl Cluster {
                 self.server
             )),
             (403, _) => Error::failure(format!(
-                "you lack a right: {}; ask an administrator of the cluster for it",
+                "you lack an RBAC permission: {}; ask an administrator of the cluster for it",
                 status.message.trim_end_matches('.')
             )),
             (404, Some(name)) => Error::mistake(format!(

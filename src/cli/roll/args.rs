@@ -141,7 +141,7 @@ impl Options {
             (
                 cluster.hosts.is_empty() && cluster.from.is_none(),
                 "give the address of a node with --hosts or --context; in Kubernetes, a \
-                 Group0Upgrade with spec.roll does this",
+                 Group0Upgrade with spec.rollout does this",
             ),
             (
                 !access.can_restart && !dry_run && !self.abandon,

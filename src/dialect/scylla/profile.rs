@@ -20,11 +20,11 @@ pub(crate) const PROFILE: Profile = Profile {
                      (sctool suspend), and remove force_gossip_topology_changes from every source \
                      of scylla.yaml: afterwards no pod starts with it.",
     after_cancel: |_| {
-        "The run ends, and restarts no further node. What spec.roll has changed stays.".into()
+        "The run ends, and restarts no further node. Its changes of scylla.yaml stay.".into()
     },
     awaits_approval: |spec, _| spec.recovery.carry_out,
     before_recovery: Some(
         "Cut the lost nodes off from the network before you approve: see the first step of the \
-         plan. Rows that only they had are lost, and so are the claims that the plan names.",
+         plan. Rows that only they had are lost, and so are the PVCs that the plan names.",
     ),
 };

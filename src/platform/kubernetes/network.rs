@@ -119,7 +119,7 @@ impl Network {
         // A Service that we cannot see may have the label.
         if let Some(reason) = &self.failure {
             return Some(format!(
-                "the Services cannot be read: {reason}. The operator gets that right from its \
+                "the Services cannot be read: {reason}. The operator gets that permission from its \
                  chart, with scylla.portForward=true"
             ));
         }

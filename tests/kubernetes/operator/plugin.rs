@@ -374,9 +374,11 @@ async fn a_failure_says_what_to_do() {
         let person = Person { kubeconfig: proxy.kubeconfig.clone(), ..Person::new(&scene) };
         person.group0("status")
     };
-    for (code, expected) in
-        [(401, "log in again"), (403, "you lack a right"), (404, "does not know the kind")]
-    {
+    for (code, expected) in [
+        (401, "log in again"),
+        (403, "you lack an RBAC permission"),
+        (404, "does not know the kind"),
+    ] {
         let said = refuses(code).await;
         assert!(said.code == 1 && said.err.contains(expected), "{said:?}");
     }

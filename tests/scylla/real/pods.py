@@ -119,7 +119,7 @@ class Story:
         until("the plan", lambda: self.status().get("blockedBy") == "AwaitingApproval")
         shown = self.status()["recovery"]
         (user.cluster.folder / "plan.txt").write_text("\n".join(shown["plan"]))
-        assert all(f"loses the claim data-{pod}" in "\n".join(shown["plan"]) for pod in lost) and not kubelet.starts
+        assert all(f"loses the PVC data-{pod}" in "\n".join(shown["plan"]) for pod in lost) and not kubelet.starts
         self.edit(approvedPlanHash=shown["planHash"])
         seen: set[str] = set()
 

@@ -141,7 +141,7 @@ fn a_data_centre_goes_only_if_another_has_its_keyspaces() {
         &["Clients in west"],
     );
     replay.expect("ok-to-remove .3", '1', &["in east"]);
-    replay.expect("ok-to-remove .3 --ignore-keyspace shop", '0', &["Left out: shop"]);
+    replay.expect("ok-to-remove .3 --ignore-keyspace shop", '0', &["not counted: shop"]);
     replay.expect("ok-to-remove .6", '0', &[]);
 }
 

@@ -251,15 +251,15 @@ impl Run<'_> {
             .map_err(|refusal| refusal.text().to_owned())?;
         let mut follows = vec![
             "You vouch that the lost nodes are off or isolated, and stay so.".to_owned(),
-            "The operator deletes the claims that the plan names, with their data.".into(),
+            "The operator deletes the PVCs that the plan names, with their data.".into(),
             "This command may restart containers, and take a label from the pods of cleanup jobs."
                 .into(),
             "The survivors restart several times, and serve no clients meanwhile.".into(),
         ];
         if restart::is_forbidden(self.cluster).await {
             follows.push(
-                "You lack the right to pods/exec. If a container must restart in its pod, \
-                 somebody with that right has to continue."
+                "You lack the permission for pods/exec. If a container must restart in its pod, \
+                 somebody with that permission has to continue."
                     .into(),
             );
         }

@@ -198,7 +198,7 @@ pub(super) fn names_of(pod: &Pod) -> Vec<String> {
 async fn forwarded(pods: &Api<Pod>, name: &str, port: u16) -> Result<Stream, String> {
     let mut forwarder =
         pods.portforward(name, &[port]).await.map_err(|error| match api_error_text(&error) {
- text if text.contains("403") => format!("{text}. That needs the right to pods/portforward, which the operator gets from its \
+ text if text.contains("403") => format!("{text}. That needs the permission for pods/portforward, which the operator gets from its \
       chart with scylla.portForward=true"),
  text => text })?;
     let stream = forwarder.take_stream(port).ok_or("the port was not forwarded")?;

@@ -91,11 +91,11 @@ impl Impediment {
             Self::UnknownServer(_) => NAME_CONTAINER,
             Self::StopHook(_) => REMOVE_HOOK,
             Self::FixedFile => {
-                "Mount that file from a ConfigMap: `group0-operator explain scylladb/statefulset` \
+                "Mount that file from a ConfigMap: `group0-operator explain scylladb/layouts` \
                  has the steps."
             }
             Self::RefusedWrite(_) => {
-                "Remove that cause. If the operator lacks a right, upgrade its chart, with \
+                "Remove that cause. If the operator lacks a permission, upgrade its chart, with \
                  scylla.portForward=true."
             }
             Self::ReplacedNodes(remedy) => &format!("To end that, {remedy}"),

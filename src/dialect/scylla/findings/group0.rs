@@ -35,7 +35,7 @@ impl Cluster<'_> {
         let is_held = self.facts().any(|it| it.disables_raft);
         let held = "The schema is on gossip, and the cluster has no group 0. Every node must \
                     restart with consistent_cluster_management: true. `group0-operator upgrade` \
-                    does that, and so does spec.roll of a Group0Upgrade.";
+                    does that, and so does spec.rollout of a Group0Upgrade.";
         let no_group = "The node says that its schema is on Raft, but it has no group 0 and will \
                         not get one by itself. Recover group 0 by ScyllaDB's manual procedure.";
         let unfinished = "The node's roles and permissions are on Raft, but its schema is not. \

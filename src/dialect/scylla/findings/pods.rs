@@ -104,7 +104,7 @@ impl Cluster<'_> {
         });
         let faults: Vec<_> = seeds.into_iter().chain(ordered).collect();
         let remedy = "Change the StatefulSet while the cluster works: `group0-operator explain \
-                      scylladb/statefulset` has the steps.";
+                      scylladb/layouts` has the steps.";
         (!faults.is_empty())
             .then(|| ExplainedFinding::new(Code::RecoveryObstacle, faults.join(" ")).remedy(remedy))
     }

@@ -123,7 +123,7 @@ impl Cluster<'_> {
                        start once the topology is on Raft. Remove the setting from scylla.yaml on \
                        every node, and then restart each node once `group0-operator ok-to-stop \
                        NODE --allow GossipForced` says yes. `group0-operator upgrade` does both, \
-                       and so does spec.roll of a Group0Upgrade.";
+                       and so does spec.rollout of a Group0Upgrade.";
         let forces = |node: &Facts| node.forces_gossip && !node.has(Behavior::StartConditions);
         let has_moved = self
             .facts()

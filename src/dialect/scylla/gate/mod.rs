@@ -150,7 +150,7 @@ impl Gate<'_> {
         if self.begins_schema_move(hosts) && !self.allowed.contains(&Code::SchemaNotOnRaft) {
             let message = "This restart would begin the move of the schema to Raft, which cannot be \
                            undone: it gives consistent_cluster_management to the last node without \
-                           it. Approve a Group0Upgrade with spec.roll, or set that key to false. \
+                           it. Approve a Group0Upgrade with spec.rollout, or set that key to false. \
                            To move by hand, ask ok-to-stop with --allow SchemaNotOnRaft.";
             ruling.object(Ground::Unhealthy, message);
         }
@@ -186,7 +186,7 @@ impl Gate<'_> {
         if pods.any(is_unread) {
             ruling.except(
                 Gap::Configuration,
-                "The scylla.yaml of its next start was not read. That needs a ConfigMap that you \
+                "The scylla.yaml of the pod's next start was not read. That needs a ConfigMap that you \
                  may get.",
             );
         }
@@ -265,7 +265,7 @@ impl Gate<'_> {
         {
             ruling.except(
                 Gap::Nodes,
-                "It is unknown whether its process still runs, drained. Add --ssh.",
+                "It is unknown whether the node is drained, and still runs. Add --ssh.",
             );
         }
         self.room(host, &away, &mut ruling);
@@ -330,7 +330,7 @@ impl Gate<'_> {
         if !unread.is_empty() {
             ruling.except(
                 Gap::Nodes,
-                format!("These do not answer, and count as away: {}.", listed(&unread)),
+                format!("These nodes do not answer, and count as down: {}.", listed(&unread)),
             );
         }
         ruling

@@ -24,6 +24,17 @@ const LOGIN_LEVELS: [Consistency; 2] = [Consistency::LocalOne, Consistency::Quor
 /// The share of the tokens that fails, for each level, data centre of the client, and keyspace.
 type Failing<'a> = BTreeMap<(Consistency, Option<&'a str>), BTreeMap<&'a str, f64>>;
 
+fn unchecked(keyspaces: &[&str]) -> String {
+    if keyspaces.is_empty() {
+        return "The replicas of ScyllaDB's system keyspaces are not counted.".into();
+    }
+
+    format!(
+        "The replicas of these keyspaces are not counted: {}, and ScyllaDB's system keyspaces.",
+        keyspaces.join(", ")
+    )
+}
+
 impl Gate<'_> {
     /// Returns `None` if there is no user data, or after an objection.
     pub(super) fn placement(&self, ruling: &mut Ruling) -> Option<&Placement> {
@@ -73,9 +84,8 @@ impl Gate<'_> {
         if ruling.caveats.iter().all(|it| it.code != Gap::Keyspaces) {
             let audit = (placement.keyspaces.contains_key(AUDIT) && !placement.is_of_users(AUDIT))
                 .then_some(AUDIT);
-            let names: String =
-                ignored.into_iter().chain(audit).flat_map(|it| [it, ", "]).collect();
-            ruling.except(Gap::Keyspaces, format!("Left out: {names}ScyllaDB's own keyspaces."));
+            let names: Vec<_> = ignored.into_iter().chain(audit).collect();
+            ruling.except(Gap::Keyspaces, unchecked(&names));
             if roles.is_none() {
                 ruling.except(
                     Gap::Logins,

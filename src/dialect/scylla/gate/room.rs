@@ -71,7 +71,7 @@ fn space(placement: &Placement, own: &Member, mut takers: Vec<&Member>, ruling: 
         return ruling.except(
             Gap::Disks,
             format!(
-                "The disk space for its tablets is unknown. Check it with `df` on {}.",
+                "The disk space for the node's tablets is unknown. Check it with `df` on {}.",
                 names(&takers)
             ),
         );
@@ -80,7 +80,7 @@ fn space(placement: &Placement, own: &Member, mut takers: Vec<&Member>, ruling: 
     let need =
         own.disk.or(disks.iter().copied().max_by_key(|it| it.tablets)).map_or(0, |it| it.tablets);
     if own.disk.is_none() {
-        ruling.except(Gap::Disks, "The size of its tablets is estimated from its neighbours.");
+        ruling.except(Gap::Disks, "The size of the node's tablets is estimated from other nodes.");
     }
     let room = disks.iter().fold(0_u64, |sum, it| sum.saturating_add(it.room));
     let sizes = format!(

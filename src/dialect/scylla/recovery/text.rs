@@ -59,7 +59,7 @@ pub(crate) fn lines(
     for (index, step) in plan.steps.iter().enumerate() {
         if Some(index) == no_return {
             let text =
-                "--- From here on there is no way back: the lost nodes can never return. ---";
+                "--- From here on there is no rollback: the lost nodes can never return. ---";
             lines.push(heading(text));
         }
         let done = if step.is_done() { "  [done]" } else { "" };
@@ -101,7 +101,7 @@ fn lost(plan: &RecoveryPlan) -> Vec<String> {
                     let claims = fate
                         .claims
                         .iter()
-                        .map(|claim| format!(", and loses the claim {}", claim.name));
+                        .map(|claim| format!(", and loses the PVC {}", claim.name));
                     let pod = if super::pods::is_pod(&fate.node) {
                         format!(" in {}", fate.node)
                     } else {

@@ -10,24 +10,29 @@ use crate::model::{
 /// The folder in which the scripts of `packaging/install` keep former packages.
 pub(crate) const STORE: &str = "/var/lib/group0-packages";
 
+/// Returns one sentence for each state that a node of the roll has.
 pub(crate) fn states(roll: &Roll) -> String {
-    let stages = [
-        TurnStage::Done,
-        TurnStage::Failed,
-        TurnStage::Restarting,
-        TurnStage::Prepared,
-        TurnStage::Waiting,
+    let (back, away): (Vec<_>, Vec<_>) =
+        roll.in_stage(TurnStage::Restarting).partition(|turn| turn.back_at.is_some());
+    let in_stage = |stage| roll.in_stage(stage).collect::<Vec<_>>();
+    let groups = [
+        ("Finished nodes", in_stage(TurnStage::Done)),
+        ("Failed nodes", in_stage(TurnStage::Failed)),
+        ("Restarted nodes that are still being checked", back),
+        ("Restarting nodes", away),
+        ("Nodes that are prepared for their restart", in_stage(TurnStage::Prepared)),
+        ("Waiting nodes", in_stage(TurnStage::Waiting)),
     ];
 
-    let mut parts = Vec::new();
-    for stage in stages {
-        let nodes: Vec<_> = roll.in_stage(stage).map(|turn| &turn.node).collect();
+    let mut sentences = Vec::new();
+    for (state, turns) in groups {
+        let nodes: Vec<_> = turns.iter().map(|turn| &turn.node).collect();
         if !nodes.is_empty() {
-            parts.push(format!("{}: {}", stage.name(), listed(&nodes)));
+            sentences.push(format!("{state}: {}.", listed(&nodes)));
         }
     }
 
-    format!("The nodes of the roll are {}.", parts.join("; "))
+    sentences.join(" ")
 }
 
 /// Returns the commands that free the space of the snapshots and the former packages.

@@ -249,7 +249,7 @@ impl Cluster<'_> {
         let Some((pod, approved)) = self.vacant_pod() else { return Err(self.await_machine()) };
         let (input, name) = (self.input, &pod.name);
         let home =
-            due::home(input, name).ok_or_else(|| running(format!("read the claims of {pod}")))?;
+            due::home(input, name).ok_or_else(|| running(format!("read the PVCs of {pod}")))?;
         if let Some(due) = due::fence(input, name).filter(|it| it.kind == DueKind::DeleteNode) {
             return Err(by_a_person(task::ON_A_DEAD_MACHINE).until(Some(due)));
         }

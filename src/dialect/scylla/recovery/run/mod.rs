@@ -60,7 +60,7 @@ const OLDER_RELEASE: &str = "ScyllaDB's recovery has known defects before 2025.2
 const NEWER_RELEASE: &str = "the release is newer than this program knows. If its manual has the \
                              same steps, --allow-newer-release or spec.recovery.allowNewerRelease \
                              carries the plan out";
-const READING: &str = "read which nodes have the replicas, check the right to write, and wait \
+const READING: &str = "read which nodes have the replicas, check the permission to write, and wait \
                        until the logs of the survivors are at rest";
 const REMOTE_SURVIVOR: &str =
     "the operator cannot carry out this plan, because a survivor runs in none of its pods";

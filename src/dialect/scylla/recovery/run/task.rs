@@ -55,7 +55,7 @@ pub(super) const IN_ITS_POD: &str = "run the command in status.recovery.due, or 
                                      one with a lower ordinal is lost";
 pub(super) const NO_SEED: &str = "the survivor would not start beside the pod of a job. Run the \
                                   command in status.recovery.due, or kubectl group0 recover";
-const UNAPPROVED: &str = "a lost pod has a claim that the approved plan does not name. If it is \
+const UNAPPROVED: &str = "a lost pod has a PVC that the approved plan does not name. If it is \
                           the disk of a lost node, run the command in status.recovery.due";
 const NO_POD: &str =
     "nothing shows the pod of the next lost host, so replace it as status.recovery.plan says";
@@ -389,7 +389,7 @@ impl Observed<'_> {
             return Err(by_a_person(ON_A_DEAD_MACHINE).until(Some(due)));
         }
         let home =
-            due::home(input, pod).ok_or_else(|| running(format!("read the claims of {pod}")))?;
+            due::home(input, pod).ok_or_else(|| running(format!("read the PVCs of {pod}")))?;
         let present = &home.claims;
         let mut fates = self.recovery.led.iter().flat_map(|led| led.fates.values());
         let Some(fate) = fates.find(|it| it.claims.iter().any(|it| present.contains(it))) else {

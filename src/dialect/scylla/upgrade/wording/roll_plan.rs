@@ -126,7 +126,7 @@ fn batches(active: ActiveRoll<'_>, order: &[Batch]) -> Vec<Entry> {
 
     for host in &active.options.stranded {
         let state =
-            if active.serves(*host) { "has not passed its trial" } else { "does not serve" };
+            if active.serves(*host) { "has not passed its checks" } else { "does not serve" };
         entries.push(Entry::Item(format!(
             "{} {state}, so it restarts first, in whatever state it is.",
             view.name(*host)
@@ -286,7 +286,7 @@ pub(crate) fn promise(active: ActiveRoll<'_>, order: &[Batch]) -> Section {
     let entries = caveats.map(|Caveat { code, message }| {
         let short = match code {
             Gap::Disks if knows_space => Short::Omitted,
-            Gap::Disks => Short::Gap("The free disk space, which ScyllaDB does not report.".into()),
+            Gap::Disks => Short::Gap("ScyllaDB does not report the free disk space.".into()),
             Gap::Voters => {
                 Short::Gap("Whether Raft runs on each voter: no read barrier proves it.".into())
             }
