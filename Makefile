@@ -51,6 +51,12 @@ demo: build ## upgrade three nodes under a client; VERBOSE=1 shows more
 demo-recovery: build ## lose a node, then a majority, and recover
 	$(BUILT)/examples/demo-recovery $(if $(VERBOSE),--verbose)
 
+.PHONY: demo-kind
+demo-kind: ## upgrade and recover pods in kind; KEEP=1 keeps the cluster
+	@examples/demo-kind check
+	@$(MAKE) --no-print-directory images PROFILE=$(PROFILE) NODE=yes
+	@KEEP='$(filter-out no 0 false,$(KEEP))' examples/demo-kind $(BUILT)/group0-operator $(IMAGES)
+
 .PHONY: bench
 bench: PROFILE = dist
 bench: ## measure the node beside etcd
@@ -84,7 +90,7 @@ needs:
 	@tests/support/needs
 shellcheck:
 	@if command -v shellcheck >/dev/null; then \
-	shellcheck $$(git grep -lE '^(#!.*bash|# shellcheck shell=)' -- .ci charts images packaging src tests) tests/kubernetes/e2e/stories/* packaging/install/*; \
+	shellcheck $$(git grep -lE '^(#!.*bash|# shellcheck shell=)' -- .ci charts examples images packaging src tests) tests/kubernetes/e2e/stories/* packaging/install/*; \
 	else echo 'skipped: shellcheck, it is not installed'; fi
 python:
 	@tests/project/lint-python

@@ -97,5 +97,6 @@ JOBS = [
     waits("linear", ALL, Tests("node", ["linear::"]), *DEEP_TESTS),
     waits("clients", ALL, Tests("node", ["clients::"]), *DEEP_TESTS, slots=[HEAVY], needs="clients"),
 
+    Job("demo-kind", ALL, "make demo-kind", ["build"], needs="kind", is_optional=True, is_last=True),
     Job("kind", CI, "make e2e PROFILE=dev", ["build"], needs="kind", is_optional=True, is_last=True),
 ]
