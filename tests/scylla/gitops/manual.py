@@ -3,7 +3,9 @@ import re
 import time
 from pathlib import Path
 
-from database import SHARES_KEY
+from database import GOSSIP_KEY, SHARES_KEY, TIMEOUT_KEY
+from evictions import expect_no
+from release import EXAMPLES
 from rollouts import commit, complete, guarded
 from world import World, expect
 
@@ -13,7 +15,37 @@ PAGES = Path(__file__).parents[3] / "docs" / "scylladb"
 def run_block(world, page, words):
     blocks = re.findall(r"```sh\n(.*?)```", (PAGES / page).read_text(), re.S)
     [block] = [it for it in blocks if words in it]
-    world.shell(block.replace("-n scylla ", f"-n {world.box.name} "))
+    world.shell(f"cd {world.box.plane.folder}\n" + block.replace("-n scylla", f"-n {world.box.name}"))
+
+
+def manual_guards_a_cluster(box):
+    """The operator of each story has the values of this runbook."""
+    page, folder = "upgrade-kubernetes.md", box.plane.folder
+    values, example = ((EXAMPLES / it).read_text() for it in ("values.yaml", "group0upgrade.yaml"))
+    shown = re.findall(r"```yaml\n(.*?)```", (PAGES / page).read_text(), re.S)
+    assert shown == [it.partition("\n")[2].lstrip() for it in (values, example)]
+
+    world = World(box, {"dryRun": True}, settings=f"{GOSSIP_KEY}: true\n")
+    box.plane.run("kubectl", "delete", "-n", box.name, "g0u/db")
+    (folder / "password").write_text("secret")
+    (folder / "examples/scylla").mkdir(parents=True)
+    (folder / "examples/scylla/group0upgrade.yaml").write_text(example.replace("namespace: scylla", f"namespace: {box.name}"))
+
+    for words in "OnDelete", "create secret", "kubectl apply":
+        run_block(world, page, words)
+    world.blocked_by("AwaitingApproval")
+    run_block(world, page, "group0 plan")
+    assert not world.kubelet.starts
+
+    world.plugin("approve", "--yes")
+    complete(world)
+    run_block(world, page, "ReadyForNextRelease")
+    assert len(world.kubelet.starts) == 3 and GOSSIP_KEY not in world.file()
+
+    box.call("PATCH", "configmaps/settings", {"data": {"scylla.yaml": f"{world.file()}{TIMEOUT_KEY}: 0\n"}})
+    nodes = world.blocked_by("RolloutHalted", 300)["status"]["nodes"]
+    expect_no(world, next(it["podName"] for it in nodes if it["step"] == "awaiting restart"), "before its turn")
+    assert len(world.kubelet.starts) == 4
 
 
 def manual_makes_a_run_urgent(box):
@@ -47,4 +79,4 @@ def manual_gives_the_pods_back(box):
     box.until("Kubernetes' own rollout", lambda: len(world.kubelet.starts) == 6, 240)
 
 
-STORIES = [manual_makes_a_run_urgent, manual_gives_the_pods_back]
+STORIES = [manual_guards_a_cluster, manual_makes_a_run_urgent, manual_gives_the_pods_back]

@@ -9,6 +9,7 @@ from plane import CHART, Json
 from sandbox import Sandbox
 
 CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
+EXAMPLES = CHART.parents[1] / "examples/scylla"
 HTTP_PORT, WEBHOOK_PORT = 8080, 9443
 
 
@@ -34,9 +35,9 @@ class Release:
         self.box, self.namespace, self.host = box, f"{box.name}-system", f"{box.net}.252"
         self.replicas: list[Replica] = []
         plane.call("POST", "/api/v1/namespaces", {"metadata": {"name": self.namespace}})
-        values = f"crd.install=false,scylla.portForward=true,evictionWebhook.enabled=true,watchNamespaces={{{box.name}}}"
+        values = f"crd.install=false,watchNamespaces={{{box.name}}}"
         version = plane.call("GET", "/version")["gitVersion"]
-        rendered = plane.run("helm", "template", box.name, str(CHART), "-n", self.namespace, "--kube-version", version, "--set", values)
+        rendered = plane.run("helm", "template", box.name, str(CHART), "-n", self.namespace, "--kube-version", version, "-f", str(EXAMPLES / "values.yaml"), "--set", values)
         objects = json.loads(plane.run("kubectl", "apply", "--server-side", "--validate=false", "-o", "json", "-f", "-", stdin=rendered))["items"]
         token = plane.call("POST", box.path(f"serviceaccounts/{box.name}/token", self.namespace), {"spec": {}})["status"]["token"]
         self.kubeconfig = plane.folder / f"{box.name}.kubeconfig"

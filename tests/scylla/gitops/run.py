@@ -30,8 +30,8 @@ from plane import Plane, control_plane  # noqa: E402
 from sandbox import Sandbox  # noqa: E402
 
 # The longest stories come first.
-STORIES = (rollouts.STORIES + helm.STORIES + histories.STORIES + moves.STORIES + recoveries.STORIES + layout_stories.STORIES + evictions.STORIES
-           + manual.STORIES + roles.STORIES)
+STORIES = (rollouts.STORIES + manual.STORIES + helm.STORIES + histories.STORIES + moves.STORIES + recoveries.STORIES + layout_stories.STORIES
+           + evictions.STORIES + roles.STORIES)
 KNOWN = STORIES + [it for it in histories.ALL if it not in STORIES]
 # A story needs the most processor time for its setup.
 SECONDS_BETWEEN_STARTS = 4

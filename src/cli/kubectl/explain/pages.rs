@@ -51,7 +51,6 @@ pages! {
     "scylladb/recover-kubernetes",
     "scylladb/recover-release",
     "scylladb/recover-reference",
-    "scylladb/rollback-kubernetes",
     "scylladb/route",
     "scylladb/hold",
     "scylladb/large",
@@ -59,7 +58,6 @@ pages! {
     "scylladb/leave",
     "scylladb/packages",
     "scylladb/rollout",
-    "scylladb/statefulset",
     "scylladb/upgrade-kubernetes",
     "scylladb/upgrade-reference",
     // The search for a topic prefers the runbooks above.
