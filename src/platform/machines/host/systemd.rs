@@ -106,13 +106,13 @@ impl Systemd<'_> {
     /// Fails unless ssh leads to the machine of this very node. A `HostName` in the user's settings
     /// can lead elsewhere.
     pub async fn identify(self, access: &Access, own: Uuid) -> Result<(), Failure> {
-        let is_own = match access.host_on(self.machine).await {
-            Some(host) => host == own,
-            None => {
-                let info = self.nodetool(access.api_port, "info").await?.text();
-                info.contains(&own.to_string()) || self.has_crashed_at_own_address().await?
-            }
+        let is_own = if let Some(host) = access.host_on(self.machine).await {
+            host == own
+        } else {
+            let info = self.nodetool(access.api_port, "info").await?.text();
+            info.contains(&own.to_string()) || self.has_crashed_at_own_address().await?
         };
+
         is_own.then_some(()).ok_or_else(|| {
             Failure::Refused(format!(
                 "on the machine that ssh reaches, neither the REST API nor `nodetool info` shows \
