@@ -61,6 +61,9 @@ impl Waits {
             })
         };
         if let Some(it @ Advance { unit, left, total, at }) = advance.filter(is_due) {
+            if let Some(line) = self.advance.as_ref().and_then(|(last, _)| growth(last, it)) {
+                events.say(line);
+            }
             events.emit(Event::Progress {
                 done: total.saturating_sub(*left),
                 total: *total,
@@ -87,6 +90,34 @@ impl Waits {
         }
         lasted
     }
+}
+
+/// Explains a total that has grown. Without this line, the step would seem to have begun again.
+fn growth(before: &Advance, now: &Advance) -> Option<String> {
+    if before.unit != now.unit || now.total <= before.total {
+        return None;
+    }
+
+    Some(format!(
+        "the total of this step has grown from {} to {}, as it does when ScyllaDB splits tablets \
+         or gets new tables",
+        before.total, now.total
+    ))
+}
+
+#[test]
+fn only_a_grown_total_of_the_same_step_is_explained() {
+    let advance = |unit: &str, total| Advance {
+        unit: unit.into(),
+        left: total,
+        total,
+        at: Timestamp::UNIX_EPOCH,
+    };
+    let before = advance("replicas", 16);
+
+    assert!(growth(&before, &advance("replicas", 32)).unwrap().contains("from 16 to 32"));
+    assert_eq!(growth(&before, &advance("replicas", 16)), None);
+    assert_eq!(growth(&before, &advance("repairs", 32)), None);
 }
 
 #[test]

@@ -116,7 +116,7 @@ fn in_roll<'a>(plan: &'a Plan, pod: &PodName) -> Option<&'a Turn> {
 const fn step_in_roll(turn: &Turn) -> &'static str {
     match turn.stage {
         TurnStage::Waiting | TurnStage::Prepared => "awaiting restart",
-        TurnStage::Restarting if turn.back_at.is_some() => "on trial",
+        TurnStage::Restarting if turn.back_at.is_some() => "being checked",
         TurnStage::Restarting => "restarting",
         TurnStage::Done => "restarted",
         TurnStage::Failed => "failed",
