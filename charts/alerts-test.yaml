@@ -72,7 +72,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: east, job: east/group0}
             exp_annotations: &leaderless
-              runbook_url: https://docs.example.org/operator/leaderless.html
+              runbook_url: https://docs.example.org/operator/troubleshooting.html#no-operator-is-active
               summary: No group0-operator is active in the namespace east
               description: "Upgrades and recoveries of database clusters do not continue. See the operator's pods and their logs."
       - {alertname: Group0OperatorLeaderless, eval_time: 5m, exp_alerts: []}
@@ -103,7 +103,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              runbook_url: https://docs.example.org/operator/leaderless.html
+              runbook_url: https://docs.example.org/operator/troubleshooting.html#no-operator-is-active
               summary: No group0-operator is active
               description: "Upgrades and recoveries of database clusters do not continue. See the operator's pods and their logs."
 
@@ -123,7 +123,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, namespace: shop, pod: db-0}
             exp_annotations:
-              runbook_url: https://docs.example.org/node/schema-changes-refused.html
+              runbook_url: https://docs.example.org/operator/troubleshooting.html#schema-changes-are-refused
               summary: The database node shop/db-0 has refused every schema change for a minute
               description: "Normally this takes milliseconds. A node is down, or the schemas of the nodes do not become equal. The log of the pod names what it waits for."
 
@@ -175,7 +175,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: shop, pod: db-0}
             exp_annotations:
-              runbook_url: https://docs.example.org/node/slow-disk.html
+              runbook_url: https://docs.example.org/operator/troubleshooting.html#the-disk-of-a-node-is-slow
               summary: "The disk of the database node shop/db-0 is slow: one in a hundred transactions takes over 250 ms"
               description: "Schema changes may soon fail for moments: the nodes elect another leader if they receive nothing from it for half a second."
 

@@ -1,5 +1,5 @@
-# docs/operator/metrics.md explains each alert. `runbook_url` names a page of the manual; the value
-# docsUrl of the chart turns it into a URL.
+# docs/operator/troubleshooting.md explains each alert. `runbook_url` names a page of the manual; the
+# value docsUrl of the chart turns it into a URL.
 - alert: Group0UpgradeStalled
   expr: max by (namespace, name, value) (group0_operator_upgrade_stalled) == 1
   for: 1m
@@ -37,7 +37,7 @@
   for: 1m
   labels: {severity: warning}
   annotations:
-    runbook_url: operator/leaderless
+    runbook_url: operator/troubleshooting#no-operator-is-active
     summary: "No group0-operator is active{{ with $labels.namespace }} in the namespace {{ . }}{{ end }}"
     description: "Upgrades and recoveries of database clusters do not continue. See the operator's pods and their logs."
 - alert: Group0SchemaChangesRefused
@@ -45,7 +45,7 @@
   for: 1m
   labels: {severity: critical}
   annotations:
-    runbook_url: node/schema-changes-refused
+    runbook_url: operator/troubleshooting#schema-changes-are-refused
     summary: "The database node {{ $labels.namespace }}/{{ $labels.pod }} has refused every schema change for a minute"
     description: "Normally this takes milliseconds. A node is down, or the schemas of the nodes do not become equal. The log of the pod names what it waits for."
 - alert: Group0WithoutLeader
@@ -61,6 +61,6 @@
   for: 10m
   labels: {severity: warning}
   annotations:
-    runbook_url: node/slow-disk
+    runbook_url: operator/troubleshooting#the-disk-of-a-node-is-slow
     summary: "The disk of the database node {{ $labels.namespace }}/{{ $labels.pod }} is slow: one in a hundred transactions takes over 250 ms"
     description: "Schema changes may soon fail for moments: the nodes elect another leader if they receive nothing from it for half a second."

@@ -77,7 +77,7 @@ podLabels: {}
 podMonitor:
   enabled: false
   labels: {}
-# The alerts that docs/operator/metrics.md explains. Alerts on nodes also need podMonitor.enabled of
+# The alerts that docs/operator/troubleshooting.md explains. Alerts on nodes also need podMonitor.enabled of
 # the chart group0-cluster.
 alerts:
   enabled: false

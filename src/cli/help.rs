@@ -18,7 +18,7 @@ const OPERATOR: [Entry; 14] = [
     ("move-topology", "scylladb/upgrade-reference", &["--hosts 10.0.0.1 --ssh"]),
     ("recover", "scylladb/recover", &["--hosts 10.0.0.1 --ssh", "--context prod --lost HOST_ID,HOST_ID --dry-run"]),
     ("recovery-plan", "scylladb/recover-reference", &["--hosts 10.0.0.1 --ssh --lost HOST_ID"]),
-    ("kubectl", "operator/plugin", &["status -n scylla"]),
+    ("kubectl", "operator/steer", &["status -n scylla"]),
     ("run", "operator/reference", &["--namespace scylla"]),
     ("crd", "operator/group0upgrade", &["--dir crds"]),
     ("local", "node/run-locally", &["-f examples/upgrade.yaml --dir demo"]),
@@ -26,24 +26,24 @@ const OPERATOR: [Entry; 14] = [
 
 #[rustfmt::skip]
 const PLUGIN: [Entry; 18] = [
-    ("status", "operator/plugin", &["-n scylla --watch"]),
-    ("plan", "operator/plugin", &["-n scylla"]),
+    ("status", "operator/steer", &["-n scylla --watch"]),
+    ("plan", "operator/steer", &["-n scylla"]),
     ("approve", "operator/steer", &["-n scylla"]),
     ("pause", "operator/steer", &["db"]),
     ("resume", "operator/steer", &["db"]),
     ("cancel", "operator/steer", &["db --dry-run"]),
     ("retry", "operator/steer", &["db"]),
     ("recover", "scylladb/recover-kubernetes", &["-n scylla --credentials-secret login"]),
-    ("confirm-dead", "operator/plugin", &["db-2 --reason 'its disk is broken'"]),
-    ("confirm-alive", "operator/plugin", &["db-2"]),
+    ("confirm-dead", "operator/steer", &["db-2 --reason 'its disk is broken'"]),
+    ("confirm-alive", "operator/steer", &["db-2"]),
     ("override", "operator/guards", &["ClockOff --for 30m --reason 'NTP is repaired'"]),
     ("check", "scylladb/upgrade-kubernetes", &["-n scylla"]),
     ("health", "scylladb/health", &["-n scylla"]),
     ("ok-to-stop", "scylladb/health", &["db-0 -n scylla"]),
     ("ok-to-remove", "scylladb/health", &["db-2 -n scylla"]),
     ("explain", "README", &["AwaitingApproval"]),
-    ("report", "operator/plugin", &["db --dry-run"]),
-    ("completion", "operator/plugin", &["bash"]),
+    ("report", "operator/steer", &["db --dry-run"]),
+    ("completion", "operator/steer", &["bash"]),
 ];
 
 /// Each heading with the long names of its options. All others stand first, under "Options".

@@ -172,16 +172,19 @@ pub fn unknown_metrics(path: &str, text: &str, document: &str) -> Vec<String> {
     unknown.map(|name| format!("{path}: no metric {name}")).collect()
 }
 
-/// Returns complaints about alerts in the chart whose name or expression the document does not
-/// contain literally.
+/// Returns a complaint for each alert of the chart that has no row with its name and its delay.
 pub fn untold_alerts(chart: &str, path: &str, text: &str) -> Vec<String> {
-    let parts = chart.lines().filter_map(|line| {
-        line.strip_prefix("- alert: ").or_else(|| line.strip_prefix("  expr: "))
-    });
-    parts
-        .filter(|part| !text.contains(part))
-        .map(|part| format!("{path}: no alert {part}"))
-        .collect()
+    let mut complaints = Vec::new();
+    for alert in chart.split("- alert: ").skip(1) {
+        let name = alert.lines().next().unwrap_or_default();
+        let delay = alert.lines().find_map(|line| line.strip_prefix("  for: ")).unwrap_or("0m");
+
+        let row = format!("| `{name}` | {delay} |");
+        if !text.contains(&row) {
+            complaints.push(format!("{path}: no row begins with {row}"));
+        }
+    }
+    complaints
 }
 
 #[test]
@@ -239,8 +242,9 @@ fn a_metric_that_is_told_nowhere_is_found() {
 #[test]
 fn an_alert_that_differs_is_found() {
     let chart = "- alert: Down\n  expr: up == 0\n  for: 1m\n";
-    assert_eq!(untold_alerts(chart, "a.md", "**Down**\n\nup == 0\n").len(), 0);
-    assert_eq!(untold_alerts(chart, "a.md", "**Down**\n\nup == 1\n").len(), 1);
+    assert_eq!(untold_alerts(chart, "a.md", "| `Down` | 1m | x |").len(), 0);
+    assert_eq!(untold_alerts(chart, "a.md", "| `Down` | 30m | x |").len(), 1);
+    assert_eq!(untold_alerts(chart, "a.md", "| `Up` | 1m | x |").len(), 1);
 }
 
 #[test]

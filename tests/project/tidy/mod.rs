@@ -208,6 +208,7 @@ fn each_key_of_the_configuration_is_in_the_table() {
 #[test]
 fn each_metric_and_alert_is_in_the_document() {
     const DOCUMENT: &str = "docs/operator/metrics.md";
+    const ALERTS: &str = "docs/operator/troubleshooting.md";
     let sources = Sources::read();
     let (text, chart) =
         (sources.text(DOCUMENT), sources.text("charts/group0-operator/alerts.yaml"));
@@ -215,7 +216,8 @@ fn each_metric_and_alert_is_in_the_document() {
         [sources.text("src/platform/kubernetes/metrics.rs"), sources.text("node/src/metrics.rs")];
     let metrics = interface::differing_metrics(&registered, DOCUMENT, text);
     let unknown = interface::unknown_metrics(DASHBOARD, sources.text(DASHBOARD), text);
-    tidy(&[metrics, interface::untold_alerts(chart, DOCUMENT, text), unknown].concat());
+    let alerts = interface::untold_alerts(chart, ALERTS, sources.text(ALERTS));
+    tidy(&[metrics, alerts, unknown].concat());
 }
 
 #[test]

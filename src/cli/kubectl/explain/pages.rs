@@ -20,15 +20,11 @@ pages! {
     "node/remove-a-node",
     "node/replace-a-node",
     "node/run-locally",
-    "node/schema-changes-refused",
-    "node/slow-disk",
     "node/stalls",
     "node/use-schema-copies",
     "operator/exit-codes",
     "operator/gitops",
     "operator/guards",
-    "operator/leaderless",
-    "operator/plugin",
     "operator/reasons",
     "operator/reference",
     "operator/steer",
@@ -179,6 +175,6 @@ mod tests {
     #[test]
     fn a_link_leads_to_a_page() {
         let text = "[a](../node/stalls.md#x), [b](steer.md), [c](https://example.org/x.md)";
-        assert_eq!(links("operator/plugin", text), ["node/stalls#x", "operator/steer"]);
+        assert_eq!(links("operator/guards", text), ["node/stalls#x", "operator/steer"]);
     }
 }
