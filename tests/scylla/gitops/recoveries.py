@@ -63,7 +63,9 @@ def expect_whole_cluster(world: World) -> None:
         assert node.serves and node.stored_group == database.group and node.logs == {database.group} and LEADER_KEY not in node.settings, node
     assert world.file() == world.git.file(), world.file()
     world.git.sync("the recovery")
-    world.expect_verdicts(world.healthy(), "Current", "Healthy")
+    # With spec.rollout, the operator first compares each new pod with its file.
+    found = world.until("a ready object", lambda it: condition(it, "Healthy") == condition(it, "Ready") == "True")
+    world.expect_verdicts(found, "Current", "Healthy")
 
 
 def resume_flux(world: World, screen: str) -> None:
