@@ -654,8 +654,8 @@ spec:
                 default: []
                 description: |-
                   The conditions. Each is always present, except ActionRequired, Healthy, ReadyForNextRelease,
-                  RecoveryPossible, RestoreNeeded and
-                  FieldsWithoutEffect, which only ScyllaDB clusters have.
+                  RecoveryPossible, RestoreNeeded, MetadataKept and FieldsWithoutEffect, which only ScyllaDB
+                  clusters have.
                   Ready, Reconciling and Stalled follow the conventions of kstatus.
                 items:
                   description: >-

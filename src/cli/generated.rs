@@ -8,7 +8,7 @@ use super::{
 use crate::model::error::Error;
 use clap::{Arg, Command, CommandFactory as _};
 use clap_complete::env::{Bash, EnvCompleter, Fish, Zsh};
-use std::{fmt::Write as _, fs, io, path::Path};
+use std::{collections::BTreeMap, fmt::Write as _, fs, io, path::Path};
 
 const OPERATOR: &str = "group0-operator";
 
@@ -70,26 +70,43 @@ fn completions(share: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns the command reference as Markdown. A group of options that several commands share stands once.
+/// Returns the command reference as Markdown. An option that several commands share is described once.
 #[doc(hidden)]
 pub fn reference() -> String {
-    let (mut text, mut tables) = (String::new(), Vec::<(String, String)>::new());
-    for command in programs().iter().flat_map(commands) {
+    let mut text = String::new();
+    // Each row so far, with the command that has it in its table.
+    let mut described = BTreeMap::<String, &str>::new();
+    let programs = programs();
+
+    for command in programs.iter().flat_map(commands) {
         let name = command.get_bin_name().unwrap_or_default();
-        let _ = write!(
-            text,
-            "## {name}\n\n{}.\n\n{}",
-            command.get_about().cloned().unwrap_or_default(),
-            ending(command)
-        );
-        for (heading, rows) in groups(command) {
-            if let Some((_, first)) = tables.iter().find(|it| it.0 == rows) {
-                let _ =
-                    write!(text, "{heading}: as for [{first}](#{}).\n\n", first.replace(' ', "-"));
-            } else {
-                let _ = write!(text, "| {heading} | meaning |\n|---|---|\n{rows}\n");
-                tables.push((rows, name.into()));
+        let about = command.get_about().cloned().unwrap_or_default();
+        let _ = write!(text, "## {name}\n\n{about}.\n\n{}", ending(command));
+
+        let mut tables = Vec::new();
+        let mut shared = Vec::new();
+        for option in command.get_arguments() {
+            // The page says once that each command of the plugin takes these.
+            let is_inherited = option.is_global_set() && name.starts_with(kubectl::NAME);
+            if option.is_hide_set() || option.get_id() == "help" || is_inherited {
+                continue;
             }
+
+            let row = row(option);
+            if let Some(first) = described.get(&row) {
+                add_under(&mut shared, first, format!("`{}`", name_of(option)));
+            } else {
+                add_under(&mut tables, option.get_help_heading().unwrap_or("Options"), row.clone());
+                described.insert(row, name);
+            }
+        }
+
+        for (heading, rows) in tables {
+            let _ = write!(text, "| {heading} | meaning |\n|---|---|\n{}\n", rows.concat());
+        }
+        for (first, options) in shared {
+            let anchor = first.replace(' ', "-");
+            let _ = write!(text, "As for [{first}](#{anchor}): {}.\n\n", options.join(", "));
         }
     }
     text
@@ -110,16 +127,17 @@ fn ending(command: &Command) -> String {
         .unwrap_or_default()
 }
 
-fn groups(command: &Command) -> Vec<(&str, String)> {
-    let mut all = Vec::<(_, String)>::new();
-    for option in command.get_arguments().filter(|it| !it.is_hide_set() && it.get_id() != "help") {
-        let heading = option.get_help_heading().unwrap_or("Options");
-        match all.iter_mut().find(|it| it.0 == heading) {
-            Some((_, rows)) => *rows += &row(option),
-            None => all.push((heading, row(option))),
-        }
+/// Adds an item to its group. The groups keep the order of their first items.
+fn add_under<'a>(groups: &mut Vec<(&'a str, Vec<String>)>, key: &'a str, item: String) {
+    match groups.iter_mut().find(|(known, _)| *known == key) {
+        Some((_, items)) => items.push(item),
+        None => groups.push((key, vec![item])),
     }
-    all
+}
+
+/// Returns the name of an option without its value, or that of a positional argument.
+fn name_of(option: &Arg) -> String {
+    option.get_long().map_or_else(|| option.to_string(), |long| format!("--{long}"))
 }
 
 fn row(option: &Arg) -> String {

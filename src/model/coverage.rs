@@ -247,7 +247,17 @@ mod tests {
                 Coverage::Needless(reason) => format!("needless: {reason}"),
                 Coverage::No(reason) => format!("**no**: {reason}"),
             });
-            rows.push(format!("| {} | {} |\n", check.subject(), cells.join(" | ")));
+
+            // A reason stands once in a row.
+            let mut shown = cells.clone();
+            for (column, pair) in cells.windows(2).enumerate() {
+                if let Some((verdict, _)) = pair[1].split_once(": ")
+                    && pair[0] == pair[1]
+                {
+                    shown[column + 1] = format!("{verdict}: the same");
+                }
+            }
+            rows.push(format!("| {} | {} |\n", check.subject(), shown.join(" | ")));
         }
 
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/scylladb/safety-checks.md");

@@ -152,7 +152,7 @@ pub struct ChangeArguments {
 #[derive(Args, Debug)]
 #[command(after_help = "Exit code:
   0  the cluster is recovered, or has its majority
-  1  a request or a step has failed
+  1  a request or a step has failed, or the cluster is not whole at the end
   2  the arguments are wrong
   3  the recovery is refused, was not confirmed, or waits for a command of yours")]
 pub struct RecoverArguments {
@@ -165,7 +165,7 @@ pub struct RecoverArguments {
     /// Approve without a question.
     #[arg(short, long, requires = "lost")]
     pub(super) yes: bool,
-    /// Give each lost pod an empty disk and a new node, on every release. From 2026.1 on, a topology on Raft implies this.
+    /// Give each lost pod an empty disk and a new node, on every release. From 2025.2 on, a topology on Raft implies this.
     #[arg(long)]
     pub(super) add_nodes: bool,
     /// Only show the plan, or what forbids it. The loss is declared in the Group0Upgrade until this command ends.

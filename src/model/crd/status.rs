@@ -178,8 +178,8 @@ pub struct Group0UpgradeStatus {
     #[schemars(length(max = 10))]
     pub history: Vec<Run>,
     /// The conditions. Each is always present, except ActionRequired, Healthy, ReadyForNextRelease,
-    /// RecoveryPossible, RestoreNeeded and
-    /// FieldsWithoutEffect, which only ScyllaDB clusters have.
+    /// RecoveryPossible, RestoreNeeded, MetadataKept and FieldsWithoutEffect, which only ScyllaDB
+    /// clusters have.
     /// Ready, Reconciling and Stalled follow the conventions of kstatus.
     #[schemars(length(max = 32))]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["type".into()]))]
