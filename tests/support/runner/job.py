@@ -53,8 +53,13 @@ class Job:
     is_optional: bool = False
     # Whether it begins only when all other jobs have ended.
     is_last: bool = False
+    # Whether other suites of the depth ci have all its tests, in an optimised build. That depth then leaves it out.
+    is_sample: bool = False
 
     def is_in(self, depth: Depth) -> bool:
+        if self.is_sample and depth == Depth.CI:
+            return False
+
         return self.depth is not None and self.depth <= depth
 
 

@@ -28,6 +28,10 @@ def computes(name: str, depth: Depth, work: Tests | str, *after: str, slots: Seq
     return Job(name, depth, work, after, slots, niceness=10 if DEV in slots else 19)
 
 
+def sample(job: Job) -> Job:
+    return replace(job, is_sample=True)
+
+
 def given(job: Job, **env: str) -> Job:
     return replace(job, env=env)
 
@@ -36,21 +40,24 @@ def given(job: Job, **env: str) -> Job:
 TESTS = "test --no-run --workspace"
 # Too slow without optimisation.
 SLOW_SCENES = ["scenes::properties::", "scenes::unread::", "scenes::sizes::"]
-EACH_SCENE = ["scenes::each_scene", *(f"scenes::{it}::each_scene" for it in ("health", "recover", "screens")), *SLOW_SCENES]
 SEEDED = [f"sim::story::{it}" for it in ("leader::lost_majorities", "recovery::lost_majorities", "topology::clusters_move", "upgrade::clusters_reach")]
 # The node's simulator is no libtest program.
 COUNTED = "{sim}; echo 'test result: ok. 1 passed; 0 failed'"
 WHOLE_NODES = "node::tests::"
 API, MIXED = "released::rust::every_released", "released::mixed::"
 DEV_TESTS = "build", "build-tests"
+SAMPLES = "build", "build-samples"
+FAST_SCYLLA = "build-fast", "build-fast-scylla"
 DEEP_TESTS = "build-fast", "build-fast-node"
 
 JOBS = [
     build("build", DEV, "build --workspace --bins --examples"),
-    build("build-tests", DEV, f"{TESTS} --lib --bins --test scylla --test plan --test sim", ["build"]),
+    build("build-tests", DEV, f"{TESTS} --lib --bins --test plan --test sim", ["build"]),
+    build("build-samples", DEV, f"{TESTS} --test scylla", ["build"]),
     build("build-project", DEV, f"{TESTS} --test project", ["build"]),
     # The longest chain of CI begins here. Late suites would wait beside idle cores.
-    build("build-fast", FAST, "build --workspace --bins --test operator --test scylla", niceness=2),
+    build("build-fast", FAST, "build --workspace --bins --test operator", niceness=2),
+    build("build-fast-scylla", FAST, f"{TESTS} --test scylla", niceness=2),
     build("build-fast-node", FAST, f"{TESTS} --test node --test shell --test sim"),
     # With --workspace, this would compile the unit tests of all other crates, too.
     build("build-fast-core", FAST, "test --no-run --package group0-core --lib"),
@@ -58,14 +65,14 @@ JOBS = [
     # ScyllaDB and Kubernetes.
     given(waits("ssh-1", CI, "tests/scylla/ssh/run.py {group0-operator}", "build"), HALF="0"),
     given(waits("ssh-2", CI, "tests/scylla/ssh/run.py {group0-operator}", "build"), HALF="1"),
-    waits("gitops", CI, "tests/scylla/gitops/run.py {group0-operator}", "build", slots=[HEAVY], needs="operator"),
+    waits("gitops", CI, "tests/scylla/gitops/run.py {group0-operator}", "build-fast", slots=[HEAVY], needs="operator"),
     waits("operator", CI, Tests("operator"), "build-fast", slots=[HEAVY], needs="operator"),
-    given(waits("scenes", QUICK, Tests("scylla", ["scenes::"], SLOW_SCENES), *DEV_TESTS), GROUP0_SCENES="sample"),
-    waits("upgrade-and-recovery", QUICK, Tests("scylla", ["recovery_plan::"]), *DEV_TESTS),
-    waits("every-scene", CI, Tests("scylla", EACH_SCENE), "build-fast"),
-    waits("commands", CI, Tests("scylla", ["check::", "recover::"]), "build-fast"),
-    computes("scylla-sim", CI, Tests("scylla", ["sim::"]), "build-fast"),
-    given(computes("scylla-sim-sample", QUICK, Tests("scylla", SEEDED), *DEV_TESTS), GROUP0_SCYLLA_FIRST_SEED="300", GROUP0_SCYLLA_SEEDS="10"),
+    sample(given(waits("scenes", QUICK, Tests("scylla", ["scenes::"], SLOW_SCENES), *SAMPLES), GROUP0_SCENES="sample")),
+    sample(waits("upgrade-and-recovery", QUICK, Tests("scylla", ["recovery_plan::"]), *SAMPLES)),
+    waits("every-scene", CI, Tests("scylla", ["scenes::"]), *FAST_SCYLLA),
+    waits("commands", CI, Tests("scylla", ["check::", "recover::", "recovery_plan::"]), *FAST_SCYLLA),
+    computes("scylla-sim", CI, Tests("scylla", ["sim::"]), *FAST_SCYLLA),
+    sample(given(computes("scylla-sim-sample", QUICK, Tests("scylla", SEEDED), *SAMPLES), GROUP0_SCYLLA_FIRST_SEED="300", GROUP0_SCYLLA_SEEDS="10")),
 
     # The whole project.
     waits("unit", QUICK, Tests("unit", skip=[WHOLE_NODES]), *DEV_TESTS),
@@ -98,5 +105,5 @@ JOBS = [
     waits("clients", ALL, Tests("node", ["clients::"]), *DEEP_TESTS, slots=[HEAVY], needs="clients"),
 
     Job("demo-kind", ALL, "make demo-kind", ["build"], needs="kind", is_optional=True, is_last=True),
-    Job("kind", CI, "make e2e PROFILE=dev", ["build"], needs="kind", is_optional=True, is_last=True),
+    Job("kind", ALL, "make e2e PROFILE=dev", ["build"], needs="kind", is_optional=True, is_last=True),
 ]

@@ -68,6 +68,15 @@ class Runner(unittest.TestCase):
         programs = {it["name"] for package in packages for it in package["targets"] if "test" in it["kind"]}
         self.assertEqual(programs | {"unit"}, {job.work.program for job in JOBS if isinstance(job.work, Tests)} | {"sim"})
 
+    def test_ci_has_the_tests_of_each_sample(self):
+        suites = [job.work for job in JOBS if job.is_in(Depth.CI) and isinstance(job.work, Tests) and not job.work.skip]
+        samples = [job for job in JOBS if job.is_sample]
+        self.assertTrue(samples)
+        for job in samples:
+            self.assertEqual([job.is_in(depth) for depth in Depth], [True, False, True])
+            for start in job.work.only:
+                self.assertTrue(any(suite.has(job.work.program, start) for suite in suites), start)
+
     def test_the_readme_has_each_suite_with_its_depth(self):
         rows = [line.split("|") for line in Path("tests/README.md").read_text().splitlines() if line.startswith("| `")]
         told = {(name.strip(" `"), row[2].strip()) for row in rows for name in row[1].split(",") if row[2].strip().upper() in Depth.__members__}
