@@ -34,6 +34,8 @@ class Cluster:
         self.version, self.used, self.on_write = "2026.1.11", 100, lambda _: None
         # What becomes of the next replacements: "hook fails", "rolled back" or "ends". Later ones work.
         self.fates = []
+        # The tables with tablets whose repair runs until somebody asks for it. So it outlasts a kill, however slow the next start is.
+        self.unseen_repairs = set()
         self.hosts = [self.add(self.former, number < 2).host for number in range(5)]
         self.tablets = [[self.hosts[it] for it in pair] for pair in ((0, 2), (3, 4), (1, 4))]
         replay.report, replay.select = lambda *_: None, lambda _, address, query: self.cql(self.nodes[address], query)
@@ -133,6 +135,10 @@ class Cluster:
                     "application_state": [{"application_state": 0, "value": "NORMAL"}, {"application_state": 12, "value": it.host}]}
 
         is_repairing = time.monotonic() < self.repairs.get(given.get("table", node.address), 0)
+        if given.get("table") in self.unseen_repairs:
+            self.unseen_repairs.remove(given["table"])
+            is_repairing = True
+
         body = {
             "endpoints": [endpoint(it) for it in self.members()], "local": node.host, "operation_mode": "NORMAL",
             "leader_host": NIL if node.group == self.former else self.hosts[0], "active_repair": [1] * is_repairing,
@@ -159,7 +165,9 @@ class Cluster:
             self.rebuild(self.hosts[0])
         elif what == "repair":
             key = given.get("table", node.address)
-            self.demand(time.monotonic() >= self.repairs.get(key, 0), "two repairs run at once")
+            self.demand(time.monotonic() >= self.repairs.get(key, 0) and key not in self.unseen_repairs, "two repairs run at once")
+            if "table" in given:
+                self.unseen_repairs.add(key)
             self.repairs[key] = time.monotonic() + (3 if "b" in given.values() and node.host == self.hosts[0] else 0.05)
         self.wrote(node.address, what, *(value for key, value in given.items() if key != "SEEDS"))
         return status, 1
