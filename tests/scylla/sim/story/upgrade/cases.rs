@@ -229,6 +229,27 @@ fn the_approval_of_a_former_release_does_not_change_system_auth() {
 }
 
 #[test]
+fn replicas_that_somebody_else_has_added_are_repaired_before_the_first_stop() {
+    let without_repair = |mut world: World<Upgrade>| {
+        world.cluster.auth_copies = 3;
+        world.cluster.has_empty_auth = true;
+        world
+    };
+
+    let mut machines = without_repair(calm_world(0, (3, 3)));
+    // Each node has two turns.
+    machines.arm([(Trap::Reverted, true)]);
+    expect(&mut machines, INSTALL, 0, "Repair system_auth");
+    assert!(!machines.cluster.has_empty_auth);
+
+    let mut pods = without_repair(in_pods());
+    pods.enable_roll();
+    pods.follow_pods();
+    assert_eq!(pods.cluster.harm, [""; 0]);
+    assert!(!pods.cluster.has_empty_auth);
+}
+
+#[test]
 fn a_cancelled_run_still_fills_the_replicas_that_it_has_added() {
     let mut world = in_pods();
     world.enable_roll();
