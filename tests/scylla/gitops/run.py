@@ -55,8 +55,13 @@ def play(plane: Plane, story: Callable[[Sandbox], None], results: queue.Queue[bo
 
 def main() -> int:
     names, began = sys.argv[2:], time.monotonic()
-    if len(sys.argv) < 2 or not all(any(name in it.__name__ for it in KNOWN) for name in names):
-        sys.exit(f"{__doc__}\nStories: {' '.join(it.__name__ for it in KNOWN)}")
+    usage = f"{__doc__}\nStories: {' '.join(it.__name__ for it in KNOWN)}"
+    if len(sys.argv) < 2:
+        sys.exit(usage)
+    for name in names:
+        if not any(name in it.__name__ for it in KNOWN):
+            sys.exit(f"{usage}\n\nNo story has {name} in its name. Choose one of those above.")
+
     chosen = [it for it in KNOWN if any(name in it.__name__ for name in names)] if names else STORIES
     results: queue.Queue[bool] = queue.Queue()
     with control_plane(sys.argv[1]) as plane:
