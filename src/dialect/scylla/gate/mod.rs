@@ -3,6 +3,7 @@
 
 pub(crate) mod advice;
 pub(crate) mod answer;
+mod outage;
 mod replicas;
 pub(crate) mod room;
 

@@ -3,17 +3,16 @@
 use super::{
     Gate,
     answer::{Consistency, Gap, GateRemedy, Ground, Ruling},
-    names, serves,
+    names,
+    outage::Outage,
+    serves,
 };
 use crate::{
     dialect::scylla::{
         cluster::{disks::Disk, facts::Migration, members::State},
-        placement::{AUDIT, AUTH, Location, Placement, Spread, WHOLE_CLUSTER, percent},
+        placement::{AUDIT, AUTH, Placement, percent},
     },
-    model::{
-        quorum::Quorum,
-        text::{counted, listed},
-    },
+    model::text::{counted, listed},
 };
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
@@ -107,23 +106,20 @@ impl Gate<'_> {
         let (view, keyspaces) = (self.view, self.counted(placement, ruling));
         let up = view.those(|it| serves(it, hosts) && !it.disk.is_some_and(Disk::is_full));
         let staying = view.those(|it| !hosts.contains(&it.host_id));
-        let outage = Outage {
-            up: up.iter().map(|it| it.host_id).collect(),
-            hit,
-            locations: view.locations(),
-            used: staying.iter().map(|it| it.data_center.as_str()).collect(),
-        };
+        let used = staying.iter().map(|it| it.data_center.as_str()).collect();
+        let locations = view.locations();
+        let outage = Outage::new(&locations, up.iter().map(|it| it.host_id), hit, used);
+
         let (mut caused, mut earlier) = (Failing::new(), Failing::new());
-        for spread in placement.spreads(&outage.locations, |it| keyspaces.contains(it)) {
+        for spread in placement.spreads(&locations, |it| keyspaces.contains(it)) {
+            let ranges = outage.ranges(&spread);
             for level in Consistency::ALL {
                 let needs = |name: &&&str| {
                     if **name == AUTH { &LOGIN_LEVELS } else { self.levels }.contains(&level)
                 };
                 let needing: Vec<_> = spread.keyspaces.iter().filter(needs).collect();
-                for client in
-                    outage.clients(&spread, level).into_iter().filter(|_| !needing.is_empty())
-                {
-                    let shares = outage.failing(&spread, level, client);
+                for client in ranges.clients(level).into_iter().filter(|_| !needing.is_empty()) {
+                    let shares = ranges.failing(level, client);
                     for (all, share) in
                         [&mut caused, &mut earlier].into_iter().zip(shares).filter(|it| it.1 > 0.0)
                     {
@@ -136,8 +132,8 @@ impl Gate<'_> {
                 }
             }
         }
-        let away =
-            view.those(|it| !outage.up.contains(&it.host_id) && !hosts.contains(&it.host_id));
+
+        let away = view.those(|it| !outage.is_up(it.host_id) && !hosts.contains(&it.host_id));
         let way = if let Some(wait) = super::await_sight(&away, hosts) {
             wait
         } else if !away.is_empty() {
@@ -188,7 +184,7 @@ impl Gate<'_> {
             ruling.except(Gap::Keyspaces, format!("No tokens of {} are known.", names(&unplaced)));
         }
         let unmeasured = view.those(|it| {
-            outage.up.contains(&it.host_id) && it.disk.is_none() && placement.stores(it.host_id)
+            outage.is_up(it.host_id) && it.disk.is_none() && placement.stores(it.host_id)
         });
         if !unmeasured.is_empty() {
             ruling.except(
@@ -200,7 +196,7 @@ impl Gate<'_> {
             .members
             .iter()
             .map(|it| it.data_center.as_str())
-            .filter(|it| !outage.used.contains(it))
+            .filter(|it| !outage.has_clients(it))
             .collect();
         if !stopped.is_empty() {
             ruling.except(
@@ -232,69 +228,4 @@ fn described(failing: &Failing<'_>, verb: &str) -> String {
         format!("{}{place} {verb} for this share of the tokens: {}.", level.name(), listed(&shares))
     });
     each.collect::<Vec<_>>().join(" ")
-}
-
-/// The hosts during a stop.
-struct Outage<'a> {
-    up: BTreeSet<Uuid>,
-    /// The hosts that the stop takes away.
-    hit: &'a BTreeSet<Uuid>,
-    locations: BTreeMap<Uuid, Location>,
-    /// The data centres that keep a node, and so their clients.
-    used: BTreeSet<&'a str>,
-}
-
-impl<'a> Outage<'a> {
-    fn place(&self, host: Uuid) -> Option<&str> {
-        self.locations.get(&host)?.data_center.as_deref()
-    }
-
-    /// Returns each data centre whose clients count their own replicas. `None` stands for all replicas.
-    fn clients(&self, spread: &Spread<'_>, level: Consistency) -> Vec<Option<&'a str>> {
-        let has_replicas = |place: &&str| {
-            let counts = &spread.replication.0;
-            counts.contains_key(*place)
-                || (counts.contains_key(WHOLE_CLUSTER)
-                    && spread
-                        .ranges
-                        .iter()
-                        .flat_map(|it| &it.replicas)
-                        .any(|it| self.place(*it) == Some(place)))
-        };
-        let local: Vec<_> = self
-            .used
-            .iter()
-            .copied()
-            .filter(|it| level.is_local() && has_replicas(it))
-            .map(Some)
-            .collect();
-        // If no data centre that stays has the keyspace, every level fails.
-        if local.is_empty() { vec![None] } else { local }
-    }
-
-    /// Returns the shares of the tokens for which this level fails: those that the stop touches, and the others.
-    fn failing(&self, spread: &Spread<'_>, level: Consistency, client: Option<&str>) -> [f64; 2] {
-        let is_there = |host: &&Uuid| client.is_none() || self.place(**host) == client;
-        // The server demands a majority of the configured replicas, also if fewer exist.
-        let counts = spread
-            .replication
-            .0
-            .iter()
-            .filter(|(own, _)| *own == WHOLE_CLUSTER || client.is_none_or(|it| it == *own));
-        let configured: usize = counts.map(|(_, count)| count).sum();
-        // The clients of a data centre that stops depend on the others.
-        let matters = |host: &Uuid| {
-            self.hit.contains(host)
-                && (is_there(&host) || self.place(*host).is_none_or(|it| !self.used.contains(it)))
-        };
-        let mut shares = [0.0; 2];
-        for (_, range, share) in spread.parts() {
-            let there = || range.replicas.iter().filter(is_there);
-            let up = there().filter(|host| self.up.contains(*host)).count();
-            if !level.is_met(Quorum { up, voters: configured.max(there().count()) }) {
-                shares[usize::from(!range.replicas.iter().any(matters))] += share;
-            }
-        }
-        shares
-    }
 }
