@@ -102,7 +102,7 @@ async fn a_former_operator_completes_the_run_of_todays() {
 
 #[test]
 fn todays_recover_completes_the_recovery_of_the_last_releases() {
-    for commit in ["12507bff", "d858af8a"] {
+    for commit in ["d858af8a", "0363b222"] {
         let (subnet, folder) = (Subnet::take(), tempfile::tempdir().unwrap());
         let output = Command::new("python3")
             .args(["-B", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/scylla/recover/stories.py")])

@@ -22,6 +22,8 @@ mod machines;
 mod mixed;
 mod objects;
 mod paths;
+#[path = "0363b222/mod.rs"]
+mod r0363b222;
 #[path = "12507bff/mod.rs"]
 mod r12507bff;
 #[path = "45e9e290/mod.rs"]

@@ -1,7 +1,7 @@
 //! Tests that programs written against a former release still compile, and still work.
 
 use crate::released::{
-    d7c5a0f7, d858af8a, dc952efb, e0b12b8, r45e9e290, r12507bff, release::Release,
+    d7c5a0f7, d858af8a, dc952efb, e0b12b8, r45e9e290, r0363b222, r12507bff, release::Release,
 };
 use group0_testkit::{
     binary::cargo,
@@ -62,5 +62,9 @@ async fn the_programs_of_each_release_work() {
 
     let sixth = d858af8a::admin::status(address).await.expect("the node answers");
     let status = d858af8a::planner::status(&d858af8a::crd::upgrade().spec, sixth);
+    assert_eq!(status.nodes[0].host_id, Some(first.host.to_string()));
+
+    let seventh = r0363b222::admin::status(address).await.expect("the node answers");
+    let status = r0363b222::planner::status(&r0363b222::crd::upgrade().spec, seventh);
     assert_eq!(status.nodes[0].host_id, Some(first.host.to_string()));
 }

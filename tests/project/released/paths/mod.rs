@@ -3,6 +3,8 @@
 #![expect(deprecated, unused_imports, reason = "only the imports matter")]
 
 #[rustfmt::skip]
+mod r0363b222;
+#[rustfmt::skip]
 mod r12507bff;
 #[rustfmt::skip]
 mod r45e9e290;
