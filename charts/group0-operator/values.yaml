@@ -43,6 +43,9 @@ evictionWebhook:
   failurePolicy: Ignore
   # Only the evictions of pods whose names match are sent to the operator. Default: those of StatefulSets.
   podNamePattern: "-[0-9]{1,4}$"
+  # The API server must reach this port of the operator's pods. The firewall of a private GKE cluster
+  # admits 10250.
+  port: 8443
 
 # The groups that may read the operator's Lease. `kubectl group0` sees by it whether an operator runs.
 leaseReaders: ["system:authenticated"]

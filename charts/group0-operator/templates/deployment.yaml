@@ -41,7 +41,7 @@ spec:
             - {{ printf (contains ":" .Values.httpAddress | ternary "--http-address=[%s]:8080" "--http-address=%s:8080") .Values.httpAddress | quote }}
             {{- if (.Values.evictionWebhook).enabled }}
             - --webhook={{ .Release.Namespace }}-{{ include "operator.name" . }}
-            - {{ printf (contains ":" .Values.httpAddress | ternary "--webhook-address=[%s]:8443" "--webhook-address=%s:8443") .Values.httpAddress | quote }}
+            - {{ printf (contains ":" .Values.httpAddress | ternary "--webhook-address=[%s]:%d" "--webhook-address=%s:%d") .Values.httpAddress (.Values.evictionWebhook.port | default 8443 | int) | quote }}
             {{- end }}
             {{- range .Values.watchNamespaces }}
             - --namespace={{ . }}
@@ -70,7 +70,7 @@ spec:
           ports:
             - {name: http, containerPort: 8080}
             {{- if (.Values.evictionWebhook).enabled }}
-            - {name: webhook, containerPort: 8443}
+            - {name: webhook, containerPort: {{ .Values.evictionWebhook.port | default 8443 | int }}}
             {{- end }}
           livenessProbe:
             httpGet: {path: /live, port: http}
