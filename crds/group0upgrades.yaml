@@ -458,6 +458,11 @@ spec:
                   skipRepair:
                     description: "For ScyllaDB clusters only: leave the final repair to another tool, such as ScyllaDB Manager."
                     type: boolean
+                  skipSnapshot:
+                    description: |-
+                      For ScyllaDB clusters only: take no snapshot before a recovery. A row that ScyllaDB drops during
+                      the recovery is then lost. With toRelease, this field has no effect.
+                    type: boolean
                   toRelease:
                     description: |-
                       For ScyllaDB clusters only: the release with which the survivors rejoin, such as 2026.1. The pod

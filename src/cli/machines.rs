@@ -1,13 +1,25 @@
 //! Connects a command to a ScyllaDB cluster on machines.
 
-use super::check::{
-    args::CheckArguments,
-    source::{Cluster, Purpose, Source},
+use super::{
+    check::{
+        args::CheckArguments,
+        source::{Cluster, Purpose, Source},
+    },
+    terminal::{self, WIDTH},
 };
 use crate::{
-    model::{crd::Group0Upgrade, error::Error, progress::Events, text::printable},
+    dialect::scylla::recovery::snapshot,
+    model::{
+        crd::Group0Upgrade,
+        error::Error,
+        journal::{DatabaseRecovery, Journal},
+        observe::Service,
+        progress::Events,
+        text::{printable, shell_word},
+    },
     platform::machines::{
         host::hooks::Hooks,
+        inspections,
         polled::Machines,
         record::{keeper::Keeper, store::Store},
     },
@@ -55,20 +67,24 @@ pub(super) fn demand_hosts(arguments: &CheckArguments) -> Result<(), Error> {
 
 /// Finds the cluster, and makes sure that a stored journal is its own.
 pub(super) async fn read(
-    arguments: &CheckArguments,
+    (arguments, hooks): (&CheckArguments, &Hooks),
     stored: Option<&Group0Upgrade>,
     save: Option<&Path>,
 ) -> Result<(Source, Cluster), Error> {
     let mut source = Source::of(arguments).await?.saving(arguments.save.as_deref().or(save))?;
     let cluster = source.read(Purpose::Recovery).await?.swap_remove(0);
     let nodes = &cluster.survey.nodes;
+    let journal = stored.and_then(|it| it.status.as_ref()?.journal.as_deref());
+
     if let Some(Err(why)) = nodes.first().map(|it| &it.answer).filter(|_| cluster.name().is_none())
     {
-        return Err(Error::mistake(printable(&format!(
-            "no node can be read: {why}. If it is starting, try again"
-        ))));
+        let recovery = journal.and_then(Journal::active_database_recovery);
+        let text = ended_server(&source, &cluster, hooks, recovery).await;
+        return Err(Error::mistake(text.unwrap_or_else(|| {
+            printable(&format!("no node can be read: {why}. If it is starting, try again"))
+        })));
     }
-    let journal = stored.and_then(|it| it.status.as_ref()?.journal.as_deref());
+
     let known: BTreeSet<_> =
         journal.iter().flat_map(|it| it.nodes.values()).filter_map(|it| it.host).collect();
     if !known.is_empty()
@@ -79,6 +95,34 @@ pub(super) async fn read(
         ));
     }
     Ok((source, cluster))
+}
+
+/// Quotes the log of a server that has ended, and returns the ways on.
+async fn ended_server(
+    source: &Source,
+    cluster: &Cluster,
+    hooks: &Hooks,
+    recovery: Option<&DatabaseRecovery>,
+) -> Option<String> {
+    let seen = inspections::read(&source.settings.access, hooks, cluster.found.routes.iter()).await;
+    let (node, error) = seen.iter().find_map(|(node, seen)| match &seen.service {
+        Some(Service::Ended(error)) => Some((node, error.lines().next()?)),
+        _ => None,
+    })?;
+
+    let mut text = printable(&format!(
+        "no node can be read. On {node}, {}. Keep its data. Remove that cause, run `sudo systemctl \
+         start {}` there, and run this command again",
+        error.trim_end_matches('.'),
+        shell_word(hooks.unit())
+    ));
+
+    let way_on = recovery.map(snapshot::from_net).unwrap_or_default();
+    if !way_on.is_empty() {
+        text += ".\n";
+        text += terminal::plan(&way_on, "", WIDTH).trim_end();
+    }
+    Some(text)
 }
 
 /// Hides the options of `check` that mean nothing for a live cluster on machines.

@@ -31,6 +31,7 @@ pub(crate) mod rules;
 pub(crate) mod runbook;
 pub mod setback;
 pub(crate) mod short_plan;
+pub(crate) mod table_name;
 pub(crate) mod text;
 pub(crate) mod timing;
 pub mod unique;

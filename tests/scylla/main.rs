@@ -1,6 +1,7 @@
 //! Tests the commands and the operator on recorded and simulated ScyllaDB clusters.
 
 mod check;
+mod facts;
 mod recover;
 mod recovery_plan;
 mod scenes;

@@ -41,8 +41,9 @@ webhooks:
         - {key: kubernetes.io/metadata.name, operator: In, values: {{ toJson .Values.watchNamespaces }}}
     {{- if semverCompare ">=1.28.0-0" .Capabilities.KubeVersion.Version }}
     # An Eviction lacks the labels of its pod, so no objectSelector could choose it.
+    # With a dry run for the first name, the operator proves that the API server reaches it.
     matchConditions:
       - name: pod-name
-        expression: {{ .Values.evictionWebhook.podNamePattern | default "-[0-9]{1,4}$" | toJson | printf "request.name.matches(%s)" | toJson }}
+        expression: {{ .Values.evictionWebhook.podNamePattern | default "-[0-9]{1,4}$" | toJson | printf "request.name == 'group0-webhook-probe-0' || request.name.matches(%s)" | toJson }}
     {{- end }}
 {{- end }}

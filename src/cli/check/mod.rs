@@ -58,7 +58,7 @@ pub(crate) async fn of_source(source: Source, output: Output) -> Result<u8, Erro
 
 async fn reports(mut source: Source) -> Result<Vec<CheckReport>, Error> {
     let clusters = source.read(Purpose::Check).await?;
-    let webhook = source.has_webhook().await;
+    let webhook = source.webhook().await;
 
     let report = |Cluster { found, survey, .. }: &Cluster| {
         let health = assess(survey, None, STUCK_AFTER);

@@ -26,13 +26,13 @@ use crate::{
     model::{
         crd::{ClusterRef, ScyllaAccess},
         error::{Error, api_error_text},
-        observe::Reading,
+        observe::Webhook,
         text::shell_word,
     },
     platform::kubernetes::{
         client_of, crashes, credentials,
         kubeconfig::{self, Choice},
-        layout::{self, Rack, Revisions},
+        layout::{self, Disks, Rack, Revisions},
         network::Network,
         scylla_operator::{self, CLUSTER_LABEL},
         webhook,
@@ -135,8 +135,8 @@ impl Namespace {
         Self { container, ..self }
     }
 
-    pub(super) async fn has_webhook(&self) -> Reading<bool> {
-        webhook::is_installed(&self.client, &self.name).await
+    pub(super) async fn webhook(&self) -> Webhook {
+        webhook::state(&self.client, &self.name).await
     }
 
     /// Returns what a `Group0Upgrade` would say about the pods.
@@ -291,6 +291,10 @@ impl Namespace {
         let names = network.names(nodes.iter().flat_map(|node| &node.answer));
         let revisions = Revisions::read(&self.client, &self.name, sets, running).await;
 
+        let is_candidate = |pod: &&Pod| candidates.iter().any(|it| it.pod == pod.name_any());
+        let pods: Vec<_> = running.iter().filter(is_candidate).collect();
+        let disks = Disks::read(&self.client, &self.name, &pods).await;
+
         let mut facts = BTreeMap::new();
         for set in sets {
             let rack = Rack::read(&self.client, set, reference).await;
@@ -298,7 +302,7 @@ impl Namespace {
             for candidate in candidates.iter().filter(|candidate| candidate.set == set.name_any()) {
                 let pod = running.iter().find(|pod| pod.name_any() == candidate.pod);
                 let revision = pod.and_then(|pod| revisions.of(set, pod));
-                let layout = rack.layout(&candidate.pod, pod, revision, &names);
+                let layout = rack.layout(&candidate.pod, pod, revision, &names, &disks);
 
                 let is_ordered = candidate.ordered && candidate.ordinal > 0 && !layout.is_managed();
                 facts.insert(

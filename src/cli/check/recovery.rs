@@ -14,8 +14,10 @@ use crate::{
     dialect::scylla::{
         procedure::{commands::Commands, request::NodeRequest},
         recovery::{
-            RecoveryInput, RecoveryPlan, is_over, plan, refusal::Refusal, remaining, snapshot,
-            text::lines,
+            RecoveryInput, RecoveryPlan, forecast, is_over, jump, plan_with,
+            refusal::Refusal,
+            remaining, snapshot,
+            text::{lines, warned},
         },
     },
     model::{
@@ -41,10 +43,13 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
             (&cluster.found, situation(cluster, arguments.lost.as_ref(), arguments.assume_down));
         situation.to_replace =
             among_lost("--replace-host", &arguments.replace_host, &situation.lost)?;
-        let outcome = plan(&situation);
+        let outcome = plan_with(&situation, jump::target(&situation, None), &cluster.survey);
+        let remarks =
+            outcome.as_ref().map(|plan| forecast::lines(&situation, &cluster.survey, plan));
+        let remarks = remarks.unwrap_or_default();
         code = code_of(&outcome, code);
         let title = cluster.name();
-        let mut text = written(title, &outcome, &source.commands(cluster));
+        let mut text = written(title, (&outcome, &remarks), &source.commands(cluster));
         let mut left = Vec::new();
         if code_of(&outcome, 1) == 1 && !situation.lost.is_empty() && is_over(&situation) {
             let place = match &found.shell {
@@ -61,7 +66,7 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
         }
         texts.push(text);
         reports.push(match outcome {
-            Ok(plan) => serde_json::json!({ "cluster": title, "plan": plan }),
+            Ok(plan) => serde_json::json!({ "cluster": title, "plan": plan, "remarks": remarks }),
             Err(refusals) => {
                 serde_json::json!({ "cluster": title, "refusals": refusals, "afterwards": left })
             }
@@ -134,10 +139,9 @@ pub(crate) fn refused(refusals: &[Refusal], commands: &Commands) -> (u8, String)
         let about = if nodes.is_empty() { "the cluster".into() } else { nodes.join(", ") };
         text += &(printable(&format!("- {about}: {message}")) + "\n");
     }
-    let has_no_procedure =
-        |it: &&Refusal| matches!(it.code, RefusalCode::Tablets | RefusalCode::MixedReleases);
-    if let Some(it) = refusals.iter().find(has_no_procedure) {
-        text += &terminal::plan(&snapshot::lines(&it.nodes, commands), "", WIDTH);
+    let way_on = snapshot::way_on(refusals, commands);
+    if !way_on.is_empty() {
+        text += &terminal::plan(&way_on, "", WIDTH);
     }
     (if is_needless { 1 } else { 2 }, text)
 }
@@ -145,7 +149,7 @@ pub(crate) fn refused(refusals: &[Refusal], commands: &Commands) -> (u8, String)
 /// Returns the plan with its commands, or the reasons against one.
 fn written(
     cluster: Option<&str>,
-    outcome: &Result<RecoveryPlan, Vec<Refusal>>,
+    (outcome, remarks): (&Result<RecoveryPlan, Vec<Refusal>>, &[String]),
     commands: &Commands,
 ) -> String {
     let is_led = outcome.as_ref().is_ok_and(|plan| plan.led.is_some());
@@ -160,7 +164,7 @@ fn written(
         Ok(plan) => {
             title(cluster).trim_end().to_owned()
                 + "\n"
-                + &terminal::plan(&lines(plan, order), "", WIDTH)
+                + &terminal::plan(&warned(lines(plan, order), remarks), "", WIDTH)
         }
         Err(refusals) => title(cluster) + &refused(refusals, commands).1,
     }

@@ -4,8 +4,12 @@
 use super::{files::unreadable, pods::Found, shell::Shell};
 use crate::{
     dialect::scylla::{
-        cluster::{details::Details, survey::Survey, view::View},
-        placement::Placement,
+        cluster::{
+            details::Details,
+            survey::{Activity, Survey, TabletKeyspace},
+            view::View,
+        },
+        placement::{Placement, keyspace_of},
         recovery::refusal::Refusal,
     },
     model::error::Error,
@@ -168,11 +172,32 @@ impl Saved<'_> {
             options: String::new(),
         });
         let (obstacles, config_maps) = (self.obstacles, self.config_maps);
+        let (mut survey, placement) = (self.survey.into_owned(), self.placement.into_owned());
+        let details = self.details.into_owned();
+
+        if let (Some(activity), Ok(placement)) = (&mut survey.activity, &placement)
+            && activity.tablet_keyspaces.is_empty()
+        {
+            complete(activity, placement);
+        }
+
         Cluster {
             found: Found { obstacles, shell, config_maps, ..Found::of_machines(Vec::new()) },
-            survey: self.survey.into_owned(),
-            details: self.details.into_owned(),
-            placement: self.placement.into_owned(),
+            survey,
+            details,
+            placement,
         }
     }
+}
+
+/// Releases before 0.5 have saved these facts only with the replicas.
+fn complete(activity: &mut Activity, placement: &Placement) {
+    for name in &placement.with_tablets {
+        let has_views = placement.views.iter().any(|view| keyspace_of(view) == name);
+        let keyspace = TabletKeyspace { has_views, ..TabletKeyspace::default() };
+        activity.tablet_keyspaces.insert(name.clone(), keyspace);
+    }
+
+    activity.keyspaces.extend(placement.keyspaces.clone());
+    activity.arbiters.extend(placement.tokens.keys().filter(|host| !placement.stores(**host)));
 }

@@ -25,13 +25,22 @@ use crate::{
             details::{Details, questions},
             facts::Table,
             rehearsal,
+            start::options::FileOptions,
         },
         findings::STUCK_AFTER,
         procedure::commands::Commands,
         recovery::refusal::Refusal,
     },
-    model::{error::Error, finding::RefusalCode, text::printable},
-    platform::kubernetes::kubeconfig::Choice,
+    model::{
+        error::Error,
+        finding::RefusalCode,
+        observe::{Service, Webhook},
+        text::printable,
+    },
+    platform::{
+        kubernetes::kubeconfig::Choice,
+        machines::{host::hooks::Hooks, inspections},
+    },
 };
 use futures::{StreamExt as _, stream};
 use k8s_openapi::jiff::SignedDuration;
@@ -66,6 +75,8 @@ pub(crate) struct Source {
     pub warnings: Warnings,
     /// Decides which advice `health` gives, and so what it must read.
     pub stuck_after: SignedDuration,
+    /// Whether each reading on machines has their files. A roll inspects them itself.
+    pub reads_files: bool,
     place: Place,
     gap: Duration,
     save: Option<PathBuf>,
@@ -108,6 +119,7 @@ impl Source {
             ssh,
             warnings,
             gap: arguments.gap,
+            reads_files: true,
             stuck_after: STUCK_AFTER,
             sessions: None,
             own_hosts: BTreeSet::new(),
@@ -132,6 +144,7 @@ impl Source {
             ssh: None,
             warnings: Warnings::default(),
             gap: GAP,
+            reads_files: false,
             stuck_after: STUCK_AFTER,
             sessions: None,
             own_hosts: BTreeSet::new(),
@@ -155,10 +168,12 @@ impl Source {
     }
 
     /// Whether the eviction webhook guards the pods.
-    pub async fn has_webhook(&self) -> Result<bool, String> {
+    pub async fn webhook(&self) -> Webhook {
         match &self.place {
-            Place::Namespace(namespace) => namespace.has_webhook().await,
-            Place::Hosts(_) | Place::File(_) => Err("saved facts do not show it".into()),
+            Place::Namespace(namespace) => namespace.webhook().await,
+            Place::Hosts(_) | Place::File(_) => {
+                Webhook::Unknown("saved facts do not show it".into())
+            }
         }
     }
 
@@ -213,6 +228,26 @@ impl Source {
         survey.volumes.extend(all.into_iter().flatten());
     }
 
+    /// Adds the `scylla.yaml` of each node that answers, as far as ssh reads it without sudo.
+    async fn add_files(&self, Cluster { found, survey, .. }: &mut Cluster) {
+        let hooks = Hooks { only_reads: true, ..Hooks::default() };
+        let answering = survey.nodes.iter().filter(|node| node.answer.is_ok());
+        let routes = answering.clone().filter_map(|node| found.routes.get_key_value(&node.name));
+
+        for (name, seen) in inspections::read(&self.settings.access, &hooks, routes).await {
+            let Some(file) = seen.file().and_then(FileOptions::of_file) else { continue };
+            let host = answering.clone().find(|node| node.name == *name).and_then(|it| it.host_id);
+            let running = host.and_then(|host| survey.vitals.get(&host)?.options.as_ref());
+
+            // Under another unit, or in a container, the server may have another file.
+            if matches!(seen.service, Some(Service::Runs(_)))
+                || running.is_some_and(|it| it.has_address_of(&file))
+            {
+                survey.files.insert(name.clone(), file);
+            }
+        }
+    }
+
     /// Saves the facts, if a file was named.
     pub fn write(&self, clusters: &[Cluster]) -> Result<(), Error> {
         self.save.as_deref().map_or(Ok(()), |path| saved::write(path, clusters))
@@ -256,6 +291,9 @@ impl Source {
             }
             if purpose == Purpose::Recovery || self.save.is_some() {
                 add_details(sampler.access, &mut cluster).await;
+            }
+            if self.is_on_machines() && self.reads_files {
+                Box::pin(self.add_files(&mut cluster)).await;
             }
             clusters.push(cluster);
         }

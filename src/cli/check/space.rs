@@ -1,13 +1,14 @@
-//! Judges, before a person approves a recovery, whether the vnodes of the removed hosts fit on the other disks.
+//! Judges, before a person approves a recovery, whether the disks of the survivors have room for their
+//! snapshots, and for the vnodes of the removed hosts.
 
 use super::source::{Cluster, Source};
 use crate::{
     dialect::scylla::{
         gate::{answer::Ruling, room::vnode_space},
         procedure::request::Request,
-        recovery::RecoveryPlan,
+        recovery::{RecoveryPlan, net},
     },
-    model::outline::item,
+    model::{outline::item, text::listed},
 };
 use std::collections::BTreeSet;
 
@@ -25,8 +26,12 @@ pub(crate) async fn of_removals(
         )
         .collect();
     let mut ruling = Ruling::default();
-    if !removed.is_empty() {
+    if !removed.is_empty() || net::open(plan).next().is_some() {
         source.add_volumes(cluster).await;
+    }
+    ruling.covers.extend(of_snapshots(cluster, plan));
+
+    if !removed.is_empty() {
         match (cluster.view(), &cluster.placement) {
             (Some(view), Ok(placement)) => vnode_space(&view, placement, &removed, &mut ruling),
             (None, _) => return Ok(unchecked("no node answers")),
@@ -42,6 +47,25 @@ pub(crate) async fn of_removals(
         ]);
     }
     Ok(covers.into_iter().chain(caveats.into_iter().map(|it| it.message)).collect())
+}
+
+/// Names the survivors whose snapshots can outgrow their disks. That takes days, so it refuses nothing.
+fn of_snapshots(cluster: &Cluster, plan: &RecoveryPlan) -> Option<String> {
+    let survey = &cluster.survey;
+    let is_tight = |name: &&String| {
+        let node = survey.nodes.iter().find(|node| node.name == **name);
+        let volume = node.and_then(|node| survey.volumes.get(&node.host_id?));
+        volume.is_some_and(|volume| volume.free < volume.data)
+    };
+    let tight: Vec<_> = net::open(plan).map(|(name, _)| name).filter(is_tight).collect();
+
+    (!tight.is_empty()).then(|| {
+        format!(
+            "The snapshot can fill the disk of {}, which has more data than free space. Watch that \
+             disk, and delete the snapshot soon after the recovery.",
+            listed(&tight)
+        )
+    })
 }
 
 /// Returns the sentences for a plan whose disks could not be judged.

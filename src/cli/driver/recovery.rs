@@ -8,7 +8,7 @@ use super::{
     waits::{GIVE_UP_AFTER, Waits},
 };
 use crate::{
-    dialect::scylla::recovery::INCOMPLETE,
+    dialect::scylla::recovery::{INCOMPLETE, steps::StepKind},
     model::{
         blocker::{Approval, Blocker},
         error::Error,
@@ -64,13 +64,18 @@ pub(crate) fn verdict(ending: &[String]) -> (bool, &[String]) {
     }
 }
 
-/// Words the failure of a download, a snapshot or the copy of the schema before a jump.
+/// Words the failure of a download, a snapshot or the copy of the schema.
 fn failed_safeguard(plan: &Plan) -> Option<String> {
-    let failed = plan.journal.failed_action.as_ref().filter(|_| !plan.actions.is_empty())?;
-    let is_safeguard = matches!(
-        failed.action,
-        Action::Maintain { task: Task::Prepare(_) | Task::SaveSchema { .. }, .. }
-    );
+    let failed = plan.journal.failed_action.as_ref().filter(|failed| !failed.is_running)?;
+    plan.actions.iter().find(|action| action.request() == failed.action)?;
+
+    let is_safeguard = match &failed.action {
+        Action::Maintain { task: Task::Prepare(_), .. } => true,
+        Action::Maintain { task: Task::SaveSchema { .. }, .. } => {
+            plan.journal.active_database_recovery()?.jump().is_some()
+        }
+        _ => false,
+    };
 
     is_safeguard.then(|| {
         format!(
@@ -139,6 +144,7 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
         if self.watch.has_failed(events, plan, site).await {
             return Ok(Some(HALTED));
         }
+        let is_start_failed = shown.is_some_and(|it| it.step == StepKind::AwaitSurvivors.name());
         let mut gives_up = || self.waits.show(events, plan, site.now()) >= GIVE_UP_AFTER;
         Ok(match plan.report.blockers.first() {
             Some(Blocker::AwaitingApproval { of: Approval::DatabaseRecovery { hash, .. } }) => {
@@ -183,9 +189,12 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
                 Some(STOPPED)
             }
             Some(why @ Blocker::RecoveryRefused { code: RefusalCode::WouldNotStart, .. })
-                if begun.is_some_and(|it| !it.without_group.is_empty()) =>
+                if begun.is_some_and(|it| !it.without_group.is_empty()) || is_start_failed =>
             {
                 events.say(format!("{why} The same command then continues the recovery."));
+                if is_start_failed {
+                    events.show(Section::read(lines));
+                }
                 Some(STOPPED)
             }
             // No wait gives a role its rights.

@@ -4,7 +4,7 @@ use super::args::HealthOptions;
 use crate::{
     cli::{check::source::Cluster, driver::commands},
     dialect::scylla::{
-        cluster::{facts::Facts, release::Release, way::Way},
+        cluster::{facts::Facts, release::Release, states::Mode, way::Way},
         findings::finding::ExplainedFinding,
         health::{Health, Status, assess},
         procedure::commands::Commands,
@@ -54,7 +54,8 @@ impl<'a> Judged<'a> {
             facts.group.is_some() && facts.version.parse().is_ok_and(Release::can_recover)
         };
         let has_tablets = survey.activity.as_ref()?.has_tablets;
-        (!nodes.is_empty() && nodes.iter().all(can_recover)).then(|| Way::of(&nodes, has_tablets))
+        let view = self.cluster.view().filter(|_| nodes.iter().all(can_recover))?;
+        Some(view.way(has_tablets))
     }
 
     /// Returns the commands for the unfinished runs, and for the cluster, each after the sentence that says when to run it.
@@ -73,6 +74,12 @@ impl<'a> Judged<'a> {
     /// Returns our command that leads on, after the sentence that says when to run it. It needs `--hosts` or a context.
     fn next(&self) -> Option<(&'static str, String)> {
         let view = self.cluster.view().filter(|it| !it.reference.is_group0_node())?;
+
+        // A node in maintenance mode has its data, and returns with a restart.
+        if view.members.iter().any(|member| member.mode == Some(Mode::Maintenance)) {
+            return None;
+        }
+
         let dead: Vec<_> = view
             .those(|it| it.state.is_dead() && !view.survey.is_held(it.host_id))
             .iter()

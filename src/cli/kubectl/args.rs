@@ -2,7 +2,7 @@
 
 use super::explain::DIALECTS;
 use crate::{
-    cli::recover::args::{LITTLE_SPACE, UNDOCUMENTED},
+    cli::recover::args::{LITTLE_SPACE, NO_SNAPSHOT, UNDOCUMENTED},
     model::request,
 };
 use crate::{
@@ -172,7 +172,7 @@ pub struct RecoverArguments {
     #[arg(long)]
     pub(super) dry_run: bool,
     /// Go on in spite of a risk that a refusal has named.
-    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [LITTLE_SPACE, UNDOCUMENTED])]
+    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [LITTLE_SPACE, NO_SNAPSHOT, UNDOCUMENTED])]
     pub(super) accept: Vec<String>,
     /// Let the survivors rejoin with this release, whose image you have committed. ScyllaDB does not
     /// document this way, so it needs --accept undocumented.

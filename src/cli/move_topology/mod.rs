@@ -37,7 +37,8 @@ pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
 async fn start_move(arguments: &MoveArguments, events: Events) -> Result<End, Error> {
     demand_hosts(&arguments.cluster)?;
     let (file, stored) = JournalFile::open(&arguments.journal)?;
-    let (source, cluster) = read(&arguments.cluster, stored.as_ref(), None).await?;
+    let hooks = Hooks { unit: arguments.unit.clone(), only_reads: true, ..Hooks::default() };
+    let (source, cluster) = read((&arguments.cluster, &hooks), stored.as_ref(), None).await?;
     let is_open = |it: &Group0Upgrade| {
         it.status
             .as_ref()
@@ -58,7 +59,6 @@ async fn start_move(arguments: &MoveArguments, events: Events) -> Result<End, Er
         events: console.events.clone(),
     };
     let (keeper, _) = Keeper::open(opening).await?;
-    let hooks = Hooks { unit: arguments.unit.clone(), only_reads: true, ..Hooks::default() };
     let mut site = machines(
         (keeper, stored.unwrap_or_else(new_object)),
         &source,

@@ -14,6 +14,7 @@ use std::path::PathBuf;
 use uuid::Uuid;
 
 pub(in crate::cli) const LITTLE_SPACE: &str = "little-space";
+pub(in crate::cli) const NO_SNAPSHOT: &str = "no-snapshot";
 pub(in crate::cli) const UNDOCUMENTED: &str = "undocumented";
 
 /// Arguments of `recover`.
@@ -60,7 +61,7 @@ pub struct RecoverArguments {
     #[arg(long, value_name = "NUMBER", overrides_with = "retry")]
     pub(super) retry: Option<u32>,
     /// Go on in spite of a risk that a refusal has named.
-    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [LITTLE_SPACE, UNDOCUMENTED])]
+    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [LITTLE_SPACE, NO_SNAPSHOT, UNDOCUMENTED])]
     pub(super) accept: Vec<String>,
     /// Let the survivors rejoin with this release, such as 2026.1. That recovers 2025.1 with tablets.
     /// ScyllaDB does not document this way, so it needs --accept undocumented.
@@ -83,8 +84,8 @@ pub struct RecoverArguments {
     pub(super) cluster: CheckArguments,
     #[command(flatten)]
     pub(super) hooks: Hooks,
-    /// Starts an empty node in the place of the lost $NODE, with replace_node_first_boot: $HOST_ID
-    /// and seeds: $SEEDS, on $RELEASE. It runs once for each lost node, also if it fails.
+    /// Starts an empty node in the place of the lost $NODE, with replace_node_first_boot: $HOST_ID,
+    /// seeds: $SEEDS and join_ring: $JOIN_RING, on $RELEASE. It runs once for each lost node, also if it fails.
     #[arg(long, value_name = "COMMAND")]
     pub(super) replace: Option<String>,
     /// Runs nodetool $ARGUMENTS on $NODE, and prints its output. Without --ssh, it is used only if

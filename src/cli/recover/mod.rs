@@ -22,7 +22,9 @@ use super::{
     terminal::Output,
 };
 use crate::{
-    dialect::scylla::recovery::{self, RecoveryInput, leader::give_up},
+    dialect::scylla::recovery::{
+        self, RecoveryInput, RecoveryPlan, leader::give_up, net, refusal::Refusal,
+    },
     model::{
         crd::{ConfirmedDead, Group0Upgrade},
         error::Error,
@@ -30,6 +32,7 @@ use crate::{
         observe::HostId,
         outline::Section,
         progress::{End, Event, Events},
+        text::listed,
     },
     platform::machines::{
         file::{JournalFile, beside},
@@ -43,7 +46,7 @@ use crate::{
         standin::new_object,
     },
 };
-use args::{LITTLE_SPACE, RecoverArguments};
+use args::{LITTLE_SPACE, NO_SNAPSHOT, RecoverArguments};
 use k8s_openapi::jiff::Timestamp;
 use std::{collections::BTreeSet, path::PathBuf};
 use uuid::Uuid;
@@ -69,7 +72,8 @@ async fn start_recovery(arguments: &RecoverArguments, events: Events) -> Result<
         && !arguments.abandon;
     let facts = is_new
         .then(|| beside(&arguments.journal, &format!("facts-{}", Timestamp::now().as_second())));
-    let (source, cluster) = read(&arguments.cluster, local.as_ref(), facts.as_deref()).await?;
+    let (source, cluster) =
+        read((&arguments.cluster, &arguments.hooks), local.as_ref(), facts.as_deref()).await?;
     let console = Console::new(events.clone(), arguments.yes, cluster.title());
     let opening = Opening {
         command: "recover",
@@ -148,7 +152,13 @@ async fn plan_recovery(
     let open = stored.as_ref().filter(|_| begun.is_some());
     let target = jump::target(arguments, open, &situation)?;
     let installer = jump::installer(arguments)?;
-    let outcome = recovery::plan_with(&situation, target);
+    let mut outcome = recovery::plan_with(&situation, target, &cluster.survey);
+    if let Ok(plan) = &mut outcome
+        && arguments.accepts(NO_SNAPSHOT)
+        && target.is_none()
+    {
+        net::remove(plan);
+    }
     let has_leader = cluster.survey.facts().any(|it| it.recovery_leader.is_some());
     if begun.is_none() && outcome.is_ok() && recovery::is_over(&situation) && !has_leader {
         events.say("Group 0 is recovered, and only its journal would let this command finish the rest. `recovery-plan` with the same --lost prints what is left, such as the repair.");
@@ -166,9 +176,7 @@ async fn plan_recovery(
         }
         // A survivor may be restarting.
         Err(_) if begun.is_some() => Ok(Vec::new()),
-        Err(refusals) => {
-            Err(refuse(&events, refused(refusals, &source.commands(&cluster)), stored.as_ref()))
-        }
+        Err(refusals) => Err(refuse(&events, refusals, (&source, &cluster), stored.as_ref())),
     };
     let mut remarks = match ways {
         Ok(it) => it,
@@ -180,6 +188,7 @@ async fn plan_recovery(
     if hooks.replace.is_none() {
         remarks.extend(outcome.iter().flat_map(|it| give_up::offer(&situation, it)));
     }
+    remarks.extend(outcome.iter().filter_map(|plan| needed_hosts(arguments, plan)));
     let lost = situation.lost;
     if lost.is_empty() {
         return Err(Error::mistake(
@@ -213,8 +222,32 @@ async fn plan_recovery(
     drive(&mut site, procedure, console, source.warnings).await
 }
 
+/// Names the hosts of `--remove-host` that the plan replaces all the same.
+fn needed_hosts(arguments: &RecoverArguments, plan: &RecoveryPlan) -> Option<String> {
+    let fates = &plan.led.as_ref()?.fates;
+    let is_replaced =
+        |host: &&Uuid| fates.get(&HostId(**host)).is_some_and(|fate| fate.is_replaced);
+    let hosts: Vec<_> =
+        arguments.remove_host.iter().filter(is_replaced).map(Uuid::to_string).collect();
+
+    (!hosts.is_empty()).then(|| {
+        format!(
+            "--remove-host has no effect on {}: the survivors alone lack a node or a rack for the \
+             replicas. Decommission a new node afterwards, if the cluster can do without it.",
+            listed(&hosts)
+        )
+    })
+}
+
 /// Prints a refusal. If no recovery is needed, also prints what the last one has left to do.
-fn refuse(events: &Events, (code, text): (u8, String), stored: Option<&Group0Upgrade>) -> End {
+fn refuse(
+    events: &Events,
+    refusals: &[Refusal],
+    (source, cluster): (&Source, &Cluster),
+    stored: Option<&Group0Upgrade>,
+) -> End {
+    let commands = source.commands(cluster);
+    let (code, text) = refused(refusals, &commands);
     events.emit(Event::Refused { text, reasons: None });
     let ended = stored.and_then(last_recovery).filter(|_| code == 1);
     if let Some((ended, led)) = ended.and_then(|it| Some((it, it.led.as_ref()?))) {
@@ -223,11 +256,15 @@ fn refuse(events: &Events, (code, text): (u8, String), stored: Option<&Group0Upg
         } else {
             "The last recovery is complete. It left this to do:"
         });
-        events.show(Section::read(&recovery::leader::afterwards(
-            ended.loss.as_deref(),
-            led,
-            stored.is_some_and(|it| it.spec.recovery.skip_repair),
-        )));
+
+        let skips_repair = stored.is_some_and(|it| it.spec.recovery.skip_repair);
+        let left = [
+            ended.gaps().map(str::to_owned).collect(),
+            net::to_load(ended, &cluster.survey, &commands),
+            recovery::leader::afterwards(ended.loss.as_deref(), led, skips_repair),
+            net::to_delete(ended, &cluster.survey, &commands),
+        ];
+        events.show(Section::read(&left.concat()));
     }
     if code == NOT_NEEDED.exit_code { NOT_NEEDED } else { RECOVERY_REFUSED }
 }
@@ -244,6 +281,7 @@ pub(super) fn recovery_object(
     (object.spec.recovery.confirm_dead, object.spec.recovery.carry_out) =
         (lost.iter().map(declared).collect(), true);
     object.spec.recovery.skip_repair = arguments.skip_repair;
+    object.spec.recovery.skip_snapshot = arguments.accepts(NO_SNAPSHOT);
     object.spec.recovery.add_nodes = arguments.add_nodes;
     object.spec.recovery.allow_newer_release |= arguments.allow_newer_release;
     if let Some(target) = arguments.to {

@@ -61,7 +61,7 @@ pub(super) async fn start(
     events: Events,
 ) -> Result<End, Error> {
     let (mut source, sessions) = (Source::of(&options.cluster).await?, Sessions::default());
-    source.sessions = Some(sessions.clone());
+    (source.sessions, source.reads_files) = (Some(sessions.clone()), false);
     let access = &source.settings.access;
     request.access.connection = ConnectionSettings {
         has_login: access.login.is_some(),

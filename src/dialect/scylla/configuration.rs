@@ -1,7 +1,11 @@
 //! Says whether a `scylla.yaml`, and the server that has read one, have the wanted values.
 
 use super::{
-    cluster::gossip_key::{GOSSIP_KEY, GossipKey},
+    cluster::{
+        gossip_key::{GOSSIP_KEY, GossipKey},
+        ignored_keys::{is_ignored, real_name},
+        release::Release,
+    },
     settings::{
         edited_bytes,
         values::{self, keys, parsed, unquoted},
@@ -13,7 +17,7 @@ use crate::model::{
     request::Settings,
 };
 use sha2::{Digest as _, Sha256};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Moves and recoveries write these keys, and make the restarts that they need.
 const NOT_ROLLED_OUT: [&str; 6] = [
@@ -146,25 +150,36 @@ impl InEffect {
         given.map(|(key, [.., value])| format!("{key}={}", hash(value))).collect()
     }
 
-    /// Whether the server has each number and each switch of this file, and no further one from a file.
-    pub(super) fn has_numbers_of(&self, file: &Configuration) -> bool {
-        let mut wanted = Settings::new();
+    /// Returns the numbers and switches in which the server differs from this file, as `KEY=HASH`.
+    /// The hash is that of the file's value.
+    pub(super) fn differences(
+        &self,
+        file: &Configuration,
+        release: Option<Release>,
+    ) -> BTreeSet<String> {
+        let in_file: BTreeMap<_, _> =
+            file.keys.iter().map(|(key, value)| (real_name(key), value)).collect();
+        let mut differences = BTreeSet::new();
+
         for (key, [source, kind, _]) in &self.rows {
             let is_comparable = matches!(kind.as_str(), "integer" | "float" | "double" | "bool")
                 && matches!(source.as_str(), "config" | "default")
-                && !NOT_ROLLED_OUT.contains(&key.as_str());
-            if is_comparable {
-                wanted.insert(key.clone(), file.keys.get(key).map(ToString::to_string));
+                && !NOT_ROLLED_OUT.contains(&key.as_str())
+                && !is_ignored(key, release);
+            let wanted = in_file.get(key.as_str()).map(ToString::to_string);
+
+            if is_comparable && self.miss(&[(key.clone(), wanted.clone())].into()).is_some() {
+                differences.insert(format!("{key}={}", hash(&wanted.unwrap_or_default())));
             }
         }
 
-        self.miss(&wanted).is_none()
+        differences
     }
 
     /// Says which of these changes the server certainly lacks. It respells texts, lists and maps, so only
     /// their source is judged.
     pub(super) fn miss(&self, settings: &Settings) -> Option<String> {
-        settings.iter().find_map(|(key, wanted)| {
+        settings.iter().filter(|(key, _)| !is_ignored(key, None)).find_map(|(key, wanted)| {
             let [source, kind, value] = self.rows.get(values::top(key))?;
             let Some(wanted) = wanted else {
                 return (source == "config" && !key.contains('.'))
@@ -220,6 +235,27 @@ mod tests {
                 text.escape_ascii()
             );
         }
+    }
+
+    #[test]
+    fn an_ignored_key_and_an_alias_are_no_difference() {
+        let file = "concurrent_reads: 64\ncql_port: 9043\ncpu_scheduler: false\nread_request_timeout_in_ms: 1\n";
+        let file = Configuration::new(String::new(), file.into());
+        let rows = [
+            ("concurrent_reads", ["default", "integer", "32"]),
+            ("cpu_scheduler", ["default", "bool", "true"]),
+            ("native_transport_port", ["config", "integer", "9043"]),
+            ("read_request_timeout_in_ms", ["default", "integer", "5000"]),
+        ];
+        let rows = rows.map(|(key, row)| (key.into(), row.map(Into::into))).into();
+        let server = InEffect { started: k8s_openapi::jiff::Timestamp::MIN, rows };
+
+        let keys = |release: &str| {
+            let all = server.differences(&file, release.parse().ok());
+            Vec::from_iter(all.iter().map(|hashed| hashed.split('=').next().unwrap().to_owned()))
+        };
+        assert_eq!(keys("2026.1.11"), ["read_request_timeout_in_ms"]);
+        assert_eq!(keys("2025.1.14"), ["cpu_scheduler", "read_request_timeout_in_ms"]);
     }
 
     #[test]

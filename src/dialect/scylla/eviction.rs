@@ -159,9 +159,11 @@ impl Eviction<'_> {
         let requested = journal.nodes.values().filter_map(|node| node.last_attempt_at).max();
         let is_recent = |at| now.duration_since(at) < RESERVED_FOR;
         // A paused operator does not record when the rest begins.
-        let is_unrecorded =
-            self.object.spec.paused && requested.is_some() && journal.gate_held_since.is_none();
-        let is_open = journal.point_of_no_return_at.is_some() && journal.completed_at.is_none();
+        let is_unrecorded = self.object.spec.paused && journal.gate_held_since.is_none();
+        // An object also rests a minute if it finds the topology on Raft, but has then moved nothing.
+        let is_open = requested.is_some()
+            && journal.point_of_no_return_at.is_some()
+            && journal.completed_at.is_none();
         (is_open
             && (requested.max(journal.gate_held_since).is_some_and(is_recent) || is_unrecorded))
             || journal.intents.iter().any(|it| matches!(it.action, Action::UpgradeTopology { .. }))
@@ -264,7 +266,9 @@ fn a_pause_does_not_lift_the_protection_of_the_move() {
     };
     let mut journal = Journal::default();
     assert!(!refuses(&journal, true, 0));
-    journal.point_of_no_return_at = Some(at(0));
+    (journal.point_of_no_return_at, journal.gate_held_since) = (Some(at(0)), Some(at(0)));
+    assert!(!refuses(&journal, false, 1));
+    journal.gate_held_since = None;
     journal.nodes.entry(PodName::new(0, "db", 1)).or_default().last_attempt_at = Some(at(0));
     assert!(
         refuses(&journal, false, 59)

@@ -59,6 +59,8 @@ pub(crate) struct Health {
     pub findings: Vec<ExplainedFinding>,
     /// Whether the cluster is ready for its next release. With a problem it never is.
     pub readiness: Verdict,
+    /// The same for a move to Raft, which needs no start with that release.
+    pub readiness_to_move: Verdict,
 }
 
 /// Judges a cluster. An operation that stands still for `stuck_after` is a problem. With `placement`,
@@ -70,11 +72,16 @@ pub(crate) fn assess(
 ) -> Health {
     let view = View::of(survey)
         .map(|view| View { placement: placement.map_or(view.placement, Ok), ..view });
-    let all = view
+    let mut all = view
         .as_ref()
         .map_or_else(|| findings::of_unread(survey), |it| advice::checked(it, stuck_after));
+
+    let readiness_to_move = readiness::of(survey, view.as_ref(), &all);
+    all.extend(view.iter().flat_map(findings::of_next_release));
+
     Health {
         readiness: readiness::of(survey, view.as_ref(), &all),
+        readiness_to_move,
         findings: by_cause(all.into_iter().filter_map(shown).collect()),
         voters: view.as_ref().and_then(View::voters),
         operations: view.iter().flat_map(View::operations).collect(),

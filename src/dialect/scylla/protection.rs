@@ -6,6 +6,7 @@ use super::{
         impediments::{NAME_CONTAINER, REMOVE_HOOK},
         jump::Target,
         release::Release,
+        storage,
         survey::Survey,
     },
     findings::finding::ExplainedFinding,
@@ -14,14 +15,13 @@ use super::{
 use crate::model::{
     crd::Protection,
     finding::{Code, Severity},
-    observe::{FileSource, Layout, Reading, Server, Updater, User},
+    observe::{FileSource, Layout, Server, Updater, User, Webhook},
     text::{listed, shell_word},
 };
 
 /// The facts that no pod shows.
 pub(crate) struct Setup {
-    /// Whether the eviction webhook guards the namespace.
-    pub webhook: Reading<bool>,
+    pub webhook: Webhook,
     pub clients: Clients,
     /// The reason why the operator's login or a node's release prevents a recovery.
     pub unprepared: Option<String>,
@@ -77,7 +77,7 @@ pub(crate) fn of(survey: &Survey, findings: &[ExplainedFinding], setup: &Setup) 
         ("drains", drain_gaps(&pods, &setup.webhook), "the webhook judges each eviction".into()),
         (
             "recovery",
-            recovery_gaps(&pods, findings, setup),
+            recovery_gaps(survey, &pods, findings, setup),
             "`kubectl group0 recover` can run".into(),
         ),
     ];
@@ -281,19 +281,28 @@ fn client_gap(pods: &[Pod<'_>], clients: &Clients) -> Option<Gap> {
     }
 }
 
-fn drain_gaps(pods: &[Pod<'_>], webhook: &Reading<bool>) -> Vec<Gap> {
+fn drain_gaps(pods: &[Pod<'_>], webhook: &Webhook) -> Vec<Gap> {
     const ENABLE: &str = "Install the operator's chart with evictionWebhook.enabled=true.";
+    const OPEN: &str = "Let the API server reach the operator's pods at the chart's \
+                        evictionWebhook.port, which is 8443 by default. The firewall of a private \
+                        GKE cluster admits 10250.";
     const VOUCH: &str = "If it never decommissions the node, give the StatefulSet the annotation \
                          group0.dev/safe-stop-hook=true.";
 
     let mut gaps = match webhook {
-        Ok(true) => Vec::new(),
-        Ok(false) => {
+        Webhook::Reached => Vec::new(),
+        Webhook::Unreached(outcome) => {
+            let cause = format!(
+                "the API server does not reach the webhook: the dry run of an eviction {outcome}"
+            );
+            vec![Gap(cause, OPEN.into())]
+        }
+        Webhook::Off => {
             let cause =
                 "no webhook judges evictions, so a drain can stop any pod, and give it any change";
             vec![Gap(cause.into(), ENABLE.into())]
         }
-        Err(reason) => {
+        Webhook::Unknown(reason) => {
             vec![Gap(format!("it is unknown whether the webhook is on: {reason}"), ENABLE.into())]
         }
     };
@@ -314,7 +323,12 @@ fn drain_gaps(pods: &[Pod<'_>], webhook: &Reading<bool>) -> Vec<Gap> {
     gaps
 }
 
-fn recovery_gaps(pods: &[Pod<'_>], findings: &[ExplainedFinding], setup: &Setup) -> Vec<Gap> {
+fn recovery_gaps(
+    survey: &Survey,
+    pods: &[Pod<'_>],
+    findings: &[ExplainedFinding],
+    setup: &Setup,
+) -> Vec<Gap> {
     if pods.iter().all(|pod| pod.running.is_none()) {
         return vec![Gap("no node answers".into(), "`kubectl group0 health` says why.".into())];
     }
@@ -326,6 +340,9 @@ fn recovery_gaps(pods: &[Pod<'_>], findings: &[ExplainedFinding], setup: &Setup)
     }
 
     let mut gaps = Vec::new();
+    for (_, fault) in storage::faults(survey) {
+        gaps.push(Gap(fault.cause, fault.remedy));
+    }
     for finding in findings {
         if matches!(finding.code, Code::RecoveryObstacle | Code::NoRecovery) {
             gaps.push(Gap(finding.message.clone(), finding.remedy.clone()));

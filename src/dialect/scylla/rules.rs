@@ -55,7 +55,7 @@ impl Rules for ScyllaNode {
         let mut plan = match recovery::run::decide(input) {
             Outcome::Recover(plan) => plan,
             Outcome::Continue { journal, blockers, report } => {
-                let mut plan = upgrade::decide(&input.with(&journal), &health.readiness);
+                let mut plan = upgrade::decide(&input.with(&journal), &health.readiness_to_move);
                 plan.report.blockers.splice(0..0, blockers);
                 plan.report.database_recovery = report;
                 plan

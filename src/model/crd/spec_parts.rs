@@ -358,6 +358,10 @@ pub struct Recovery {
     /// For ScyllaDB clusters only: leave the final repair to another tool, such as ScyllaDB Manager.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub skip_repair: bool,
+    /// For ScyllaDB clusters only: take no snapshot before a recovery. A row that ScyllaDB drops during
+    /// the recovery is then lost. With toRelease, this field has no effect.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub skip_snapshot: bool,
     /// For ScyllaDB before 2025.2, or with its topology on gossip: give each lost pod an empty disk,
     /// and wait for its new node before the repair. Other ScyllaDB clusters always get new nodes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -388,6 +392,7 @@ impl Default for Recovery {
             carry_out: false,
             delete_lost_claims: false,
             skip_repair: false,
+            skip_snapshot: false,
             add_nodes: false,
             allow_newer_release: false,
             despite_dry_run: false,

@@ -1,6 +1,9 @@
 //! Records how far the operator has carried out the recovery of a ScyllaDB cluster.
 
-use crate::model::observe::{Claim, GroupId, HostId, PodName};
+use crate::model::{
+    observe::{Claim, GroupId, HostId, PodName},
+    table_name::TableName,
+};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
@@ -114,11 +117,10 @@ impl DatabaseRecovery {
     pub(crate) fn complete(&mut self, node: &str, task: &DatabaseTask) {
         self.done.extend(task.mark(node));
         if let DatabaseTask::RepairTable { tablets, table, .. } = task {
-            let last = table.split_once('.').zip(table.rsplit_once(','));
-            let last = last.map_or_else(
-                || table.clone(),
-                |((keyspace, _), (_, name))| format!("{keyspace}.{name}"),
-            );
+            let last = match table.rsplit_once(',') {
+                Some((_, name)) => format!("{}.{name}", TableName::read(table).keyspace),
+                None => table.clone(),
+            };
             self.repaired
                 .extend(DatabaseTask::Repair { tablets: *tablets }.mark(node).map(|it| (it, last)));
         }
@@ -160,7 +162,9 @@ impl DatabaseRecovery {
                 self.ended_at.is_some() && it.billionths.contains_key(&Exposure::Lost)
             });
         let tables = lost.flat_map(|it| it.tables.iter().filter(|name| !it.views.contains(name)));
-        tables.chain(&self.earlier_tables).cloned().collect()
+        let dropped =
+            self.dropped_tables().into_values().flatten().filter(|_| self.ended_at.is_some());
+        tables.chain(&self.earlier_tables).cloned().chain(dropped.map(str::to_owned)).collect()
     }
 
     /// Lets the last replacement begin once more.

@@ -3,16 +3,26 @@
 
 use super::{DatabaseRecovery, MaintenanceTask, Preparation};
 use crate::model::{act::Failure, request::Target, text::shortened};
+use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
 
 const JUMP: &str = "release ";
-const SNAPSHOT: &str = "snapshot of ";
+/// `snapshot TAG of NODE`. Release 0.4 wrote `snapshot of NODE`, and only before a jump.
+const SNAPSHOT: &str = "snapshot ";
+/// `dropped TAG KEYSPACE.TABLE`
+const DROPPED: &str = "dropped ";
+/// `truncated KEYSPACE.TABLE`
+const TRUNCATED: &str = "truncated ";
 const SCHEMA: &str = "saved schema";
+const NO_SCHEMA: &str = "unsaved schema";
 const READING: &str = "read keyspaces";
 const GAP: &str = "gap: ";
 
-/// Begins the tag of the snapshots before a jump.
+/// Begins the tag of the snapshots of a recovery.
 const TAG: &str = "before-";
 const GAP_CHARS_MAX: usize = 500;
+/// Together about 200 kB, of the 1,500 that an object may have.
+const MARKS_MAX: usize = 2_500;
 
 impl Preparation {
     pub(crate) fn is_of_recovery(&self) -> bool {
@@ -40,16 +50,91 @@ impl DatabaseRecovery {
         format!("{JUMP}{target}")
     }
 
-    pub(crate) fn snapshot_tag(target: Target) -> String {
-        format!("{TAG}{target}")
+    /// Returns the tag of the snapshots before the recovery of this group. A server knows it with
+    /// the prefix `group0-`.
+    pub(crate) fn snapshot_tag(former_group: Uuid) -> String {
+        format!("{TAG}recovery-{:08x}", former_group.as_fields().0)
+    }
+
+    /// Returns the nodes that have each snapshot, by its tag. The loss of a new group 0 adds a tag.
+    pub(crate) fn snapshots(&self) -> BTreeMap<String, Vec<&str>> {
+        let mut all = BTreeMap::<_, Vec<_>>::new();
+
+        for mark in self.done.iter().filter_map(|mark| mark.strip_prefix(SNAPSHOT)) {
+            let of_former_release =
+                || Some((format!("{TAG}{}", self.jump()?), mark.strip_prefix("of ")?));
+            let tagged = mark.split_once(" of ").map(|(tag, node)| (tag.to_owned(), node));
+
+            if let Some((tag, node)) = of_former_release().or(tagged) {
+                all.entry(tag).or_default().push(node);
+            }
+        }
+
+        all
     }
 
     pub(crate) fn has_snapshot(&self, node: &str) -> bool {
-        self.done.contains(&format!("{SNAPSHOT}{node}"))
+        let tag = Self::snapshot_tag(self.group.0);
+        self.done.contains(&format!("{SNAPSHOT}{tag} of {node}"))
+            || self.done.contains(&format!("{SNAPSHOT}of {node}"))
+    }
+
+    /// Returns the marks of the snapshots that a changed plan for this group keeps. A survivor that
+    /// has only served since gets a newer one.
+    pub(crate) fn lasting_marks(&self, next_group: Uuid) -> BTreeSet<String> {
+        let own = Self::snapshot_tag(next_group);
+        let is_kept = |tag: &str| self.is_irreversible || tag != own;
+        let mut marks = BTreeSet::new();
+
+        for (tag, nodes) in self.snapshots().into_iter().filter(|(tag, _)| is_kept(tag)) {
+            marks.extend(nodes.iter().map(|node| format!("{SNAPSHOT}{tag} of {node}")));
+        }
+        for (tag, tables) in self.dropped_tables().into_iter().filter(|(tag, _)| is_kept(tag)) {
+            marks.extend(tables.iter().map(|table| format!("{DROPPED}{tag} {table}")));
+        }
+
+        marks.extend(self.done.iter().filter(|mark| mark.starts_with(TRUNCATED)).cloned());
+        marks
+    }
+
+    /// Records that the survivors lose rows of this table, which they had at their snapshot.
+    pub(crate) fn note_dropped(&mut self, table: &str) {
+        if self.done.len() < MARKS_MAX {
+            self.done.insert(format!("{DROPPED}{} {table}", Self::snapshot_tag(self.group.0)));
+        } else {
+            self.note_gap("Further tables have lost rows that a survivor had. Compare all tables.");
+        }
+    }
+
+    /// Records that a `TRUNCATE` empties this table, so that no snapshot may fill it again.
+    pub(crate) fn note_truncated(&mut self, table: &str) {
+        self.done.insert(format!("{TRUNCATED}{table}"));
+    }
+
+    pub(crate) fn truncated_tables(&self) -> impl Iterator<Item = &str> {
+        self.done.iter().filter_map(|mark| mark.strip_prefix(TRUNCATED))
+    }
+
+    /// Returns the tables with rows that only a snapshot has, by its tag.
+    pub(crate) fn dropped_tables(&self) -> BTreeMap<&str, Vec<&str>> {
+        let mut all = BTreeMap::<_, Vec<_>>::new();
+
+        let marks = self.done.iter().filter_map(|mark| mark.strip_prefix(DROPPED)?.split_once(' '));
+        for (tag, table) in marks {
+            if !self.done.contains(&format!("{TRUNCATED}{table}")) {
+                all.entry(tag).or_default().push(table);
+            }
+        }
+
+        all
     }
 
     pub(crate) fn has_saved_schema(&self) -> bool {
         self.done.contains(SCHEMA)
+    }
+
+    pub(crate) fn has_tried_schema(&self) -> bool {
+        self.has_saved_schema() || self.done.contains(NO_SCHEMA)
     }
 
     pub(crate) fn has_read_keyspaces(&self) -> bool {
@@ -68,7 +153,7 @@ impl DatabaseRecovery {
     pub(crate) fn is_incomplete(&self) -> bool {
         let has_failed_repair =
             self.completion.as_ref().is_some_and(|it| it.repair_error.is_some());
-        has_failed_repair || self.gaps().next().is_some()
+        has_failed_repair || self.gaps().next().is_some() || !self.dropped_tables().is_empty()
     }
 
     /// Records the outcome of a task. Returns `false` if it is no task of a recovery.
@@ -79,7 +164,9 @@ impl DatabaseRecovery {
         outcome: &Result<(), Failure>,
     ) -> bool {
         let mark = match task {
-            MaintenanceTask::Prepare(work) if work.is_of_recovery() => format!("{SNAPSHOT}{node}"),
+            MaintenanceTask::Prepare(work) if work.is_of_recovery() => {
+                format!("{SNAPSHOT}{} of {node}", work.tag)
+            }
             MaintenanceTask::SaveSchema { .. } => SCHEMA.into(),
             MaintenanceTask::ReadKeyspaces => READING.into(),
             MaintenanceTask::MovePeer { .. } => return true,
@@ -91,6 +178,12 @@ impl DatabaseRecovery {
             (MaintenanceTask::ReadKeyspaces, Err(Failure::Refused(why))) => {
                 self.done.insert(mark);
                 self.note_gap(why);
+            }
+            // Only a jump may leave no server that can describe the schema later.
+            (MaintenanceTask::SaveSchema { .. }, Err(Failure::Refused(_)))
+                if self.jump().is_none() =>
+            {
+                self.done.insert(NO_SCHEMA.into());
             }
             _ => {}
         }

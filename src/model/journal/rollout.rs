@@ -70,6 +70,9 @@ pub(crate) struct Ledger {
     /// series.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub features: BTreeMap<String, usize>,
+    /// The keys, as `KEY=HASH`, in which a server has differed from its file before and after a restart.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub ineffective: BTreeSet<String>,
 }
 
 /// The comparison of one restarted server with the settings that it should have.
@@ -108,20 +111,18 @@ pub(crate) struct Loaded {
     /// The release that the node has last reported, unless it may have started with another since.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub release: Option<String>,
+    /// The result of the last look at `system.config`, unless that was a match.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub differs: Option<Difference>,
 }
 
-impl Loaded {
-    /// Records whether the server has the numbers and switches of the file with this hash. A match
-    /// makes no unknown file known, because its other values may differ.
-    pub fn record_check(&mut self, hash: &str, is_match: bool) {
-        self.is_unchecked = false;
-
-        match &mut self.file {
-            _ if is_match => {}
-            Some(file) => *file = Ledger::OTHER_FILE.into(),
-            None => self.lacks = Some(hash.into()),
-        }
-    }
+/// The numbers and switches in which a server differs from a file.
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Difference {
+    /// The hash of that file.
+    pub file: String,
+    /// Each as `KEY=HASH`.
+    pub keys: BTreeSet<String>,
 }
 
 /// The last rollout that has reached all pods.
@@ -148,6 +149,53 @@ impl Ledger {
     pub const UNSEEN_FILE: &str = "";
     /// The same of a file of which we know only that it differs from the present one.
     pub const OTHER_FILE: &str = "other";
+
+    /// Records in which keys the server of a pod differs from the file with this hash. A match makes
+    /// no unknown file known, because its other values may differ.
+    pub fn record_check(&mut self, name: &PodName, hash: &str, mut keys: BTreeSet<String>) {
+        let Some(loaded) = self.loaded.get_mut(name) else { return };
+        loaded.is_unchecked = false;
+
+        // The predecessor of this pod had the same difference, so no further restart would end it.
+        let before = loaded.differs.take().filter(|before| before.file == hash);
+        if let Some(before) = before.filter(|_| loaded.file.as_deref() == Some(hash)) {
+            self.ineffective.extend(&before.keys & &keys);
+            keys.retain(|key| !before.keys.contains(key));
+        }
+
+        if !keys.is_empty() {
+            match &mut loaded.file {
+                Some(file) => *file = Self::OTHER_FILE.into(),
+                None => loaded.lacks = Some(hash.into()),
+            }
+            loaded.differs = Some(Difference { file: hash.into(), keys });
+        }
+
+        for other in
+            self.loaded.values_mut().filter(|it| it.file.as_deref() == Some(Self::OTHER_FILE))
+        {
+            if let Some(harmless) = other.differs.take_if(|it| it.keys.is_subset(&self.ineffective))
+            {
+                other.file = Some(harmless.file);
+            }
+        }
+    }
+
+    /// Returns the keys in which a server is known to differ from the present file.
+    pub fn differing_keys(&self) -> BTreeSet<&str> {
+        let all = self.loaded.iter().filter_map(|(name, loaded)| {
+            loaded.differs.as_ref().filter(|it| self.files.get(name.rack) == Some(&it.file))
+        });
+        all.flat_map(|it| &it.keys).filter_map(|hashed| Some(hashed.rsplit_once('=')?.0)).collect()
+    }
+
+    /// Lets the servers of the last file count as those of a file with this hash, and the same effect.
+    pub fn rename_file(&mut self, hash: &str) {
+        for loaded in self.loaded.values_mut().filter(|it| it.file.as_ref() == self.files.first()) {
+            loaded.file = Some(hash.into());
+        }
+        self.files.fill(hash.into());
+    }
 
     pub fn baseline(&self, rack: usize) -> Option<&BTreeSet<String>> {
         self.baselines.iter().find(|(pod, _)| pod.rack == rack).map(|(_, keys)| keys)
@@ -209,9 +257,10 @@ impl Ledger {
                 pod: uid.into(),
                 process,
                 file: is_steady.then(|| hash.into()),
-                is_unchecked: is_unchecked || !is_steady,
+                is_unchecked: is_unchecked || !is_steady || loaded.differs.is_some(),
                 lacks: None,
                 release: loaded.release.take(),
+                differs: loaded.differs.take(),
             };
         } else if process.is_some() && loaded.process != process {
             // A server that starts again in its pod may read either file, depending on the mount.
@@ -227,5 +276,26 @@ impl Ledger {
         }
 
         loaded
+    }
+}
+
+#[test]
+fn a_difference_that_outlasts_one_restart_spares_the_other_pods() {
+    let pods = [0, 1].map(|ordinal| PodName::new(0, "db", ordinal));
+    let keys = || BTreeSet::from(["key=1".to_owned()]);
+
+    for outlasts in [true, false] {
+        let mut ledger = Ledger::default();
+        for pod in &pods {
+            ledger.record_server(pod, "first", None, "file");
+            ledger.record_check(pod, "file", keys());
+        }
+        (ledger.files, ledger.work) = (vec!["file".into()], Work::Change);
+        assert_eq!(ledger.differing_keys(), ["key"].into());
+
+        assert!(ledger.record_server(&pods[0], "second", None, "file").is_unchecked);
+        ledger.record_check(&pods[0], "file", if outlasts { keys() } else { BTreeSet::new() });
+
+        assert_eq!(pods.each_ref().map(|pod| ledger.may_have_file(pod)), [true, outlasts]);
     }
 }

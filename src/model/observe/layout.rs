@@ -2,7 +2,7 @@
 //!
 //! `--save` writes it to a file, so a field must keep its name, and none may hold a secret.
 
-use super::PodName;
+use super::{Mount, PodName, Storage};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt};
 
@@ -14,10 +14,22 @@ pub(crate) type Reading<T> = Result<T, String>;
 pub(crate) struct Layouts {
     /// A pod has no entry while its StatefulSet cannot be read.
     pub pods: BTreeMap<PodName, Layout>,
-    /// Whether this operator judges evictions.
-    pub has_webhook: bool,
+    pub webhook: Webhook,
     /// The last attempt to read the metrics of a node. `None` before the first.
     pub metrics: Option<Reading<()>>,
+}
+
+/// Whether the eviction webhook guards a namespace.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Webhook {
+    #[default]
+    Off,
+    /// It has answered the dry run of an eviction.
+    Reached,
+    /// It is on, but that dry run has ended in this way.
+    Unreached(String),
+    /// The text says why nothing could be tried.
+    Unknown(String),
 }
 
 /// One pod of a StatefulSet, whether it exists or not.
@@ -37,6 +49,9 @@ pub(crate) struct Layout {
     /// The other objects from which the server may take settings. We see no change of them.
     pub unwatched: Vec<String>,
     pub seed: Reading<SeedRole>,
+    /// `None` without a pod, and in facts that a former release has saved.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub storage: Option<Storage>,
 }
 
 /// The program that gives a changed template to the pods.
@@ -72,8 +87,13 @@ pub(crate) struct Server {
     pub user: User,
     /// Whether an init container changes the owner of files.
     pub changes_owner: bool,
+    /// The user to whom it gives them, if its command spells that out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub new_owner: Option<String>,
     /// The name and the path of each mounted volume that outlasts the pod.
     pub data_mounts: Vec<(String, String)>,
+    #[serde(default)]
+    pub mounts: Vec<Mount>,
 }
 
 /// The options on a command line, by the names of `scylla.yaml`. A value is `None` if only the

@@ -12,6 +12,7 @@ mod layout;
 mod packages;
 mod pod;
 mod set;
+mod storage;
 mod traffic;
 mod writer;
 
@@ -24,10 +25,12 @@ pub use hosting::{Claim, Copied, Fence, Home, Hosting, Image, Seeding, Traces};
 pub use inspection::{Configuration, InEffect, Inspection, Mishap, Service};
 pub(crate) use layout::{
     Arguments, FileSource, Layout, Layouts, Reading, SeedRole, Server, StopHook, Updater, User,
+    Webhook,
 };
 pub use packages::Packages;
 pub use pod::{KubernetesNode, Pod, PodState};
 pub use set::{Owner, Set};
+pub(crate) use storage::{Backing, ClaimState, Mount, Storage};
 pub use traffic::Traffic;
 pub use writer::Shared;
 pub(crate) use writer::{FLUX_SWITCH, Writer};

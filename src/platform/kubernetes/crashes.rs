@@ -8,7 +8,7 @@ use crate::{
     dialect::scylla::{NodeView, log},
     model::{
         crd::{ClusterRef, Group0Upgrade},
-        journal::TurnStage,
+        journal::{DatabaseTask, TurnStage},
         observe::{Fence, Hosting, Mishap, PodName, PodState},
     },
 };
@@ -107,10 +107,16 @@ pub(super) async fn add_errors(
 
     for (name, home) in &mut hosting.homes {
         let has_crashed = home.inspection.as_ref().is_some_and(|it| it.mishap.is_some());
-        let rejoins =
-            journal.active_database_recovery().is_some_and(|it| it.without_group.contains(name));
+        let recovery = journal.active_database_recovery();
+        let is_restarted = recovery.and_then(|it| it.last.as_ref()).is_some_and(|last| {
+            last.node == *name && matches!(last.task, DatabaseTask::RestartPod { .. })
+        });
+        let rejoins = is_restarted || recovery.is_some_and(|it| it.without_group.contains(name));
 
-        if (failed_turns().any(|turn| turn.node == name.name) || (rejoins && has_crashed))
+        let pod = nodes.get(name).and_then(|view| view.pod.known());
+        let stops = is_restarted && pod.is_some_and(|pod| pod.state == PodState::Ending);
+
+        if (failed_turns().any(|turn| turn.node == name.name) || (rejoins && has_crashed) || stops)
             && let Some(inspection) = &mut home.inspection
             && let Ok(Some(pod)) = reader.pod(&name.name)
         {

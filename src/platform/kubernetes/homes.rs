@@ -2,7 +2,7 @@
 //! Service and its machine.
 
 use super::{
-    layout::{self, Rack, USERS_REVISION, command::CommandLine, image},
+    layout::{self, Disks, Rack, USERS_REVISION, command::CommandLine, image},
     machine::{Machine, lacks_address},
     network::Names,
     network::Network,
@@ -87,8 +87,9 @@ pub(super) async fn hosting(
 
         // Without its revision, the layout calls the origin of the pod unknown.
         let revision = pod.as_ref().and_then(|pod| reader.revision_of(rack.set, pod).ok()?);
-        let layout =
-            rack.layout(&name.name, pod.as_deref(), revision.as_deref(), &surroundings.names);
+        let disks = Disks::cached(reader, pod.as_deref());
+        let names = &surroundings.names;
+        let layout = rack.layout(&name.name, pod.as_deref(), revision.as_deref(), names, &disks);
 
         if let Some(mut home) =
             home(reader, surroundings.network, rack, name, pod.as_deref(), &layout)

@@ -21,7 +21,7 @@ use k8s_openapi::{
 };
 use kube::{
     Api, Error,
-    api::{DeleteParams, ObjectMeta, Patch, PatchParams, PostParams},
+    api::{DeleteParams, ListParams, ObjectMeta, Patch, PatchParams, PostParams},
 };
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -42,6 +42,18 @@ pub fn failure(error: &Error) -> Failure {
         }
         Error::BuildRequest(_) => Failure::Refused(api_error_text(error)),
         error => Failure::Unknown(api_error_text(error)),
+    }
+}
+
+/// Returns the object with this name. The operator may list some kinds of which it may not get one.
+pub(super) async fn find<K: Clone + DeserializeOwned + Debug>(
+    api: Api<K>,
+    name: &str,
+) -> Result<Option<K>, String> {
+    let parameters = ListParams::default().fields(&format!("metadata.name={name}"));
+    match api.list(&parameters).await {
+        Ok(mut list) => Ok(list.items.pop()),
+        Err(error) => Err(format!("{name} cannot be read: {}.", api_error_text(&error))),
     }
 }
 

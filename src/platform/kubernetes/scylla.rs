@@ -278,8 +278,13 @@ impl Nodes {
         let route = self.followed.get(node).map_err(Failure::Refused)?.way.route.clone();
 
         let requests = async move {
-            let accept =
-                |risk: Risk| format!("add {}@{run_id} to spec.rollout.accept", risk.name());
+            let accept = |risk: Risk| {
+                if work.is_of_recovery() {
+                    "set spec.recovery.skipSnapshot".into()
+                } else {
+                    format!("add {}@{run_id} to spec.rollout.accept", risk.name())
+                }
+            };
             access.take_snapshot(&route, &work, accept).await?;
             access.await_hints(&route, &work, accept).await
         };

@@ -1,14 +1,36 @@
 //! Keeps the last inspection of each machine. A plan asks for a new one, because each costs a session and sudo.
 
-use crate::model::{
-    journal::Action,
-    observe::{Inspection, PodName},
+use super::host::{Host, hooks::Hooks};
+use crate::{
+    dialect::scylla::client::{ask::Access, route::Route},
+    model::{
+        journal::Action,
+        observe::{Inspection, PodName},
+    },
 };
+use futures::{StreamExt as _, stream};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The machines that are inspected at the same time. Each takes a process.
 pub(super) const AT_ONCE: usize = 16;
+
+/// Inspects each machine once that ssh reaches, for a command that has no plan yet.
+pub(crate) async fn read<'a>(
+    access: &Access,
+    hooks: &Hooks,
+    routes: impl Iterator<Item = (&'a String, &'a Route)>,
+) -> Vec<(&'a String, Inspection)> {
+    let reached = routes.filter(|(_, route)| route.ssh().is_some());
+    let all: Vec<_> =
+        reached
+            .map(|(name, route)| async move {
+                (name, Host { access, hooks, route }.inspect(None).await)
+            })
+            .collect();
+
+    stream::iter(all).buffered(AT_ONCE).collect().await
+}
 
 #[derive(Default)]
 pub(crate) struct Inspections {

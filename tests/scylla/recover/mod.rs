@@ -30,6 +30,11 @@ fn each_failed_replacement_ends_with_the_command_that_goes_on() {
 }
 
 #[test]
+fn an_unforeseen_loss_of_a_last_replica_ends_with_the_commands_that_load_it() {
+    tell("dropped");
+}
+
+#[test]
 fn a_removal_fills_no_survivor() {
     tell("room");
 }

@@ -34,6 +34,7 @@ class Cluster:
         self.version, self.used, self.on_write = "2026.1.11", 100, lambda _: None
         # What becomes of the next replacements: "hook fails", "rolled back" or "ends". Later ones work.
         self.fates = []
+        self.after_exclusion = lambda: None
         # The tables with tablets whose repair runs until somebody asks for it. So it outlasts a kill, however slow the next start is.
         self.unseen_repairs = set()
         self.hosts = [self.add(self.former, number < 2).host for number in range(5)]
@@ -45,7 +46,7 @@ class Cluster:
     def add(self, group, serves):
         address = f"{self.net}.{len(self.nodes) + 1}"
         self.nodes[address] = SimpleNamespace(address=address, host=str(uuid.uuid4()), serves=serves, lives=serves, state="normal",
-                                              stored=group, group=group, logs={group}, file={}, key=NIL, started=int(time.time()) - 900)
+                                              stored=group, group=group, logs={group}, file={}, snapshots=set(), key=NIL, started=int(time.time()) - 900)
         return self.nodes[address]
 
     def open_ports(self):
@@ -95,6 +96,8 @@ class Cluster:
 
     def cql(self, node, query):
         with self.lock:
+            if query.startswith("DESCRIBE"):
+                return replay.error(replay.INVALID, "this stand-in has no schema")
             if not query.startswith("SELECT"):
                 self.execute(node, query)
                 return replay.RESULT, struct.pack(">i", 1)
@@ -110,6 +113,7 @@ class Cluster:
     def execute(self, node, statement):
         if "raft_group0_id" in statement and (str(node.stored) in statement or " IF " not in statement):
             self.demand(node.stored == self.former, "a node has forgotten the new group")
+            self.demand(node.snapshots, "a node without a snapshot forgets its group")
             node.stored = None
         elif "system.config" in statement:
             node.key = NIL
@@ -126,7 +130,7 @@ class Cluster:
             given = dict(parse_qsl(url.query))
             with self.lock:
                 node = self.nodes.get(given.get("NODE", address))
-                status, body = self.post(node, url.path, given) if words[0] == "POST" else self.get(node, url.path, given)
+                status, body = {"POST": self.post, "GET": self.get, "DELETE": self.delete}[words[0]](node, url.path, given)
             yield replay.response(status, json.dumps(body))
 
     def get(self, node, path, given):
@@ -146,10 +150,18 @@ class Cluster:
         }.get(path.rstrip("/").rpartition("/")[2])
         return 404 if body is None else 200, body
 
+    def delete(self, node, path, given):
+        self.demand(path.endswith("/snapshots") and given.get("tag") and node.stored == self.former, "a needed snapshot is deleted")
+        node.snapshots.discard(given.get("tag"))
+        return 200, None
+
     def post(self, node, path, given):
         """Carries out a request of the REST API, or of one of the user's commands."""
         what, status = "repair" if "repair" in path else path.rpartition("/")[2], 200
         if what == "read_barrier":
+            return 200, None
+        if what == "snapshots":
+            node.snapshots.add(given["tag"])
             return 200, None
         if what == "configure":
             node.file[given["KEY"]] = given.get("VALUE")
@@ -159,6 +171,7 @@ class Cluster:
             status = self.replace(node, given)
         elif what == "exclude_node":
             self.excluded += given["hosts"].split(",")
+            self.after_exclusion()
         elif what == "remove_node":
             self.demand(0 < self.used < 600, "a removal has filled the survivors")
             self.leave(given["host_id"])

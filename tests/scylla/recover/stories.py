@@ -92,6 +92,18 @@ def room():
     is_whole(*run(line), nodes=4)
 
 
+def dropped():
+    """Nothing announces that the new group drops the survivor from the tablet of shop.a."""
+    cluster.after_exclusion = lambda: cluster.tablets[0].remove(cluster.hosts[0])
+    code, events = run([*RECOVER, "--skip-repair"])
+
+    ending = "\n".join(events[-1]["lines"])
+    loads = [it for it in events[-1]["lines"] if " sh shop/a " in it]
+    [tag] = cluster.nodes[FIRST].snapshots
+    assert code == 2 and "last surviving replica of some rows of shop.a." in ending, code
+    assert len(loads) == 2 and all(f"/snapshots/{tag};" in it for it in loads) and f"clearsnapshot -t {tag}`" in ending
+
+
 def newer():
     cluster.version = "2027.1.0"
     assert run([*RECOVER, "--dry-run"])[0] == 2

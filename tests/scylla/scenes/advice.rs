@@ -78,7 +78,10 @@ fn a_process_that_runs_is_not_restarting_for_ever() {
 
 #[test]
 fn a_restart_that_the_gate_refuses_says_its_cost() {
-    let scene = || Scene::load("2026.1.11/lagging-a");
+    let just_started = || Scene::load("2026.1.11/lagging-a");
+    just_started().serve_both().expect("health", '1', &["wait some minutes", "!systemctl restart"]);
+
+    let scene = || just_started().older(HOUR);
     scene().serve_both().expect("health", '1', &["systemctl restart", "!has a cost"]);
     let doomed = scene().setting(ALL, "force_gossip_topology_changes", "true").serve_both();
     doomed.expect("health", '1', &["Resolve GossipForced first", "!systemctl restart"]);

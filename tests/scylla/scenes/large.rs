@@ -53,5 +53,5 @@ fn polls_with_a_shared_list_prove_a_loss() {
         "recover --dry-run --configure=true --restart=true --replace=true --lost {}",
         replay.lost()
     );
-    replay.expect(&line, '0', &["5. Restart the leader (the point of no return)"]);
+    replay.expect(&line, '0', &["6. Restart the leader (the point of no return)"]);
 }

@@ -187,6 +187,7 @@ fn the_leader_restarts_before_other_survivors_forget_their_group() {
     let expected = expect_test::expect![[r"
         Keep the lost nodes out
         Confirm the leader
+        Take a snapshot on every survivor
         Name the leader in scylla.yaml on every survivor
         Forget the former group 0 on the leader only
         Restart the leader

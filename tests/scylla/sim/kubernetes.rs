@@ -9,7 +9,7 @@ use group0_operator::{
     model::{
         act::{Failure, Stored},
         crd::{Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
-        journal::{Action, DatabaseRecovery},
+        journal::{Action, DatabaseRecovery, MaintenanceTask},
         observe::{Owner, Part, Pod, PodName, Reach, Set},
     },
 };
@@ -129,7 +129,7 @@ impl Kubernetes {
             Action::Disown { .. }
             | Action::TouchSet { .. }
             | Action::Maintain {
-                task: group0_operator::model::journal::MaintenanceTask::ReadKeyspaces,
+                task: MaintenanceTask::ReadKeyspaces | MaintenanceTask::Prepare(_),
                 ..
             } => {}
             other => return Some(format!("the operator would {other}")),

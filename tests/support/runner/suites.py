@@ -70,7 +70,7 @@ JOBS = [
     sample(given(waits("scenes", QUICK, Tests("scylla", ["scenes::"], SLOW_SCENES), *SAMPLES), GROUP0_SCENES="sample")),
     sample(waits("upgrade-and-recovery", QUICK, Tests("scylla", ["recovery_plan::"]), *SAMPLES)),
     waits("every-scene", CI, Tests("scylla", ["scenes::"]), *FAST_SCYLLA),
-    waits("commands", CI, Tests("scylla", ["check::", "recover::", "recovery_plan::"]), *FAST_SCYLLA),
+    waits("commands", CI, Tests("scylla", ["check::", "facts::", "recover::", "recovery_plan::"]), *FAST_SCYLLA),
     computes("scylla-sim", CI, Tests("scylla", ["sim::"]), *FAST_SCYLLA),
     sample(given(computes("scylla-sim-sample", QUICK, Tests("scylla", SEEDED), *SAMPLES), GROUP0_SCYLLA_FIRST_SEED="300", GROUP0_SCYLLA_SEEDS="10")),
 

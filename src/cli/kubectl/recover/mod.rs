@@ -16,7 +16,7 @@ use super::{
 use crate::{
     cli::{
         driver::recovery::{NO_CONSENT, verdict},
-        recover::args::{LITTLE_SPACE, UNDOCUMENTED},
+        recover::args::{LITTLE_SPACE, NO_SNAPSHOT, UNDOCUMENTED},
         terminal::{self, text_width},
     },
     dialect::scylla::recovery::{INCOMPLETE, pods::is_isolation},
@@ -87,6 +87,9 @@ impl Run<'_> {
                     self.say(&doubt);
                 }
                 checked = Some(Instant::now());
+            }
+            if self.lacks_skip() {
+                self.skip_snapshot().await?;
             }
             let status = self.object.status.clone().unwrap_or_default();
             let recovery = status.recovery.unwrap_or_default();
@@ -210,6 +213,7 @@ impl Run<'_> {
         let spec = &self.object.spec;
         let undo = json!({"dryRun": spec.dry_run, "recovery": {
             "addNodes": spec.recovery.add_nodes.then_some(true),
+            "skipSnapshot": spec.recovery.skip_snapshot.then_some(true),
             "toRelease": spec.recovery.to_release,
             "carryOut": spec.recovery.carry_out,
             "despiteDryRun": spec.recovery.despite_dry_run,
@@ -230,6 +234,24 @@ impl Run<'_> {
         let dropped =
             "--add-nodes needs the operator and the CRD of release 0.3. Upgrade the chart";
         self.object.spec.recovery.add_nodes.then_some(()).ok_or_else(|| Error::failure(dropped))
+    }
+
+    /// Whether the user does without snapshots, and the declared recovery does not know that yet.
+    fn lacks_skip(&self) -> bool {
+        let spec = &self.object.spec.recovery;
+        self.accepts(NO_SNAPSHOT)
+            && spec.carry_out
+            && !spec.confirm_dead.is_empty()
+            && !spec.skip_snapshot
+    }
+
+    async fn skip_snapshot(&mut self) -> Result<(), Error> {
+        self.declare(&json!({"recovery": {"skipSnapshot": true}})).await?;
+        if !self.object.spec.recovery.skip_snapshot {
+            let dropped = "--accept no-snapshot needs the operator and the CRD of release 0.5. Upgrade the chart";
+            return Err(Error::failure(dropped));
+        }
+        Ok(())
     }
 
     async fn ask_for_release(&mut self, target: Target) -> Result<(), Error> {

@@ -37,7 +37,8 @@ pub(super) async fn check(
             ..situation(database, Some(&lost), false)
         };
         let wanted = object.spec.recovery.to_release.as_ref().and_then(|text| text.parse().ok());
-        match recovery::plan_with(&input, recovery::jump::target(&input, wanted)) {
+        match recovery::plan_with(&input, recovery::jump::target(&input, wanted), &database.survey)
+        {
             Ok(plan) => return of_removals(&source, database, &plan, accepts_little_space).await,
             Err(refusals) => why = refusals.into_iter().next().map_or(why, |it| it.message),
         }

@@ -3,7 +3,7 @@
 use crate::{
     dialect::scylla::{
         cluster::release::Behavior,
-        node::{Observation, ScyllaNode},
+        node::{NodeView, Observation, ScyllaNode},
         procedure::writes::{IGNORE_KEY, LEADER_KEY, REPLACE_KEY},
     },
     model::{
@@ -19,19 +19,38 @@ fn starts_with_key(observed: &Observation, led: &LeaderPlan, node: &PodName) -> 
     super::would_start(observed, node, |it| it.has(LEADER_KEY, Some(&led.leader.to_string())))
 }
 
-/// Whether this action belongs to the jump of an approved recovery, and changes no setting.
+/// Whether each node that answers has the snapshot of this recovery, or needs none.
+pub(super) fn has_snapshots(
+    spec: &Group0UpgradeSpec,
+    observed: &Observation,
+    recovery: &DatabaseRecovery,
+) -> bool {
+    let is_covered = |(name, view): (&PodName, &NodeView)| {
+        let stores_rows = view.node.known().is_some_and(|node| {
+            !node.facts.is_group0_node() && !recovery.lost.contains(&node.host())
+        });
+        !stores_rows || recovery.has_snapshot(&name.name)
+    };
+
+    (spec.recovery.skip_snapshot && recovery.jump().is_none())
+        || observed.nodes.iter().all(is_covered)
+}
+
+/// Whether this action prepares an approved recovery, and changes no setting.
 pub(super) fn permits_maintenance(
     observed: &Observation,
     journal: &Journal,
     action: &Action,
 ) -> bool {
-    let recovery = journal.active_database_recovery().filter(|it| it.jump().is_some());
+    let recovery = journal.active_database_recovery();
     let (Some(recovery), Action::Maintain { task, .. }) = (recovery, action) else { return false };
 
     match task {
-        MaintenanceTask::Prepare(work) => work.settings.is_empty() && work.command.is_none(),
+        MaintenanceTask::Prepare(work) => {
+            work.is_of_recovery() && work.settings.is_empty() && work.command.is_none()
+        }
         MaintenanceTask::SaveSchema { .. } => true,
-        MaintenanceTask::MovePeer { present, .. } => {
+        MaintenanceTask::MovePeer { present, .. } if recovery.jump().is_some() => {
             let leader = recovery.led.as_ref().map(|led| led.leader.0);
             let mut members = observed.answers().flat_map(|node| &node.facts.members);
             members.any(|member| member.host_id == leader && member.peer == *present)
@@ -87,10 +106,6 @@ pub(super) fn is_harmless(
     let jumps = own.zip(recovery.jump()).is_some_and(|(own, target)| {
         !own.facts.version.parse().is_ok_and(|release| target.is(release))
     });
-    let has_snapshots = || {
-        let mut answering = observed.nodes.iter().filter(|(_, view)| view.node.known().is_some());
-        recovery.jump().is_none() || answering.all(|(name, _)| recovery.has_snapshot(&name.name))
-    };
     match (task, own) {
         (DatabaseTask::Configure { key, value }, _) if key == IGNORE_KEY => {
             let mut hosts = value.iter().flat_map(|hosts| hosts.split(','));
@@ -149,7 +164,9 @@ pub(super) fn is_harmless(
                     Write::ForgetMembership if !jumps && is_in_pods && !has_key(own) => false,
                     Write::ForgetMembership if !starts_with_key(observed, led, node) => false,
                     Write::ForgetMembership if leads => {
-                        is_furthest && recovery.loss.is_some() && has_snapshots()
+                        is_furthest
+                            && recovery.loss.is_some()
+                            && has_snapshots(spec, observed, recovery)
                     }
                     Write::ForgetMembership => is_new(leader) && agree(),
                     Write::ClearLeader | Write::DeleteLog => have_joined,

@@ -195,7 +195,10 @@ impl Audit<'_> {
         };
         match task {
             DatabaseTask::Write { write: Write::OrderRecovery, .. } => {
-                facts.group == Some(self.recovery.group.0) || self.never_had_group(facts)
+                let has_net = self.recovery.is_irreversible
+                    || super::leader::has_snapshots(self.spec, self.observed, self.recovery);
+                has_net
+                    && (facts.group == Some(self.recovery.group.0) || self.never_had_group(facts))
             }
             DatabaseTask::Write { write: Write::ForgetGroup, .. }
             | DatabaseTask::RemoveHost { .. } => is_in_recovery_mode(facts),

@@ -7,12 +7,11 @@ use super::{
 };
 use crate::{
     dialect::scylla::cluster::{
-        details::{Details, KEYSPACES},
-        facts::Row,
-        placement::Replication,
+        details::{Details, KEYSPACES, RACK_LISTS},
+        facts::{Answers, Row, Table},
         rows::{HOSTS_MAX, kept},
         states::{Standing, Work},
-        survey::{Activity, TabletMove, TopologyRequest, Vitals, time_of},
+        survey::{Activity, TabletKeyspace, TabletMove, TopologyRequest, Vitals, time_of},
     },
     model::text::shortened,
 };
@@ -40,15 +39,19 @@ impl Session {
         read.ok()
     }
 
-    /// Reads the tablets only while these vitals show an operation.
+    /// Reads the tablets only while these vitals show an operation, or a member may be down.
     async fn read_activity(&mut self, vitals: &Vitals) -> Result<Activity, CqlFailure> {
+        let answers = self.answers(&[KEYSPACES, RACK_LISTS]).await.map_err(|why| why.to_string());
+        let answers = answers.map_err(CqlFailure::Foreign)?;
         let mut activity = Activity {
-            keyspaces: self.keyspaces().await.map_err(CqlFailure::Foreign)?,
+            keyspaces: Details::read(&answers).map_err(CqlFailure::Foreign)?.keyspaces,
             ..Activity::default()
         };
         if vitals.topology_version.is_none() {
             return Ok(activity);
         }
+        activity.tablet_keyspaces = self.tablet_keyspaces(&answers).await?;
+
         // A request that begins between the two readings must not look abandoned, so requests come first.
         let requests = self.requests().await?;
         let (mut hosts, mut referred) = (BTreeMap::new(), BTreeSet::new());
@@ -59,10 +62,11 @@ impl Session {
             data_center,
             rack,
             replaced,
+            tokens,
             running,
             queued,
             paused,
-        ]: [Cell<'_>; 9]| {
+        ]: [Cell<'_>; 10]| {
             let Some(host) = host.uuid().filter(|_| hosts.len() < KEPT_MAX) else { return };
             let standing = Standing::read(&state.text().unwrap_or_default().to_uppercase());
             if hosts.is_empty() {
@@ -72,6 +76,9 @@ impl Session {
             }
             hosts.insert(request.uuid().unwrap_or(host), host);
             referred.extend(request.uuid().filter(|_| standing != Standing::Gone));
+            if standing != Standing::Gone && tokens.int() == Some(0) {
+                activity.arbiters.insert(host);
+            }
             if standing == Standing::Joining {
                 let place = data_center.text().map(kept).zip(rack.text().map(kept));
                 activity.joining.extend(place.map(|place| (host, place)));
@@ -85,11 +92,12 @@ impl Session {
             "datacenter",
             "rack",
             "replaced_id",
+            "num_tokens",
             "global_topology_request_id",
             "global_requests",
             "paused_rf_change_requests",
         ];
-        missing_is_empty(self.cql.scan("system.topology", columns, 4, note).await)?;
+        missing_is_empty(self.cql.scan("system.topology", columns, 5, note).await)?;
         for (id, mut request) in requests {
             // A later release may keep requests for the whole cluster in a further column.
             let is_known = Work::read(&request.kind) != Work::Other || vitals.transition.is_none();
@@ -101,10 +109,18 @@ impl Session {
             }
         }
         activity.requests.sort_by_key(|request| Reverse(request.began));
+        self.add_parameters(&mut activity).await?;
+
         let tablets =
             self.cql.select_all(&["SELECT table_id FROM system.tablets LIMIT 1"]).await.rows(|_| 1);
         for rows in tablets {
             missing_is_empty(rows.map(|it| activity.has_tablets = !it.is_empty()))?;
+        }
+
+        // A majority can go between the change of the tablets and that of the topology.
+        let lacks_member = vitals.down.as_ref().is_none_or(|down| !down.is_empty());
+        if vitals.transition.is_none() && lacks_member && activity.has_tablets {
+            activity.moves = self.moves().await?;
         }
         if vitals.transition.is_some() {
             (activity.moves, activity.stepped) = (self.moves().await?, self.last_step().await);
@@ -112,9 +128,35 @@ impl Session {
         Ok(activity)
     }
 
-    async fn keyspaces(&mut self) -> Result<BTreeMap<String, Replication>, String> {
-        Ok(Details::read(&self.answers(&[KEYSPACES]).await.map_err(|it| it.to_string())?)?
-            .keyspaces)
+    /// `answers` has the replication of all keyspaces.
+    async fn tablet_keyspaces(
+        &mut self,
+        answers: &Answers,
+    ) -> Result<BTreeMap<String, TabletKeyspace>, CqlFailure> {
+        let names = self.keyspaces_with_tablets().await?.into_iter();
+        let mut keyspaces: BTreeMap<_, _> =
+            names.map(|name| (name, TabletKeyspace::default())).collect();
+        if keyspaces.is_empty() {
+            return Ok(keyspaces);
+        }
+
+        let note = |[name]: [Cell<'_>; 1]| {
+            if let Some(keyspace) = name.text().and_then(|name| keyspaces.get_mut(name)) {
+                keyspace.has_views = true;
+            }
+        };
+        missing_is_empty(self.cql.scan("system_schema.views", ["keyspace_name"], 0, note).await)?;
+
+        for row in answers.get(&Table::Keyspaces).into_iter().flatten() {
+            let name = row.get("keyspace_name").and_then(Value::as_str);
+            let Some(keyspace) = name.and_then(|name| keyspaces.get_mut(name)) else { continue };
+
+            let places = row.get("replication").and_then(Value::as_object).into_iter().flatten();
+            let unused = places.filter(|(_, count)| *count == "0");
+            keyspace.unused_places = unused.map(|(place, _)| kept(place)).collect();
+        }
+
+        Ok(keyspaces)
     }
 
     /// Reads the requests that are open, or have ended lately.
@@ -160,7 +202,8 @@ impl Session {
         /// The place of `request_time` in the type `tablet_task_info`.
         const REQUEST_TIME: usize = 2;
         let mut moves = Vec::new();
-        let note = |[keyspace, table, stage, kind, old, new, session, task]: [Cell<'_>; 8]| {
+        let note = |[keyspace, table, last, stage, kind, old, new, session, task]: [Cell<'_>;
+                        9]| {
             let Some(stage) = stage.text().filter(|_| moves.len() < KEPT_MAX) else { return };
             let (old, new) = (replicas(old), replicas(new));
             let name = |cell: Cell<'_>| kept(cell.text().unwrap_or("?"));
@@ -174,12 +217,14 @@ impl Session {
                 source: old.iter().find(|it| !new.contains(it) && !is_within).map(|it| it.0),
                 target: new.iter().find(|it| !old.contains(it)).map(|it| it.0),
                 began: requested.or_else(|| time_of(session.uuid()?)),
+                last_token: last.bigint(),
                 kind,
             });
         };
         let columns = [
             "keyspace_name",
             "table_name",
+            "last_token",
             "stage",
             "transition",
             "replicas",

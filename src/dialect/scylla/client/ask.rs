@@ -19,6 +19,7 @@ use crate::{
             questions::{CLUSTER_STATUS, harmless, version, without_lists},
             release::Behavior,
             rows::kept,
+            start::is_optional_feature,
         },
         heartbeats::Heartbeats,
     },
@@ -26,14 +27,14 @@ use crate::{
 };
 use cassandra_protocol::frame::message_error::ErrorType;
 use serde_json::Value;
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 use tokio::time::Instant;
 use uuid::Uuid;
 
 /// The rows of each table that are enough to decide what else to read.
 const FIRST_ROWS: usize = 64;
 
-const HOST_ID: &str = "/storage_service/hostid/local";
+pub(super) const HOST_ID: &str = "/storage_service/hostid/local";
 
 /// The settings for connections to the nodes of a cluster.
 #[derive(Clone)]
@@ -65,6 +66,8 @@ pub struct Session {
     pub(super) commit_index: Option<i64>,
     /// The number of enabled features when the node's facts were last read.
     pub(super) features: Option<usize>,
+    /// Those of them that an option can switch off.
+    pub(super) optional_features: BTreeSet<String>,
     /// The hosts that gossip knew when it was last read.
     pub(super) gossip: Vec<Endpoint>,
     /// When this very node was asked for that list. Only then are its heartbeats evidence.
@@ -114,6 +117,7 @@ impl Access {
             user,
             commit_index: None,
             features: None,
+            optional_features: BTreeSet::new(),
             gossip: Vec::new(),
             heard_at: None,
             directory: Directory::default(),
@@ -254,7 +258,7 @@ impl Session {
             has_unnamed_joiner = results.has_read_failure(questions.len() - 1);
         }
         let facts = Facts::read_partly(&answers, unread).map_err(ReadFailure::Refused)?;
-        self.features = feature_count(&answers);
+        self.note_features(&answers);
         let is_ambiguous = facts.schema == Migration::Recovery
             && facts.group.is_none()
             && facts.has_raft_only_for_schema()
@@ -262,6 +266,14 @@ impl Session {
         let awaits_restart =
             is_ambiguous && self.is_state_newer_than_process().await.map_err(unanswered)?;
         Ok(Facts { has_unnamed_joiner, awaits_restart, ..facts })
+    }
+
+    fn note_features(&mut self, answers: &Answers) {
+        let names = enabled_features(answers).map(|list| list.split(','));
+        self.features = names.clone().map(Iterator::count);
+
+        let optional = names.into_iter().flatten().filter(|name| is_optional_feature(name));
+        self.optional_features = optional.map(str::to_owned).collect();
     }
 
     async fn is_state_newer_than_process(&mut self) -> Result<bool, CqlFailure> {
@@ -284,7 +296,7 @@ impl Session {
         let (answers, unread) = self.sort(&questions, &results, FIRST_ROWS)?;
         let mut facts = Facts::read_partly(&answers, unread).map_err(ReadFailure::Refused)?;
         self.commit_index = facts.commit_index;
-        self.features = feature_count(&answers);
+        self.note_features(&answers);
         forget_others(&mut facts);
         self.match_rest(Some(facts.host_id)).await;
         Ok(facts)
@@ -426,12 +438,12 @@ fn odd(why: &str) -> Api {
     Api { complaint: Some(complaint), ..Api::default() }
 }
 
-fn feature_count(answers: &Answers) -> Option<usize> {
+fn enabled_features(answers: &Answers) -> Option<&str> {
     let rows = answers.get(&Table::ScyllaLocal)?;
     let row =
         rows.iter().find(|row| row.get("key").is_some_and(|key| key == "enabled_features"))?;
 
-    Some(row.get("value")?.as_str()?.split(',').count())
+    row.get("value")?.as_str()
 }
 
 /// Keeps only what a node says of itself. In a large cluster, the lists of all members from all

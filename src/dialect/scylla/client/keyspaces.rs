@@ -6,11 +6,14 @@ use super::{
     route::Route,
 };
 use crate::{
-    dialect::scylla::placement::{AUDIT, INTERNAL},
+    dialect::scylla::placement::{AUDIT, CDC_CURE, CDC_LOG, INTERNAL},
     model::{act::Failure, text::listed},
 };
 use cassandra_protocol::{consistency::Consistency, frame::message_error::ErrorType};
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 use tokio::time::sleep;
 
 /// A node that has just joined may time out for a moment.
@@ -56,7 +59,7 @@ impl Access {
         }
 
         let Some(example) = errors.values().next() else {
-            return Ok(());
+            return session.check_cdc().await;
         };
         Err(Failure::Refused(format!(
             "Reads at QUORUM fail in {}. `health` says what the cluster lacks. The first error \
@@ -85,6 +88,36 @@ impl Session {
             Err(why) if is_forbidden(&why) => Ok(tables),
             Err(why) => Err(Failure::Unknown(why.to_string())),
         }
+    }
+
+    /// Is refused if a table on vnodes has CDC, and the list of its generations is empty. Tablets keep
+    /// their streams in group 0.
+    async fn check_cdc(&mut self) -> Result<(), Failure> {
+        match self.lacks_cdc_list().await {
+            Ok(true) => Err(Failure::Refused(format!(
+                "CDC's list of streams is lost, so its consumers find no changes. {CDC_CURE}"
+            ))),
+            Ok(false) | Err(CqlFailure::Refused { .. }) => Ok(()),
+            Err(why) => Err(Failure::Unknown(why.to_string())),
+        }
+    }
+
+    async fn lacks_cdc_list(&mut self) -> Result<bool, CqlFailure> {
+        const GENERATIONS: &str = "SELECT time FROM system_distributed.cdc_generation_timestamps \
+                                   WHERE key = 'timestamps' LIMIT 1";
+
+        let mut keyspaces = BTreeSet::new();
+        let note = |[keyspace, table]: [Cell<'_>; 2]| {
+            if table.text().is_some_and(|name| name.ends_with(CDC_LOG)) {
+                keyspaces.extend(keyspace.text().map(str::to_owned));
+            }
+        };
+        self.cql.scan("system_schema.tables", ["keyspace_name", "table_name"], 0, note).await?;
+
+        if keyspaces.is_empty() || keyspaces.is_subset(&self.keyspaces_with_tablets().await?) {
+            return Ok(false);
+        }
+        Ok(self.cql.select(GENERATIONS).await?.is_empty())
     }
 
     /// Returns the error of each keyspace whose replicas do not answer.

@@ -57,7 +57,8 @@ impl Access {
         }
 
         let outcome = self.snapshot(route, &work.tag, &work.keyspaces).await;
-        if work.is_of_recovery() {
+        // A jump has no way without its snapshots.
+        if work.release.is_some() && work.is_of_recovery() {
             return outcome;
         }
 
@@ -65,7 +66,13 @@ impl Access {
         outcome.map_err(|failure| named("the request for its snapshot", &consent, failure))
     }
 
-    /// The same for the delivery of its hints.
+    /// Whether the node lists a snapshot with this tag. It needs no REST API.
+    pub(crate) async fn has_snapshot(&self, route: &Route, tag: &str) -> Result<bool, Failure> {
+        let names = self.texts::<1>(route, "SELECT snapshot_name FROM system.snapshots").await?;
+        Ok(names.contains(&format!("group0-{tag}")))
+    }
+
+    /// Awaits the delivery of the hints of a preparation. `accept` words the consent to a risk.
     pub(crate) async fn await_hints(
         &self,
         route: &Route,

@@ -125,17 +125,25 @@ impl Session {
         Ok(disks)
     }
 
+    pub(super) async fn keyspaces_with_tablets(&mut self) -> Result<BTreeSet<String>, CqlFailure> {
+        let mut names = BTreeSet::new();
+        let note = |[name, initial]: [Cell<'_>; 2]| {
+            names.extend(name.text().filter(|_| !initial.is_null()).map(kept));
+        };
+
+        let columns = ["keyspace_name", "initial_tablets"];
+        missing_is_empty(self.cql.scan("system_schema.scylla_keyspaces", columns, 0, note).await)?;
+        Ok(names)
+    }
+
     async fn tablets(
         &mut self,
         placement: &mut Placement,
         count: &mut usize,
     ) -> Result<(), CqlFailure> {
         let Placement { with_tablets, tables, .. } = placement;
-        let note = |[name, initial]: [Cell<'_>; 2]| {
-            with_tablets.extend(name.text().filter(|_| !initial.is_null()).map(kept));
-        };
-        let columns = ["keyspace_name", "initial_tablets"];
-        missing_is_empty(self.cql.scan("system_schema.scylla_keyspaces", columns, 0, note).await)?;
+        *with_tablets = self.keyspaces_with_tablets().await?;
+
         // The rows of a table follow each other, in the order of their tokens.
         let note = |[id, keyspace, name, last, old, new, stage, base]: [Cell<'_>; 8]| {
             *count += 1;

@@ -19,7 +19,8 @@ use crate::{
                 identity::{belongs, main_cluster},
                 quorum,
                 rehearsal::{self, Rehearsal},
-                survey::Samples,
+                states::Mode,
+                survey::{Probe, Samples, Signs},
             },
             heartbeats::HeartbeatLog,
             node::ScyllaNode,
@@ -34,6 +35,7 @@ use crate::{
 };
 use k8s_openapi::jiff::Timestamp;
 use std::{
+    collections::BTreeMap,
     fmt::{self, Write as _},
     hash::{DefaultHasher, Hasher as _},
     net::IpAddr,
@@ -53,6 +55,9 @@ use uuid::Uuid;
 const POLL_REMOTE_EVERY: Duration = Duration::from_secs(5);
 /// The time between two samples of a node for the health of its cluster.
 const SAMPLE_EVERY: Duration = Duration::from_secs(10);
+
+/// The time between two requests to the process of a node whose CQL port is closed.
+const PROBE_EVERY: Duration = Duration::from_secs(5);
 
 /// A cluster that has been calm for this time gets [cheaper polls](super::idle).
 const IDLE_AFTER: Duration = Duration::from_mins(1);
@@ -96,6 +101,9 @@ pub struct Focus {
     calm_since: Arc<Mutex<Option<Instant>>>,
     /// Whether a recovery copies or repairs data, which takes hours.
     moves_data: Arc<AtomicBool>,
+    lost: Arc<Mutex<Vec<Uuid>>>,
+    /// The processes without CQL that are in maintenance mode, or are those of lost hosts.
+    probes: Arc<Mutex<BTreeMap<String, Probe>>>,
 }
 
 impl Focus {
@@ -104,6 +112,8 @@ impl Focus {
         let journal = object.status.as_ref().and_then(|status| status.journal.as_deref());
         let active = journal.and_then(|journal| journal.active_database_recovery());
         let lost: Vec<_> = object.spec.recovery.declared_dead().collect();
+        *self.lost.lock().unwrap_or_else(PoisonError::into_inner) =
+            lost.iter().map(|host| host.0).collect();
         let leader = active.and_then(|it| it.led.as_ref()).map(|led| led.leader);
         let task = active.and_then(|it| Some(&it.last.as_ref()?.task));
         self.moves_data.store(task.is_some_and(DatabaseTask::moves_data), Ordering::Relaxed);
@@ -147,6 +157,27 @@ impl Focus {
         *since = is_calm.then(|| since.unwrap_or_else(Instant::now));
     }
 
+    /// Records the answer of the process on this route, or that there is none.
+    fn note_probe(&self, route: &Route, probe: Option<Probe>) {
+        let lost = self.lost.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut probes = self.probes.lock().unwrap_or_else(PoisonError::into_inner);
+
+        if let Some(Probe::Runs { mode, host: Some(host), .. }) = probe
+            && (Mode::read(&mode) == Mode::Maintenance || lost.contains(&host))
+        {
+            // The start would differ by milliseconds in each answer, and so look like a change.
+            let steady = Probe::Runs { mode, host: Some(host), since: None, serves_cql: None };
+            probes.insert(route.to_string(), steady);
+        } else {
+            probes.remove(&route.to_string());
+        }
+    }
+
+    fn signs(&self) -> Option<Box<Signs>> {
+        let probes = self.probes.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        (!probes.is_empty()).then(|| Box::new(Signs { probes, ..Signs::default() }))
+    }
+
     fn is_idle(&self) -> bool {
         let since = *self.calm_since.lock().unwrap_or_else(PoisonError::into_inner);
         since.is_some_and(|since| since.elapsed() >= IDLE_AFTER) && self.get().is_none()
@@ -180,7 +211,9 @@ pub fn pod(shared: &Shared, route: Route) -> (Refuses, Follow<ScyllaNode>) {
 
 /// Polls the node of a machine, whose REST API may be out of reach.
 pub fn machine(shared: &Shared, route: Route, every: Duration) -> (Refuses, Follow<ScyllaNode>) {
-    Poll { needs_rest: false, ..Poll::new(shared, vec![route], None) }.start(every)
+    let mut poll = Poll::new(shared, vec![route], None);
+    poll.needs_rest = false;
+    poll.start(every)
 }
 
 /// Polls a member at the first of these addresses at which this very host answers. A member of a
@@ -192,7 +225,9 @@ pub fn remote(
     is_large: bool,
 ) -> (Refuses, Follow<ScyllaNode>) {
     let routes = at.iter().map(|address| Route::Direct(address.to_string())).collect();
-    Poll { is_brief: is_large, ..Poll::new(shared, routes, Some(host)) }.start(POLL_REMOTE_EVERY)
+    let mut poll = Poll::new(shared, routes, Some(host));
+    poll.is_brief = is_large;
+    poll.start(POLL_REMOTE_EVERY)
 }
 
 struct Poll {
@@ -228,6 +263,10 @@ struct Poll {
     samples: Samples,
     /// When the last of these was taken.
     sampled: Option<Instant>,
+    /// Whether the node had to read the replicas at that time.
+    was_focus: bool,
+    /// When its process was last asked in place of CQL.
+    probed: Option<Instant>,
     /// Only the node of an idle cluster has one.
     idle: Option<LastAnswer>,
 }
@@ -247,12 +286,22 @@ impl StatusSource<ScyllaNode> for Poll {
         }
 
         let answer = self.poll().await;
+        self.probe(matches!(answer, Err(ReadFailure::Other(_)))).await;
+
         let is_idle = self.shared.focus.is_idle();
         self.idle = answer.as_ref().ok().filter(|_| is_idle).and_then(LastAnswer::of);
 
         let refuses = !matches!(answer, Ok(_) | Err(ReadFailure::Other(_)));
         self.refuses.0.store(refuses, Ordering::Relaxed);
         answer
+    }
+}
+
+impl Drop for Poll {
+    fn drop(&mut self) {
+        if let Some(route) = self.routes.first() {
+            self.shared.focus.note_probe(route, None);
+        }
     }
 }
 
@@ -283,7 +332,22 @@ impl Poll {
             rehearsed: None,
             samples: Samples::default(),
             sampled: None,
+            was_focus: false,
+            probed: None,
             idle: None,
+        }
+    }
+
+    /// Asks the process of a silent node, if that is due.
+    async fn probe(&mut self, is_silent: bool) {
+        let Some(route) = self.routes.first() else { return };
+
+        if !is_silent {
+            self.shared.focus.note_probe(route, None);
+        } else if self.probed.is_none_or(|at| at.elapsed() >= PROBE_EVERY) {
+            let probe = Box::pin(self.shared.access.probe(route)).await;
+            self.shared.focus.note_probe(route, probe);
+            self.probed = Some(Instant::now());
         }
     }
 
@@ -388,7 +452,7 @@ impl Poll {
         }
         let rehearsal = self.rehearsed.as_ref().map(|(rehearsal, _)| rehearsal.clone());
         self.sample(&mut session, &route, &facts, &api).await;
-        let samples = self.samples.clone();
+        let samples = Samples { signs: self.shared.focus.signs(), ..self.samples.clone() };
         let node = ScyllaNode {
             sequence: 0,
             facts,
@@ -450,9 +514,18 @@ impl Poll {
     /// Takes a sample for the health of the cluster, if that is due.
     async fn sample(&mut self, session: &mut Session, route: &Route, facts: &Facts, api: &Api) {
         let age = self.sampled.map(|at| at.elapsed());
-        if age.is_some_and(|age| age < SAMPLE_EVERY) && self.samples.vitals.is_some() {
+        let is_focus = self.shared.focus.get() == Some(facts.host_id);
+
+        // The plan of a recovery needs the operations as soon as it has the replicas.
+        let is_new_focus = is_focus && !self.was_focus;
+        if age.is_some_and(|age| age < SAMPLE_EVERY)
+            && self.samples.vitals.is_some()
+            && !is_new_focus
+        {
             return;
         }
+        self.was_focus = is_focus;
+
         // A sample from before an outage of the node says nothing about its progress now.
         let has_answered = self.idle.is_some() || age < Some(3 * SAMPLE_EVERY);
         let earlier = self.samples.vitals.take().filter(|_| has_answered);
@@ -463,11 +536,10 @@ impl Poll {
         let is_same = earlier.as_ref().is_some_and(|it| {
             (it.history, it.schema_version) == (vitals.history, vitals.schema_version)
         });
-        let is_focus = self.shared.focus.get() == Some(facts.host_id);
         let activity = match self.samples.activity.take() {
             _ if api.leader != Some(facts.host_id) && !is_focus => None,
             // Requests and tablets change only through group 0, and keyspaces with the schema.
-            Some(known) if is_same => Some(known),
+            Some(known) if is_same && !is_new_focus => Some(known),
             _ => session.activity(&mut vitals).await,
         };
         let mut disks = Fact::Absent;

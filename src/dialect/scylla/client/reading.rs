@@ -49,10 +49,10 @@ impl Sampler<'_> {
                 .any(|it| it.has(Behavior::RecoveryLeader) || way::nearest_target(&[it]).is_some());
         if (is_open || has_leader) && !survey.is_quiet() {
             self.again(survey, routes, gap).await;
-        } else if purpose == Purpose::Check {
+        } else if matches!(purpose, Purpose::Check | Purpose::Recovery) {
             self.add_probes(survey, routes).await;
         }
-        if is_open || purpose == Purpose::Check {
+        if purpose != Purpose::Return {
             self.add_activity(survey, routes).await;
         }
         let is_gated = purpose == Purpose::Gate

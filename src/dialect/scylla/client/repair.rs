@@ -7,7 +7,7 @@ use super::{
     route::Route,
     topology::ACTIVE_REPAIRS,
 };
-use crate::model::act::Failure;
+use crate::model::{act::Failure, table_name::TableName};
 use serde::de::IgnoredAny;
 use serde_json::Value;
 use std::{net::IpAddr, time::Duration};
@@ -54,7 +54,7 @@ impl Access {
         table: &str,
         scope: &Scope<'_>,
     ) -> Result<(), Failure> {
-        let (keyspace, name) = table.split_once('.').unwrap_or((table, ""));
+        let TableName { keyspace, table: name } = TableName::read(table);
         let (keyspace, name) = (escaped(keyspace), escaped(name));
         let mut options = match scope {
             Scope::Tablets => return self.repair_tablets(route, &keyspace, &name).await,

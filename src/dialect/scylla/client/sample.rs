@@ -3,7 +3,6 @@
 use super::{
     ask::{Access, Session},
     directory::{DOWN, Directory},
-    error::Error,
     gossip,
     placement::PlacementError,
     route::Route,
@@ -17,7 +16,6 @@ use crate::{
             fact::Fact,
             facts::Migration,
             identity::keep_strangers_out,
-            rows::kept,
             survey::{Probe, Survey, Vitals},
             view::View,
         },
@@ -49,8 +47,6 @@ const LISTENERS: usize = 2;
 /// The time for a connection to a machine that has kept an earlier one waiting.
 const CONNECT_MAX: Duration = Duration::from_millis(300);
 
-/// The time for the REST API of a node whose CQL port is closed.
-const PROBE_MAX: Duration = Duration::from_secs(3);
 /// The time for the figures of the disks. A new leader may take a minute to collect them.
 pub(super) const DISKS_MAX: Duration = Duration::from_secs(2);
 
@@ -313,26 +309,9 @@ impl<'a> Sampler<'a> {
                 let opened = timeout(3 * CONNECT_MAX, route.open(port, CONNECT_MAX)).await;
                 matches!(opened, Ok(Ok(_))).then_some(Probe::Silent)
             }
-            Err(ReadFailure::Other(_)) => timeout(PROBE_MAX, self.mode(route)).await.ok().flatten(),
+            Err(ReadFailure::Other(_)) => self.access.probe(route).await,
             _ => None,
         }
-    }
-
-    /// Asks the REST API, which opens long before the CQL port, how far the node has started.
-    async fn mode(&self, route: &Route) -> Option<Probe> {
-        let mut rest = self.access.open_rest(route).await.0.ok()?;
-        let mode = match rest.read("/storage_service/operation_mode").await {
-            Ok(mode) => kept(mode.as_str()?),
-            // The routes appear one after the other.
-            Err(Error::Status { status: 404, .. }) => "STARTING".into(),
-            Err(_) => return None,
-        };
-        let uptime = rest.read("/system/uptime_ms").await.ok().and_then(|it| it.as_i64());
-        let since = uptime
-            .and_then(|it| Timestamp::now().checked_sub(SignedDuration::from_millis(it)).ok());
-        let serves_cql =
-            rest.read("/storage_service/native_transport").await.ok().and_then(|it| it.as_bool());
-        Some(Probe::Runs { mode, since, serves_cql })
     }
 
     /// Connects to the node that has applied most of the log of group 0.
@@ -366,7 +345,11 @@ impl<'a> Sampler<'a> {
     /// Adds the disks, if group 0 has a leader that can know them.
     pub(super) async fn add_disks(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
         let can_know = View::of(survey).is_some_and(|it| {
-            it.reference.topology == Migration::Raft && it.quorum().is_some_and(Quorum::is_majority)
+            // Between two releases, the leader may lack the table that the asked node has.
+            let is_mixed = it.facts().any(|facts| facts.version != it.reference.version);
+            it.reference.topology == Migration::Raft
+                && it.quorum().is_some_and(Quorum::is_majority)
+                && !is_mixed
         });
         if can_know {
             survey.disks = self

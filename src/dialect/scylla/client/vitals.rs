@@ -9,16 +9,17 @@ use super::{
 use crate::{
     dialect::scylla::cluster::{
         answer::Api,
-        facts::{Facts, Table},
+        facts::{Facts, Row, Table},
         rows::kept,
+        start::options::{KEYS, RunningOptions},
         survey::{Barrier, Vitals},
     },
-    model::text::shortened,
+    model::text::{cql_string, shortened},
 };
 use k8s_openapi::jiff::Timestamp;
 use serde::de::IgnoredAny;
 use serde_json::Value;
-use std::{collections::BTreeSet, net::IpAddr, time::Duration};
+use std::{collections::BTreeSet, net::IpAddr, sync::LazyLock, time::Duration};
 use tokio::time::timeout;
 use uuid::Uuid;
 
@@ -30,6 +31,11 @@ const STATEMENTS: [&str; 4] = [
     "SELECT schema_version FROM system.local",
 ];
 
+static OPTIONS: LazyLock<String> = LazyLock::new(|| {
+    let names = KEYS.map(cql_string).join(", ");
+    format!("SELECT name, source, value FROM system.config WHERE name IN ({names})")
+});
+
 /// A read barrier changes nothing. A halted node refuses it at once, so a short limit is enough.
 const READ_BARRIER: &str = "/raft/read_barrier?timeout=1";
 
@@ -38,10 +44,24 @@ const READ_BARRIER_MAX: Duration = Duration::from_secs(2);
 
 const COMMAND: &str = "/storage_service/raft_topology/cmd_rpc_status";
 
+fn running_options(rows: &[Row]) -> RunningOptions {
+    let mut options = RunningOptions::default();
+    for row in rows {
+        let text = |column| row.get(column).and_then(Value::as_str).unwrap_or_default();
+        options.add(text("name"), text("source"), text("value"));
+    }
+
+    options
+}
+
 impl Session {
     /// Reads the vitals of the node that has just reported these facts.
     pub(super) async fn vitals(&mut self, facts: &Facts, api: &Api, with_barrier: bool) -> Vitals {
-        let rows = self.cql.select_all(&STATEMENTS).await.rows(|_| 1);
+        let statements: Vec<_> = STATEMENTS.into_iter().chain([OPTIONS.as_str()]).collect();
+        let most = |number| if number < STATEMENTS.len() { 1 } else { KEYS.len() };
+        let mut rows = self.cql.select_all(&statements).await.rows(most);
+        let options = rows.pop().and_then(Result::ok).map(|rows| running_options(&rows));
+
         let cell = |number: usize, column: &str| -> Option<&Value> {
             rows.get(number)?.as_ref().ok()?.first()?.get(column)
         };
@@ -62,6 +82,8 @@ impl Session {
             transition: cell(1, "transition_state").and_then(Value::as_str).map(kept),
             leader: api.leader,
             features: self.features,
+            optional_features: self.optional_features.clone(),
+            options,
             down: (!facts.lacks_gossip).then(|| down.collect()),
             joiners: joiners.chain(facts.has_unnamed_joiner.then(Uuid::nil)).collect(),
             ..Vitals::default()

@@ -19,6 +19,12 @@ pub(crate) const KEYSPACES: Query = question(
     false,
 );
 
+pub(crate) const RACK_LISTS: Query = question(
+    Table::RackLists,
+    "SELECT keyspace_name, replication_v2 FROM system_schema.keyspaces",
+    true,
+);
+
 /// The statements whose answers only a recovery needs.
 pub const QUESTIONS: [Query; 3] = [KEYSPACES, tablets(), RAFT_LOG];
 
@@ -29,10 +35,10 @@ const KEYSPACES_MAX: usize = 5_000;
 pub(crate) fn questions() -> Vec<Query> {
     let further = [
         (Table::History, "SELECT state_id FROM system.group0_history LIMIT 1"),
-        (Table::RackLists, "SELECT keyspace_name, replication_v2 FROM system_schema.keyspaces"),
         (Table::TopologyTokens, "SELECT host_id, num_tokens FROM system.topology"),
     ];
-    QUESTIONS.into_iter().chain(further.map(|(table, text)| question(table, text, true))).collect()
+    let further = further.map(|(table, text)| question(table, text, true));
+    QUESTIONS.into_iter().chain([RACK_LISTS]).chain(further).collect()
 }
 
 /// Whether the answer of this node suggests that a recovery is necessary or in progress.

@@ -12,6 +12,9 @@ type Series = (u32, u32);
 
 const LAST_LONG_TERM: Series = (2026, 1);
 
+/// The first releases of two series with the feature `FETCH_COLUMN_MAPPINGS_ON_TABLET_MIGRATION`.
+const COLUMN_MAPPINGS: (Release, Release) = (Release::new(2026, 1, 10), Release::new(2026, 2, 3));
+
 const OPEN: &str = "scylla";
 const ENTERPRISE: &str = "scylla-enterprise";
 
@@ -120,6 +123,10 @@ impl Target {
         })
     }
 
+    fn lacks_column_mappings(self) -> bool {
+        self.series == COLUMN_MAPPINGS.1.series() && self.release() < COLUMN_MAPPINGS.1
+    }
+
     /// Says why a node of this older release must not get the target.
     pub fn obstacle(self, from: Release) -> Option<Obstacle> {
         let (series, to) = (from.series(), self.release());
@@ -129,6 +136,10 @@ impl Target {
 
         let (text, releases) = if let Some((caveat, patch)) = needed_patch {
             (caveat.to_string(), Some(format!("{patch}, or a later patch level")))
+        } else if from >= COLUMN_MAPPINGS.0 && series < self.series && self.lacks_column_mappings()
+        {
+            let text = format!("{self} lacks a feature of {from}, so its nodes would not start.");
+            (text, Some(format!("{}, or a later patch level", COLUMN_MAPPINGS.1)))
         } else if is_allowed {
             return None;
         } else if to >= Behavior::Untested.since() || successors(series).is_empty() {
@@ -198,6 +209,8 @@ fn only_the_jumps_of_the_guides_are_allowed() {
         ("2026.1.11", "2026.2"),
         ("2026.1.3", "2026.1.11"),
         ("2026.1.5", "2026.3"),
+        ("2026.1.9", "2026.2.2"),
+        ("2026.2.1", "2026.2.2"),
         ("5.4.9", "2024.1"),
         ("2025.1.14", "2026.1"),
         ("2026.2.5", "2026.2"),
@@ -210,6 +223,7 @@ fn only_the_jumps_of_the_guides_are_allowed() {
         ("2025.1.0", "2025.3", "no way"),
         ("6.0.4", "6.2", "--to 6.1 or 2024.2."),
         ("2026.1.4", "2026.3", "--to 2026.1.5,"),
+        ("2026.1.10", "2026.2.2", "--to 2026.2.3,"),
         ("2026.1.11", "2026.1.3", "older"),
         ("2026.2.5", "2026.1", "older"),
         ("2026.2.5", "2027.1", "does not know"),

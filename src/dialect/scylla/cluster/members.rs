@@ -298,6 +298,7 @@ impl<'a> Judge<'a> {
             || (probe.is_none() && survey.pulses.get(&host).is_some_and(|it| !it.is_alive));
         match (member.mode, liveness) {
             (Some(Mode::Bootstrapping), _) => State::Joining,
+            (Some(Mode::Maintenance), _) => State::Down,
             (_, Liveness::Dead) if survey.crash(&member.node).is_some() => State::Down,
             (Some(Mode::Starting), _) if is_prompt && self.is_within(Some(began), START_MAX) => {
                 State::Restarting

@@ -3,6 +3,7 @@
 //! [`questions`] has the statements, and [`facts`] reads their [`rows`] into the [`answer`] of one node.
 //! A [`survey`] holds all answers. The [`view`] is made from it: [`members`] with their [`liveness`],
 //! [`voters`], [`operations`], the [`placement`] of the replicas, and [`disks`].
+//! [`start`] says whether a node would start again, and [`storage`] whether it would find its data.
 
 pub(crate) mod addresses;
 pub(crate) mod answer;
@@ -15,6 +16,7 @@ pub mod facts;
 pub(crate) mod gossip_key;
 mod hosts;
 pub(crate) mod identity;
+pub(crate) mod ignored_keys;
 pub(crate) mod impediments;
 pub(crate) mod interrupted_join;
 pub(crate) mod jump;
@@ -33,7 +35,9 @@ pub(crate) mod route;
 pub(crate) mod rows;
 mod safe_reading;
 pub(crate) mod shortfall;
+pub(crate) mod start;
 pub(crate) mod states;
+pub(crate) mod storage;
 pub(crate) mod survey;
 pub(crate) mod view;
 pub(crate) mod voters;

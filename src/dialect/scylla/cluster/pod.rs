@@ -1,6 +1,6 @@
 //! The facts about a pod that its node cannot tell. `--save` writes them, so they have no secret of a file.
 
-use super::gossip_key::GossipKey;
+use super::{gossip_key::GossipKey, start::options::FileOptions};
 use crate::{
     dialect::scylla::settings::{FIXED_SEEDS, has_fixed_seeds},
     model::observe::{Configuration, Image, Layout},
@@ -14,6 +14,9 @@ pub(crate) struct PodFacts {
     pub machine: Option<String>,
     /// The `scylla.yaml` of its next start. `None` if that was not read.
     pub file: Option<NextFile>,
+    /// The options in that file on which a start depends.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub options: Option<FileOptions>,
     /// The release of the image that its successor gets, if that is another image.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_release: Option<String>,
@@ -88,6 +91,7 @@ impl PodFacts {
         Self {
             next_release: if image.changes { image.next_release.clone() } else { None },
             file: next_file,
+            options: file.and_then(FileOptions::of_file),
             raft_argument: argument(GossipKey::Schema),
             refused_write: file.and_then(|file| refused_write(file, is_managed)),
             layout,

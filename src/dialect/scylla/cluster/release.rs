@@ -93,6 +93,17 @@ impl Release {
         (self.major, self.minor)
     }
 
+    /// Returns the public series from which this one descends. Unlike their numbers, these series
+    /// are in the order of their behavior.
+    pub(crate) const fn lineage(self) -> (u32, u32) {
+        match self.series() {
+            (2023, 1) => (5, 2),
+            (2024, 1) => (5, 4),
+            (2024, 2) => (6, 0),
+            series => series,
+        }
+    }
+
     /// Whether the topology can move to Raft on this release.
     pub(crate) fn has_move(self) -> bool {
         matches!(self.rule(), Some(Rule::Move { topology: true, .. }))

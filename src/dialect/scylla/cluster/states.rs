@@ -40,11 +40,14 @@ pub(crate) enum Mode {
     Draining,
     /// Only a restart lets it serve again.
     Drained,
-    /// It is in maintenance mode, for example.
+    /// It has started with `maintenance_mode`, and so takes no part in its cluster.
+    Maintenance,
     Other,
 }
 
 impl Mode {
+    pub const MAINTENANCE: &str = "MAINTENANCE";
+
     pub fn read(word: &str) -> Self {
         match word {
             "STARTING" | "JOINING" => Self::Starting,
@@ -53,6 +56,7 @@ impl Mode {
             "DRAINING" => Self::Draining,
             "DRAINED" => Self::Drained,
             "LEAVING" | "DECOMMISSIONED" => Self::Leaving,
+            Self::MAINTENANCE => Self::Maintenance,
             _ => Self::Other,
         }
     }

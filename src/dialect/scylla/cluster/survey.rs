@@ -7,6 +7,7 @@ use super::{
     fact::Fact,
     facts::Facts,
     quorum,
+    start::options::{FileOptions, RunningOptions},
 };
 use crate::{
     dialect::scylla::heartbeats::HeartbeatPair,
@@ -50,6 +51,12 @@ pub(crate) struct Survey {
     /// The unfinished runs in the record on the machines.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub runs: Vec<OpenRun>,
+    /// The `scylla.yaml` with which each node on a machine would start, by the node's name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub files: BTreeMap<String, FileOptions>,
+    /// Whether a roll judges the next start itself, because it changes the file and the release.
+    #[serde(skip)]
+    pub is_of_roll: bool,
 }
 
 /// The facts of one node that change from second to second.
@@ -95,6 +102,12 @@ pub(crate) struct Vitals {
     /// The number of features that the cluster has enabled.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub features: Option<usize>,
+    /// Those of them that an option can switch off.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub optional_features: BTreeSet<String>,
+    /// The options on which a start depends. `None` if they were not read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub options: Option<RunningOptions>,
 }
 
 /// The result of a read barrier. A time-out proves nothing, and leaves it unread.
@@ -118,6 +131,9 @@ pub(crate) enum Probe {
         since: Option<Timestamp>,
         #[serde(default)]
         serves_cql: Option<bool>,
+        /// `None` early in a start.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        host: Option<Uuid>,
     },
 }
 
@@ -150,6 +166,42 @@ pub(crate) struct Activity {
     /// The replication of each keyspace. Empty if it was not read.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub keyspaces: BTreeMap<String, super::placement::Replication>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub tablet_keyspaces: BTreeMap<String, TabletKeyspace>,
+    /// The members without tokens.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub arbiters: BTreeSet<Uuid>,
+    /// The changes of the replication that no tablet shows yet.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub changes: Vec<ReplicationChange>,
+    /// The ids of the tables whose `TRUNCATE` waits or runs.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub truncations: BTreeSet<Uuid>,
+}
+
+/// A keyspace with tablets.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct TabletKeyspace {
+    /// An index is a view, too.
+    pub has_views: bool,
+    /// The data centres that its replication names with no replica.
+    pub unused_places: BTreeSet<String>,
+}
+
+/// An `ALTER KEYSPACE` that waits for its turn.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ReplicationChange {
+    pub keyspace: String,
+    /// A data centre that is missing here keeps its replicas.
+    pub places: BTreeMap<String, Replicas>,
+}
+
+/// The replicas that a keyspace wants in one data centre.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Replicas {
+    Count(usize),
+    Racks(BTreeSet<String>),
 }
 
 /// A request to change the topology.
@@ -179,6 +231,9 @@ pub(crate) struct TabletMove {
     pub source: Option<Uuid>,
     pub target: Option<Uuid>,
     pub began: Option<Timestamp>,
+    /// `None` in facts that a former release has saved.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_token: Option<i64>,
 }
 
 /// The facts about one node that the operator keeps for the health of its cluster.

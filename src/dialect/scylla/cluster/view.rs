@@ -103,6 +103,10 @@ impl<'a> View<'a> {
         self.facts().any(|by| by.host_id != host && by.removed.contains(&host))
     }
 
+    pub fn is_arbiter(&self, host: Uuid) -> bool {
+        self.survey.activity.iter().any(|activity| activity.arbiters.contains(&host))
+    }
+
     pub fn locations(&self) -> BTreeMap<Uuid, Location> {
         self.members.iter().map(|it| (it.host_id, it.location())).collect()
     }

@@ -8,6 +8,7 @@ use super::{
     facts::{Facts, Migration},
     jump::Target,
     release::{Behavior, Release},
+    view::View,
 };
 use std::{collections::BTreeSet, fmt};
 use uuid::Uuid;
@@ -43,6 +44,23 @@ impl Way {
         }
 
         nearest_target(nodes).map_or(Self::NewCluster, Self::Jump)
+    }
+}
+
+impl View<'_> {
+    /// Returns the way of this cluster. No jump leads to a release whose start would fail.
+    pub fn way(&self, has_tablets: bool) -> Way {
+        let way = Way::of(&self.facts().collect::<Vec<_>>(), has_tablets);
+        let target = match way {
+            Way::Jump(target) => Some(target),
+            Way::Leader | Way::LeaderByHand | Way::RecoveryState => None,
+            Way::NewCluster => return way,
+        };
+
+        let is_stranded = self.starts().any(|(_, start)| {
+            start.with_release(target).violations().iter().any(|found| found.needs_majority)
+        });
+        if is_stranded { Way::NewCluster } else { way }
     }
 }
 

@@ -14,7 +14,11 @@ use crate::{
         text::{counted, shortened},
     },
 };
+use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeMap;
+
+/// Linux gives a connection to a silent address up after two minutes. A peer may try twice.
+const RECONNECTS_WITHIN: SignedDuration = SignedDuration::from_mins(5);
 
 /// The request that tells a halted node from a slow one.
 const READ_BARRIER: Remedy = Remedy::Rest("POST", "/raft/read_barrier?timeout=5");
@@ -62,6 +66,11 @@ impl Cluster<'_> {
         let finding = finding.cured_by(Cure::Interrupt);
         Some(if self.is_quorum_lost() {
             finding.remedy("No node can catch up without a majority. Restore that first.")
+        } else if behind.iter().any(|member| self.has_just_started(member)) {
+            finding.remedy(
+                "It has just started, so wait some minutes. If it has a new address, its peers \
+                 still try the former one, and a further restart would renew that.",
+            )
         } else if behind.iter().all(|member| member.mode.is_some()) {
             let remedy = "Check its network to the leader, its disk and its load. If they are \
                           fine, restart it.";
@@ -73,6 +82,11 @@ impl Cluster<'_> {
                           its load.";
             finding.remedy(remedy).on_each(&READ_BARRIER)
         })
+    }
+
+    fn has_just_started(&self, member: &Member) -> bool {
+        let started = self.vitals(member).and_then(|vitals| vitals.started);
+        started.is_some_and(|at| self.age(at) < RECONNECTS_WITHIN)
     }
 
     /// Returns a finding about nodes that have applied the same changes, but keep other schemas.

@@ -12,6 +12,7 @@ mod operations;
 mod pods;
 pub(super) mod releases;
 mod replicas;
+mod restart;
 mod runs;
 mod start;
 pub(crate) mod table;
@@ -60,6 +61,8 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedF
     all.extend(cluster.of_voters());
     all.extend(cluster.shortfalls());
     all.extend(cluster.of_pods());
+    all.extend(cluster.refused_starts());
+    all.extend(cluster.fleeting_data());
     all.extend(cluster.fragile_logins());
     all.extend(cluster.of_operations());
     all.extend(rule.iter().flat_map(|rule| cluster.metadata(*rule)));
@@ -71,6 +74,18 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedF
     }
     if view.members.iter().any(|it| it.state.is_dead() && view.survey.is_held(it.host_id)) {
         all.iter_mut().for_each(runs::defer);
+    }
+    all
+}
+
+/// Returns the reasons why nodes would not start with the next release. No run waits for these: a run
+/// that installs a release asks the table of start conditions itself.
+pub(crate) fn of_next_release(view: &View<'_>) -> Vec<ExplainedFinding> {
+    let cluster = Cluster { view, stuck_after: STUCK_AFTER };
+
+    let mut all = cluster.refused_upgrades();
+    for finding in &mut all {
+        cluster.add_hosts(finding);
     }
     all
 }

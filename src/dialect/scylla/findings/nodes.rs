@@ -34,6 +34,7 @@ enum Absence {
     Held,
     /// Its process runs, so `systemctl start` would do nothing.
     Withdrawn,
+    Maintenance,
     Replaced,
     Excluded,
     /// It is in the topology, but not in the group 0 of a recovery.
@@ -120,6 +121,7 @@ impl Cluster<'_> {
                     Absence::Excluded
                 }
                 (State::Excluded, _) => Absence::LeftBehind,
+                (State::Down, Some(Mode::Maintenance)) => Absence::Maintenance,
                 (State::Down, _) if self.survey.is_held(member.host_id) => Absence::Held,
                 (State::Down, _) if self.survey.crash(&member.node).is_some() => Absence::Crashed,
                 (State::Down, None) => Absence::Off,
@@ -160,16 +162,7 @@ impl Cluster<'_> {
             |message, remedy: &str| Some(about(members, Code::Excluded, message)?.remedy(remedy));
         let is_recovering =
             self.facts().any(|it| it.schema == Migration::Recovery || it.recovery_leader.is_some());
-        let if_lost = if is_recovering {
-            "keep it off, and continue the recovery."
-        } else if self.is_quorum_lost() {
-            "see QuorumLost: without a majority, no other node can take its place."
-        } else if self.is_moving() {
-            "only a recovery ends the move to Raft: see `group0-operator recover`."
-        } else {
-            "replace it, or ask `group0-operator ok-to-remove HOST`. After either it can never \
-             return."
-        };
+        let if_lost = self.if_lost(members, is_recovering);
         match kind {
             Absence::Off if is_recovering => down(
                 "The node is down.",
@@ -209,6 +202,12 @@ impl Cluster<'_> {
                 Remedy::Log,
             )
             .map(|it| it.on_each(&Remedy::Restart).cured_by(Cure::Interrupt)),
+            Absence::Maintenance => down(
+                "The node runs in maintenance mode, so it serves neither clients nor its peers.",
+                "Let the work on it end. Then take maintenance_mode out of its scylla.yaml and its \
+                 arguments, and restart it. Its data is intact, so do not declare it lost.",
+                Remedy::Log,
+            ),
             Absence::Replaced => {
                 excluded("A new node is replacing this member.", "Keep it off, and wait.")
             }
@@ -224,6 +223,27 @@ impl Cluster<'_> {
                 ),
             ),
         }
+    }
+
+    /// Says what to do if these members are permanently lost.
+    fn if_lost(&self, members: &[&Member], is_recovering: bool) -> String {
+        if is_recovering {
+            return "keep it off, and continue the recovery.".into();
+        }
+        if self.is_quorum_lost() {
+            return "see QuorumLost: without a majority, no other node can take its place.".into();
+        }
+        if self.is_moving() {
+            return "only a recovery ends the move to Raft: see `group0-operator recover`.".into();
+        }
+
+        let mut advice = "replace it, or ask `group0-operator ok-to-remove HOST`. After either it \
+                          can never return."
+            .to_owned();
+        if members.iter().any(|member| self.is_arbiter(member.host_id)) {
+            advice += " The replacement of an arbiter needs join_ring: false.";
+        }
+        advice
     }
 
     fn closed(&self) -> Option<ExplainedFinding> {

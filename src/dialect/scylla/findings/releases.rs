@@ -35,6 +35,9 @@ pub(crate) fn replacement(view: &View<'_>) -> Option<String> {
         return None;
     }
     let mut keys = vec![format!("`replace_node_first_boot: {}`", first.host_id)];
+    if view.is_arbiter(first.host_id) {
+        keys.push("`join_ring: false`".into());
+    }
     if !others.is_empty() {
         let ids: Vec<_> = others.iter().map(|it| it.host_id.to_string()).collect();
         keys.push(format!(
@@ -104,7 +107,7 @@ impl Cluster<'_> {
             return None;
         }
 
-        let way = Way::of(&self.facts().collect::<Vec<_>>(), has_tablets);
+        let way = self.way(has_tablets);
         let message = format!(
             "Tables use tablets, and a release before 2025.2 cannot recover group 0 then. After \
              the loss of the majority, the data returns {way}."

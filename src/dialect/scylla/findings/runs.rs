@@ -58,6 +58,6 @@ fn nobody_is_told_to_start_a_node_that_drains_or_that_a_run_holds() {
     })));
     assert!(!starts(|it| drop(it.probes.insert(
         "10.0.0.3".into(),
-        Probe::Runs { mode: "DRAINING".into(), since: None, serves_cql: None }
+        Probe::Runs { mode: "DRAINING".into(), since: None, serves_cql: None, host: None }
     ))));
 }

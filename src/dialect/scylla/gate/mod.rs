@@ -148,6 +148,7 @@ impl Gate<'_> {
             ruling.except(Gap::Repairs, text);
         }
         self.pods(&named, &mut ruling);
+        self.unread_starts(&named, &mut ruling);
         if self.begins_schema_move(hosts) && !self.allowed.contains(&Code::SchemaNotOnRaft) {
             let message = "This restart would begin the move of the schema to Raft, which cannot be \
                            undone: it gives consistent_cluster_management to the last node without \
@@ -193,6 +194,35 @@ impl Gate<'_> {
         }
     }
 
+    /// Names what is unknown about the next start of these members.
+    fn unread_starts(&self, members: &[&Member], ruling: &mut Ruling) {
+        let survey = self.view.survey;
+        if self.view.reference.is_group0_node() || survey.is_of_roll {
+            return;
+        }
+
+        let mut names = members.iter().filter(|it| it.failure.is_none()).map(|it| &it.node);
+        if survey.pods.is_empty() {
+            if names.any(|name| !survey.files.contains_key(name)) {
+                ruling.except(
+                    Gap::Configuration,
+                    "The running settings stand for those of the next start. To read scylla.yaml, \
+                     add --ssh.",
+                );
+            }
+            return;
+        }
+
+        let unread = names.find_map(|name| {
+            survey.pods.get(name)?.layout.as_ref()?.storage.as_ref()?.claims.as_ref().err()
+        });
+        if let Some(reason) = unread {
+            let text =
+                format!("It is unknown whether the volume claims outlast the pod: {reason}.");
+            ruling.except(Gap::Configuration, text);
+        }
+    }
+
     /// Whether these pods are the last that run without Raft, and would start with it.
     fn begins_schema_move(&self, hosts: &BTreeSet<Uuid>) -> bool {
         let mut without = self.view.facts().filter(|it| it.disables_raft).peekable();
@@ -217,7 +247,13 @@ impl Gate<'_> {
         for finding in self.forbidding(|it| it.removal, view.member(host).as_slice()) {
             ruling.object(Ground::Unhealthy, finding.described());
         }
-        if state == State::Down && mode.is_some() {
+        if mode == Some(Mode::Maintenance) {
+            ruling.object(
+                Ground::Unhealthy,
+                "The node runs in maintenance mode, so its data may be intact. Restart it without \
+                 maintenance_mode. To give it up, stop it first.",
+            );
+        } else if state == State::Down && mode.is_some() {
             ruling.object(
                 Ground::Unhealthy,
                 "The node's process still runs, so its data may be intact. Restart it. To give it \

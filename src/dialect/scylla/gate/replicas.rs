@@ -141,6 +141,8 @@ impl Gate<'_> {
                 "These are down, unseen by a node or have a full disk: {}. Bring them back",
                 names(&away)
             )
+        } else if let Some(cause) = self.replicas_of_former_hosts(placement) {
+            cause
         } else if view.those(|it| hit.contains(&it.host_id) && !it.state.is_dead()).is_empty() {
             "Start or replace the node".into()
         } else if hosts.len() > 1 {
@@ -165,6 +167,24 @@ impl Gate<'_> {
             ruling.except(Gap::Failing, described(&earlier, "fails already"));
         }
         self.describe(placement, keyspaces, &outage, ruling);
+    }
+
+    /// Names the hosts that have left the cluster, although tablets still have a replica there.
+    fn replicas_of_former_hosts(&self, placement: &Placement) -> Option<String> {
+        let members: BTreeSet<_> = self.view.members.iter().map(|member| member.host_id).collect();
+
+        let tablets = placement.tables.iter().flat_map(|table| &table.tablets);
+        let hosts = tablets.flat_map(|tablet| &tablet.replicas);
+        let former: BTreeSet<_> = hosts.filter(|host| !members.contains(host)).collect();
+
+        let ids: Vec<_> = former.iter().map(ToString::to_string).collect();
+        (!ids.is_empty()).then(|| {
+            format!(
+                "Tablets have a replica on host {}, which is no member. Wait until they are \
+                 rebuilt. If no operation does that, ask ScyllaDB's support",
+                listed(&ids)
+            )
+        })
     }
 
     /// Says what was checked, and which facts were missing for it.

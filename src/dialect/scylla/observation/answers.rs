@@ -105,6 +105,7 @@ pub(crate) fn survey(input: &PlanInput<'_>) -> Survey {
         node.heartbeats.iter().for_each(|pair| survey.hear(pair));
     }
     survey.pods = pods(input);
+    survey.is_of_roll = input.journal.maintenance.is_some();
     // A container that has just started stands for the REST API of a node that starts.
     for (name, view) in &input.observed.nodes {
         let host = input.journal.node(name).host;
@@ -117,8 +118,11 @@ pub(crate) fn survey(input: &PlanInput<'_>) -> Survey {
             mode: "STARTING".into(),
             since: Some(pod.since),
             serves_cql: None,
+            host: None,
         };
-        survey.probes.extend(pod.map(|pod| (name.name.clone(), starts(pod))));
+        if let Some(pod) = pod {
+            survey.probes.entry(name.name.clone()).or_insert_with(|| starts(pod));
+        }
     }
     survey
 }

@@ -15,6 +15,7 @@ use crate::{
         crd::ClusterRef,
         journal::DatabaseTask,
         observe::HostId,
+        table_name::TableName,
         text::shell_word,
         workplace::{CqlOptions, Role, Shell, Workplace},
     },
@@ -43,8 +44,9 @@ pub(crate) fn nodetool(task: &DatabaseTask) -> Option<String> {
         }
         DatabaseTask::Repair { tablets } => repair_arguments(*tablets).into(),
         DatabaseTask::RepairTable { tablets, table, .. } => {
-            let names: Vec<_> =
-                table.splitn(2, '.').flat_map(|it| it.split(',')).map(shell_word).collect();
+            let TableName { keyspace, table } = TableName::read(table);
+            let tables = table.split(',').filter(|name| !name.is_empty());
+            let names: Vec<_> = [keyspace].into_iter().chain(tables).map(shell_word).collect();
             format!("{} {}", repair_arguments(*tablets), names.join(" "))
         }
         // nodetool cannot leave dead nodes out of a repair.
@@ -85,6 +87,20 @@ impl Commands {
 
     fn target<'n>(&self, name: &'n str) -> Target<'n> {
         Target::new(name, self.0.with_open_api.contains(name), self.0.api_port, &self.0.shell)
+    }
+
+    /// Returns `nodetool` with these arguments, for a script that runs beside the node.
+    pub fn nodetool_in_script(&self, node: &str, arguments: &str) -> String {
+        self.target(node).nodetool(arguments)
+    }
+
+    /// Returns a command so that it runs beside the node, with the right to use its files.
+    pub fn as_owner(&self, node: &str, command: &str) -> String {
+        let target = self.target(node);
+        match target.pod {
+            Some(_) => target.inside("", command),
+            None => format!("sudo {command}  # on {node}"),
+        }
     }
 
     /// Returns the lines for a task of the journal that CQL cannot do, as its plan has them.

@@ -13,7 +13,7 @@ use crate::{
         release::{Behavior, Release},
         way::{self, Way},
     },
-    model::{finding::RefusalCode, journal::DatabaseRecovery, outline::item, text::listed},
+    model::{finding::RefusalCode, outline::item, text::listed},
 };
 
 /// Whether this node still needs the release.
@@ -122,9 +122,7 @@ pub(super) fn warning(situation: &RecoveryInput, target: Target) -> Vec<String> 
              new features, and no node starts the former release again."
         )),
         item(format!(
-            "Each survivor first gets the snapshot group0-{}, which can fill a new cluster if \
-             this way fails. {schema}",
-            DatabaseRecovery::snapshot_tag(target)
+            "The snapshots of the survivors can fill a new cluster if this way fails. {schema}"
         )),
     ]
 }

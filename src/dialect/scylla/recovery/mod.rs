@@ -8,14 +8,19 @@
 //!
 //! [`survivors`] reads the progress of each surviving node. [`refusal`] explains why no plan can be
 //! made. [`losses`] and [`exposure`] say which data is gone, and [`steps`] and [`leader`] list the commands.
+//! Each survivor gets a snapshot as a [`net`]. [`dropped`] finds the rows that need it, and the [`forecast`] names them.
 //! [`procedure`] chooses between these two, and [`text`] writes the plan for people.
 //! A [`jump`] adds a newer release. [`snapshot`] is the way on where no procedure fits. [`run`] carries a plan out.
 
 pub(crate) mod completion;
+mod dropped;
 pub(crate) mod exposure;
+mod fitness;
+pub(crate) mod forecast;
 pub(crate) mod jump;
 pub(crate) mod leader;
 pub mod losses;
+pub(crate) mod net;
 mod procedure;
 pub mod refusal;
 pub mod rehearsal;
@@ -177,20 +182,22 @@ pub struct RecoveryPlan {
 
 /// Returns the plan, or all reasons why there is none.
 pub fn plan(situation: &RecoveryInput) -> Result<RecoveryPlan, Vec<Refusal>> {
-    plan_with(situation, jump::target(situation, None))
+    plan_with(situation, jump::target(situation, None), &Survey::default())
 }
 
-/// The same for survivors that rejoin with this release.
+/// The same for survivors that rejoin with this release. The survey adds the processes, the settings
+/// and the operations.
 pub(crate) fn plan_with(
     situation: &RecoveryInput,
     jump: Option<Target>,
+    survey: &Survey,
 ) -> Result<RecoveryPlan, Vec<Refusal>> {
     let survivors = survivors::of(situation);
     let Some(first) = survivors.first() else {
         let names = situation.nodes.iter().map(|node| node.name.clone()).collect();
         let message = format!(
             "No node can be read: {}. Start at least one node, or fix this error.",
-            reasons(situation)
+            reasons(situation.nodes.iter())
         );
         return Err(vec![Refusal::new(RefusalCode::NoSurvivor, names, message)]);
     };
@@ -200,7 +207,7 @@ pub(crate) fn plan_with(
         return if refusals.is_empty() { Ok(recovery.plan(true)) } else { Err(refusals) };
     }
     let known = survivors::members(&survivors);
-    let procedure = refusal::procedure(situation, &survivors, &known, jump)?;
+    let procedure = refusal::procedure(situation, &survivors, &known, (jump, survey))?;
     if let Some(recovery) = LeaderRecovery::new(situation, &survivors, jump)
         .filter(|_| procedure == Procedure::RecoveryLeader)
     {
@@ -246,7 +253,14 @@ pub(crate) fn plan_with(
     let steps = if procedure == Procedure::LeaveRecovery {
         steps::leave_recovery(&survivors)
     } else {
-        steps::recovery_state(&survivors, &lost, &lost_names, situation.is_in_pods)
+        let mut steps = steps::recovery_state(&survivors, &lost, &lost_names, situation.is_in_pods);
+        let former = situation.begun.as_ref().map(|begun| begun.group.0).or(group);
+        let place = (steps::StepKind::OrderRecovery, former.unwrap_or_default());
+        let is_past = net::is_past_in_recovery_mode(situation, &survivors);
+
+        // Only the isolation comes earlier.
+        steps.splice(1..1, net::step(situation, survivors.iter(), place, is_past));
+        steps
     };
     Ok(RecoveryPlan {
         procedure,
@@ -275,9 +289,9 @@ fn failing_clients(survivors: &[Survivor<'_>], lost: &BTreeSet<Uuid>) -> Vec<Str
 
 /// Returns the distinct reasons why nodes cannot be read. An unreadable node is not necessarily
 /// down: after the loss of a majority, a login may fail even on a running node.
-fn reasons(situation: &RecoveryInput) -> String {
-    let failed = situation.nodes.iter().filter_map(|node| node.answer.as_ref().err());
-    let answered = situation.nodes.iter().filter_map(|node| node.answer.as_ref().ok());
+fn reasons<'a>(nodes: impl Iterator<Item = &'a Node> + Clone) -> String {
+    let failed = nodes.clone().filter_map(|node| node.answer.as_ref().err());
+    let answered = nodes.filter_map(|node| node.answer.as_ref().ok());
     let unread = answered.filter_map(|facts| facts.unread.values().next().cloned());
     let reasons: BTreeSet<_> = failed.map(ToString::to_string).chain(unread).collect();
     reasons.into_iter().collect::<Vec<_>>().join("; ")

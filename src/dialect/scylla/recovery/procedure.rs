@@ -3,6 +3,7 @@
 use super::{
     Procedure, jump, leader, names,
     refusal::{Refusal, SafetyChecks},
+    snapshot::NEW_CLUSTER,
     survivors::{RecoveryStage, Survivor},
 };
 use crate::{
@@ -160,15 +161,19 @@ impl SafetyChecks<'_> {
     fn remaining_ways(&self) -> String {
         let nodes: Vec<_> = self.survivors.iter().map(|node| node.facts).collect();
         let warning = "Change no release yourself: such a node needs a majority to start.";
-        let copy = "load snapshots of the survivors into a new cluster, as `recovery-plan` prints";
+        if let Some(obstacle) = self.forbids_jump() {
+            return format!(
+                "{obstacle} {warning} Bring a lost voter back if you can. Otherwise {NEW_CLUSTER}"
+            );
+        }
 
         match Way::of(&nodes, true) {
             Way::Jump(target) => format!(
                 "{warning} The survivors can rejoin with {target}, which ScyllaDB does not \
-                 document. For that plan, {}. Otherwise {copy}.",
+                 document. For that plan, {}. Otherwise {NEW_CLUSTER}",
                 jump::request(target, self.situation.is_in_pods)
             ),
-            _ => format!("{warning} Bring a lost voter back if you can. Otherwise {copy}."),
+            _ => format!("{warning} Bring a lost voter back if you can. Otherwise {NEW_CLUSTER}"),
         }
     }
 

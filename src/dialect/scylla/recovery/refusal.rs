@@ -147,18 +147,21 @@ pub(super) fn procedure(
     situation: &RecoveryInput,
     survivors: &[Survivor<'_>],
     members: &BTreeMap<Uuid, Location>,
-    jump: Option<Target>,
+    (jump, survey): (Option<Target>, &Survey),
 ) -> Result<Procedure, Vec<Refusal>> {
     // A node that lacks some other table still is a witness.
     let is_witness =
         |node: &&Node| node.answer.as_ref().is_ok_and(|it| !situation.lost.contains(&it.host_id));
-    let survey = Survey::of(situation.nodes.iter().filter(is_witness).cloned().collect());
-    let view = View::of(&survey).ok_or_else(Vec::new)?;
-    let judge = SafetyChecks { situation, survivors, members, jump, view };
+    let witnesses = Survey::of(situation.nodes.iter().filter(is_witness).cloned().collect());
+    let view = View::of(&witnesses).ok_or_else(Vec::new)?;
+    let judge = SafetyChecks { situation, survivors, members, jump, survey, view };
     if survivors.iter().all(|it| it.facts.is_before_raft()) {
         let message = "The cluster has no group 0 yet. Start the nodes that are down. Replace or \
                        remove lost nodes in the usual way.";
         return Err(vec![Refusal::new(RefusalCode::NotNeeded, vec![], message)]);
+    }
+    if let Some(refusal) = judge.in_maintenance() {
+        return Err(vec![refusal]);
     }
     let mut refusals = judge.silent();
     if let Some(needless) = judge.majority(refusals.is_empty()) {
@@ -169,11 +172,15 @@ pub(super) fn procedure(
     }
     refusals.extend(judge.unknown());
     refusals.extend(judge.alive());
+    refusals.extend(judge.running());
     refusals.extend(judge.unwitnessed());
-    refusals.extend(judge.survivors_in_order());
+    let procedure = judge.by_topology();
+    refusals.extend(judge.survivors_in_order(procedure == Ok(Procedure::RecoveryLeader)));
     refusals.extend(judge.left_too_early());
     refusals.extend(situation.obstacles.iter().cloned());
-    let procedure = judge.by_topology();
+    if procedure.is_ok() {
+        refusals.extend(judge.without_return());
+    }
     // The checks above have the more exact advice, but none sees a survivor that would not start.
     let has_others = !refusals.is_empty() || procedure.is_err();
     let of_findings = judge.forbidding().into_iter();
@@ -201,6 +208,8 @@ pub(super) struct SafetyChecks<'a> {
     pub members: &'a BTreeMap<Uuid, Location>,
     /// The release with which the survivors rejoin.
     pub jump: Option<Target>,
+    /// The whole reading. It is empty if a caller has only the answers.
+    pub survey: &'a Survey,
     view: View<'a>,
 }
 
@@ -274,9 +283,13 @@ impl SafetyChecks<'_> {
             let at = self.members.get(*host).map(|member| format!(" ({})", member.address));
             format!("{host}{}", at.unwrap_or_default())
         };
-        let why = reasons(self.situation);
-        let why = if why.is_empty() { why } else { format!(" ({why})") };
+        let reasons = |hosts: &[&Uuid]| {
+            let is_meant = |node: &&Node| node.host_id.is_none_or(|host| hosts.contains(&&host));
+            let why = reasons(self.situation.nodes.iter().filter(is_meant));
+            if why.is_empty() { why } else { format!(" ({why})") }
+        };
         if !living.is_empty() {
+            let why = reasons(&living);
             let message = format!(
                 "These members cannot be read{why}, but they answer, or a survivor sees them up. \
                  Do not declare them lost. If they have just stopped, try again in half a minute. \
@@ -291,6 +304,7 @@ impl SafetyChecks<'_> {
             silent.into_iter().partition(|host| self.is_in_doubt(**host));
         refusals.extend(self.without_view(unknown.into_iter()));
         if !silent.is_empty() {
+            let why = reasons(&silent);
             let ids: Vec<_> = silent.iter().map(ToString::to_string).collect();
             let message = format!(
                 "These members do not answer{why}, but they may be alive or able to restart. Try \
@@ -520,29 +534,20 @@ impl SafetyChecks<'_> {
         self.if_any(RefusalCode::AlreadyBegun, has_left, message)
     }
 
-    fn survivors_in_order(&self) -> Vec<Refusal> {
-        let starting = "The node is starting. Try again when it has started.";
-        let unstable = "The node is joining or leaving the cluster. Wait until it has finished. \
-                        If it cannot finish, stop it, and add its host id to --lost, or to \
-                        spec.recovery.confirmDead in the Group0Upgrade.";
+    fn survivors_in_order(&self, is_led: bool) -> Vec<Refusal> {
         let apart = "At least one survivor does not see this node up. Try again in half a minute. \
                      If nothing has changed by then, repair the network between the survivors.";
-        let is_changing = |node: &Survivor<'_>| {
-            let mut members = node.facts.members.iter();
-            let own = members.find(|member| member.host_id == Some(node.facts.host_id));
-            own.is_some_and(|own| own.standing() != Standing::Normal)
-        };
         let is_apart = |node: &Survivor<'_>| {
-            self.view.gossip.is_known() && !self.view.gossip.all_see(node.facts.host_id)
+            let host = Some(node.facts.host_id);
+            let mut witnesses = self.view.facts().filter(|facts| !facts.lacks_gossip);
+            witnesses.any(|facts| {
+                let is_in_ring =
+                    |it: &Member| matches!(it.standing(), Standing::Normal | Standing::Leaving);
+                !facts.members.iter().any(|it| it.host_id == host && it.up && is_in_ring(it))
+            })
         };
-        let is_starting = |node: &Survivor<'_>| node.mode.is_some_and(|mode| mode != "NORMAL");
-        let mut found: Vec<_> = [
-            self.if_any(RefusalCode::SurvivorStarting, is_starting, starting),
-            self.if_any(RefusalCode::SurvivorUnstable, is_changing, unstable),
-        ]
-        .into_iter()
-        .flatten()
-        .collect();
+
+        let mut found = self.unsteady(is_led);
         if found.is_empty() {
             found.extend(self.if_any(RefusalCode::SurvivorsApart, is_apart, apart));
         }

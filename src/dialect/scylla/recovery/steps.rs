@@ -156,7 +156,7 @@ pub(super) fn isolate(
     if is_in_pods {
         note += " If you isolate a pod with a NetworkPolicy, check that no other policy allows \
                  traffic to or from that pod. A NetworkPolicy cannot block traffic that another \
-                 policy allows.";
+                 policy allows. It has no effect on a pod with hostNetwork: switch its machine off.";
     }
     let joiners = survivors.iter().flat_map(|node| &node.facts.joiners).filter(|it| it.up);
     let joiners: BTreeSet<_> = joiners.map(|joiner| joiner.peer.to_string()).collect();

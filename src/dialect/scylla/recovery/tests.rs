@@ -59,12 +59,12 @@ fn next(plan: &RecoveryPlan) -> usize {
 fn the_plan_continues_where_a_real_recovery_was() {
     for (state, step) in [
         ("r0-majority-lost", 1),
-        ("r1-recovery-set", 3),
-        ("r2-recovery-mode", 4),
-        ("r4-cleared", 7),
+        ("r1-recovery-set", 4),
+        ("r2-recovery-mode", 5),
+        ("r4-cleared", 8),
         ("s0-raft-majority-lost", 1),
-        ("s1-recovery-mode", 4),
-        ("s2-dead-removed", 5),
+        ("s1-recovery-mode", 5),
+        ("s2-dead-removed", 6),
     ] {
         let situation = RecoveryInput { lost: LOST.into(), ..situation(state) };
         let plan = plan(&situation).unwrap_or_else(|refusals| panic!("{state}: {refusals:#?}"));
@@ -178,7 +178,7 @@ fn recovery_without_a_loss_is_left_again() {
 fn each_lost_node_is_removed_beside_those_that_are_still_there() {
     let plan = plan(&situation("r2-recovery-mode")).unwrap();
     let [first, second] = plan.lost.keys().collect::<Vec<_>>()[..] else { panic!("{plan:?}") };
-    let posts: Vec<_> = plan.steps[3]
+    let posts: Vec<_> = plan.steps[4]
         .orders
         .iter()
         .map(|order| match &order.request {
@@ -219,8 +219,8 @@ fn a_survivor_in_the_new_group_is_left_alone() {
     (last.schema, last.group) = (Migration::NotYet, None);
     last.voters.clear();
     let plan = plan(&half).unwrap();
-    assert_eq!(next(&plan), 8);
-    let done: Vec<_> = plan.steps[7].orders.iter().map(|order| order.done).collect();
+    assert_eq!(next(&plan), 9);
+    let done: Vec<_> = plan.steps[8].orders.iter().map(|order| order.done).collect();
     assert_eq!(done, [true, false]);
 }
 

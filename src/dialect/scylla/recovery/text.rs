@@ -76,6 +76,13 @@ pub(crate) fn lines(
     lines
 }
 
+/// Puts further lines before the summary, which ends a plan.
+pub(crate) fn warned(mut lines: Vec<String>, warnings: &[String]) -> Vec<String> {
+    let at = lines.len().saturating_sub(1);
+    lines.splice(at..at, warnings.iter().cloned());
+    lines
+}
+
 /// A leader that has only forgotten its group can get it back, so its next start decides.
 fn point_of_no_return(plan: &RecoveryPlan) -> Option<usize> {
     plan.steps.iter().position(|step| {

@@ -30,6 +30,7 @@ pub(in crate::dialect::scylla) fn without_effect(spec: &Group0UpgradeSpec) -> Ve
                 carry_out: _,
                 delete_lost_claims: _,
                 skip_repair: _,
+                skip_snapshot: _,
                 add_nodes: _,
                 allow_newer_release: _,
                 despite_dry_run: _,

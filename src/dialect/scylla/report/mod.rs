@@ -254,7 +254,7 @@ pub(super) fn protection(
         None => Clients::Untried,
     };
     let setup =
-        Setup { webhook: Ok(layouts.has_webhook), clients, unprepared: unprepared(input.observed) };
+        Setup { webhook: layouts.webhook.clone(), clients, unprepared: unprepared(input.observed) };
 
     protection::of(survey, findings, &setup)
 }

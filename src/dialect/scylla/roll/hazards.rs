@@ -4,7 +4,11 @@
 use super::diff;
 use crate::{
     dialect::scylla::{
-        cluster::gossip_key::GossipKey,
+        cluster::{
+            gossip_key::GossipKey,
+            ignored_keys::{is_ignored, real_name},
+            release::Release,
+        },
         configuration::fits,
         settings::{values, values::Keys},
     },
@@ -43,6 +47,7 @@ pub(crate) enum Hazard {
     WrongType { key: String, kind: String },
     SetByArgument { key: String },
     LostKeys { key: String, lost: Vec<String> },
+    IgnoredKeys(Vec<String>),
 
     NeedsLogin,
     NeedsCertificate,
@@ -141,8 +146,17 @@ impl<'a> Change<'a> {
 
     /// Finds a key that the server does not know. `server` must have all its rows.
     pub fn unknown_key(&self, server: &InEffect) -> Option<Hazard> {
-        let (key, _) = self.new_values().find(|(key, _)| !server.rows.contains_key(*key))?;
+        let (key, _) =
+            self.new_values().find(|(key, _)| !server.rows.contains_key(real_name(key)))?;
         Some(Hazard::UnknownKey { key: key.clone(), known: server.rows.keys().cloned().collect() })
+    }
+
+    /// Finds a change that has no key which this release reads.
+    pub fn in_vain(&self, release: Option<Release>) -> Option<Hazard> {
+        let keys: Vec<_> = self.settings.keys().cloned().collect();
+        let is_in_vain = !keys.is_empty() && keys.iter().all(|key| is_ignored(key, release));
+
+        is_in_vain.then_some(Hazard::IgnoredKeys(keys))
     }
 
     /// Finds a value that the server would not take. A roll that `prepares` may also change its

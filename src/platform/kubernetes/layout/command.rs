@@ -51,6 +51,16 @@ impl CommandLine {
         words.map(str::to_owned).collect()
     }
 
+    /// Returns the user to whom the first `chown` gives its files, if that is spelled out.
+    pub fn new_owner(&self) -> Option<String> {
+        let text = self.text();
+        let mut words = text.split_once("chown ")?.1.split_whitespace();
+
+        let owner = words.find(|word| !word.starts_with('-') || word.starts_with("--reference"))?;
+        let user = owner.trim_matches(['"', '\'']).split(':').next()?;
+        (!is_dynamic(user) && !user.starts_with('-')).then(|| user.to_owned())
+    }
+
     /// Returns each `--option`, also within a script or a variable. Those of other programs are
     /// among them, so ask only for keys that the server knows.
     pub fn arguments(&self) -> Arguments {

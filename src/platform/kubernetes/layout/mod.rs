@@ -8,9 +8,11 @@ pub(super) mod mounts;
 mod revisions;
 mod seeds;
 pub(super) mod server;
+mod storage;
 
 pub(crate) use revisions::Revisions;
 pub(crate) use server::{server_in, server_of};
+pub(crate) use storage::Disks;
 
 use super::{
     namespace::namespace_of,
@@ -69,10 +71,11 @@ impl<'a> Rack<'a> {
         pod: Option<&Pod>,
         revision: Option<&ControllerRevision>,
         names: &Names<'_>,
+        disks: &Disks,
     ) -> Layout {
         let set = self.set;
         let next = match &set.spec {
-            Some(spec) => self.server(&spec.template),
+            Some(spec) => self.server(name, &spec.template),
             None => Err(NO_TEMPLATE.into()),
         };
 
@@ -80,8 +83,8 @@ impl<'a> Rack<'a> {
         let origin = pod.ok_or_else(missing).and_then(|pod| template::origin(set, pod, revision));
         let present = match (&origin, pod) {
             // Admission may have changed the pod, and would change its successor alike.
-            (Ok(origin), _) => self.server(origin),
-            (Err(_), Some(pod)) => self.server(&template::like(pod)),
+            (Ok(origin), _) => self.server(name, origin),
+            (Err(_), Some(pod)) => self.server(name, &template::like(pod)),
             (Err(_), None) => Err(missing()),
         };
 
@@ -97,6 +100,7 @@ impl<'a> Rack<'a> {
             file: self.file.source.clone(),
             unwatched: self.unwatched(),
             seed: self.seed_role(name, pod, names),
+            storage: pod.map(|pod| disks.of_pod(set, pod)),
         }
     }
 
@@ -127,7 +131,7 @@ impl<'a> Rack<'a> {
         })
     }
 
-    fn server(&self, template: &PodTemplateSpec) -> Reading<Server> {
+    fn server(&self, name: &str, template: &PodTemplateSpec) -> Reading<Server> {
         let pod = template.spec.as_ref().ok_or(NO_TEMPLATE)?;
         let server = server_in(pod, self.cluster)?;
         let image = server.image.clone().ok_or("the server's container has no image")?;
@@ -139,7 +143,8 @@ impl<'a> Rack<'a> {
 
         let is_vouched =
             self.set.annotations().get(SAFE_STOP_HOOK).is_some_and(|value| value == "true");
-        let mut init_containers = pod.init_containers.iter().flatten();
+        let mut scripts = pod.init_containers.iter().flatten().map(CommandLine::of);
+        let chown = scripts.find(|line| line.text().contains("chown"));
 
         Ok(Server {
             container: server.name.clone(),
@@ -155,8 +160,9 @@ impl<'a> Rack<'a> {
                 hooks::stop_hook(pod, server)
             },
             user: user(pod, server),
-            changes_owner: init_containers
-                .any(|init| CommandLine::of(init).text().contains("chown")),
+            changes_owner: chown.is_some(),
+            new_owner: chown.as_ref().and_then(CommandLine::new_owner),
+            mounts: storage::mounts(self.set, name, pod, server),
             data_mounts: container::data_mounts(pod, server)
                 .map(|mount| (mount.name.clone(), mount.mount_path.clone()))
                 .collect(),

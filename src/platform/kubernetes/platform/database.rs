@@ -35,7 +35,7 @@ impl KubernetesPlatform {
         object: Object,
         cached: &mut Cached,
     ) -> Observation {
-        let Self { client, reader, scylla, preconditions, lease, has_webhook, .. } = self;
+        let Self { client, reader, scylla, preconditions, lease, webhook, .. } = self;
         let nodes = scylla.observe(cached, upgrade, client, &reader.namespace).await;
         let lacks_member = lacks_a_member(&nodes);
 
@@ -51,8 +51,14 @@ impl KubernetesPlatform {
             network: preconditions.network.as_ref().unwrap_or(&unread),
             names: preconditions.services().names(answers.map(|node| &node.facts)),
         };
+
+        // Only a rollout reports the guard, and a recovery must not wait for its proof.
+        let is_recovering = lacks_member && upgrade.spec.recovery.declared_dead().next().is_some();
+        if upgrade.spec.enabled_rollout().is_some() && !is_recovering {
+            webhook.renew(client, &reader.namespace).await;
+        }
         let layouts = Layouts {
-            has_webhook: *has_webhook,
+            webhook: webhook.state(),
             metrics: scylla.probe_metrics(upgrade, &nodes).await,
             ..Layouts::default()
         };
@@ -110,7 +116,8 @@ impl KubernetesPlatform {
             pod::version(pod.metadata.resource_version.as_ref()) == version
                 && !pod::has_condition(pod, "Ready")
         });
-        if is_unready { stop.evict_unready().await } else { stop.evict().await }
+        let outcome = if is_unready { stop.evict_unready().await } else { stop.evict().await };
+        outcome.map_err(|failure| self.webhook.explain(failure))
     }
 
     /// Sets a key for the next start of this node, or removes it.

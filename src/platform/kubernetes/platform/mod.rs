@@ -11,6 +11,7 @@ use super::{
     pod,
     preconditions::Preconditions,
     requests, scylla, set,
+    webhook::Proof,
 };
 use crate::{
     dialect::{
@@ -57,7 +58,7 @@ pub struct KubernetesPlatform {
     name: String,
     /// The Lease of this operator, as `NAMESPACE/NAME`.
     lease: String,
-    has_webhook: bool,
+    webhook: Proof,
     recorder: Recorder,
     reader: Reader,
     group0: group0::Nodes,
@@ -93,7 +94,7 @@ impl KubernetesPlatform {
             client,
             name: name.clone(),
             lease,
-            has_webhook,
+            webhook: Proof::new(has_webhook),
             recorder,
             reader,
             group0: group0::Nodes::default(),

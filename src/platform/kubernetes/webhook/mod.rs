@@ -3,7 +3,7 @@
 //! Every replica answers, whether it leads or not. It takes a new [`reading`] for each question,
 //! and stores each yes in the [`ledger`] that all replicas share. [`server`] speaks to the API
 //! server, with a [`certificate`] of its own. [`watchers`] knows which pods concern us, and
-//! [`refusals`] reports a drain that waits for long.
+//! [`refusals`] reports a drain that waits for long. [`presence`] proves that the API server gets through.
 
 mod certificate;
 mod ledger;
@@ -14,10 +14,11 @@ mod refusals;
 mod server;
 mod watchers;
 
-pub(crate) use presence::is_installed;
+pub(super) use presence::Proof;
+pub(crate) use presence::state;
 pub(super) use server::serve;
 
-use super::{metrics::Metrics, observed::container_of, pod};
+use super::{metrics::Metrics, observed::container_of, pod, requests::find};
 use crate::{
     dialect::scylla::eviction::{Eviction, Stops},
     model::text::{printable, shortened},
@@ -81,6 +82,10 @@ impl Webhook {
     }
 
     async fn answer(&self, namespace: &str, pod: &str, is_dry_run: bool) -> Answer {
+        if is_dry_run && pod == presence::PROBE {
+            return Answer::No(presence::ECHO.into());
+        }
+
         let asked_at = Instant::now();
 
         // A pod that we have guarded before stays guarded if the list fails.
@@ -121,7 +126,7 @@ impl Webhook {
     /// may exist by the time of the deletion, but its node then does not serve yet.
     async fn guarded_pod(&self, namespace: &str, name: &str) -> Result<Option<Pod>, String> {
         let pods = Api::<Pod>::namespaced(self.client.clone(), namespace);
-        let Some(pod) = objects::find(pods, name).await? else { return Ok(None) };
+        let Some(pod) = find(pods, name).await? else { return Ok(None) };
 
         let is_overruled = pod.annotations().get(OVERRULE).is_some_and(|value| value == "true");
         if is_overruled || pod.metadata.deletion_timestamp.is_some() {
@@ -163,10 +168,7 @@ impl Webhook {
                 return Ok(());
             };
 
-            tokio::try_join!(
-                objects::check_machine(&self.client, pod),
-                objects::check_budget(&self.client, pod)
-            )?;
+            objects::check_budget(&self.client, pod).await?;
 
             if is_dry_run || self.ledger.add(page, grant).await? {
                 return Ok(());

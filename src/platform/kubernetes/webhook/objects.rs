@@ -1,38 +1,16 @@
-//! Refuses an eviction by the objects around its pod: the template, the disruption budget and the
-//! machine.
+//! Refuses an eviction by the objects around its pod: the template and the disruption budget.
 
 use super::reading::{rack, read_rack};
 use crate::{
     dialect::scylla::eviction::{Eviction, Successor},
     model::error::api_error_text,
     platform::kubernetes::{
-        layout::Revisions, namespace::namespace_of, pod, scylla_operator, set, template, volume,
+        layout::Revisions, namespace::namespace_of, pod, requests::find, scylla_operator, set,
+        template,
     },
 };
-use k8s_openapi::api::{
-    apps::v1::StatefulSet,
-    core::v1::{Node, PersistentVolume, PersistentVolumeClaim, Pod},
-    policy::v1::PodDisruptionBudget,
-};
+use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Pod, policy::v1::PodDisruptionBudget};
 use kube::{Api, Client, ResourceExt as _, api::ListParams};
-use serde::de::DeserializeOwned;
-use std::fmt::Debug;
-
-/// Cluster Autoscaler and Karpenter set these taints before they drain a machine and delete it.
-const DELETION_TAINTS: [&str; 3] =
-    ["ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted", "karpenter.sh/disruption"];
-
-/// The operator may list these objects, but not get one.
-pub(super) async fn find<K: Clone + DeserializeOwned + Debug>(
-    api: Api<K>,
-    name: &str,
-) -> Result<Option<K>, String> {
-    let parameters = ListParams::default().fields(&format!("metadata.name={name}"));
-    match api.list(&parameters).await {
-        Ok(mut list) => Ok(list.items.pop()),
-        Err(error) => Err(format!("{name} cannot be read: {}.", api_error_text(&error))),
-    }
-}
 
 /// Fails if the successor would get a change that `spec.rollout` has not given it.
 pub(super) async fn check_rollout(
@@ -94,47 +72,5 @@ pub(super) async fn check_budget(client: &Client, pod: &Pod) -> Result<(), Strin
     match set::budgets(exhausted, std::slice::from_ref(pod.labels())).first() {
         Some(name) => Err(format!("The disruption budget {name} allows no eviction now.")),
         None => Ok(()),
-    }
-}
-
-/// Fails if the data of the pod would go with its machine.
-pub(super) async fn check_machine(client: &Client, pod: &Pod) -> Result<(), String> {
-    // Without a Node, a refusal would keep no machine alive.
-    let Some(name) = pod::node_name(pod) else { return Ok(()) };
-    let Some(machine) = find::<Node>(Api::all(client.clone()), name).await? else { return Ok(()) };
-
-    let is_tainted = DELETION_TAINTS.iter().any(|key| pod::has_taint(&machine, key));
-    if machine.metadata.deletion_timestamp.is_none() && !is_tainted {
-        return Ok(());
-    }
-
-    let claims: Vec<_> = pod::own_claims(pod).collect();
-    for claim in claims {
-        // Finalizers keep a PVC and its volume while a pod uses them, so a missing one is unused.
-        let Some(volume) = volume_of(client, namespace_of(pod), claim).await? else { continue };
-        if volume::is_local(&volume) {
-            return Err(format!(
-                "The machine {name} is about to be deleted, and its local volume {claim} \
-                 with it. That loses the node. First decommission it, or plan its replacement: \
-                 `kubectl group0 ok-to-remove {}` says what that costs.",
-                pod.name_any()
-            ));
-        }
-    }
-
-    Ok(())
-}
-
-async fn volume_of(
-    client: &Client,
-    namespace: &str,
-    claim: &str,
-) -> Result<Option<PersistentVolume>, String> {
-    let claims = Api::<PersistentVolumeClaim>::namespaced(client.clone(), namespace);
-    let claim = find(claims, claim).await?;
-
-    match claim.and_then(|claim| claim.spec?.volume_name) {
-        Some(name) => find(Api::all(client.clone()), &name).await,
-        None => Ok(None),
     }
 }

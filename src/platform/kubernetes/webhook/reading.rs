@@ -28,7 +28,7 @@ use crate::{
     },
     platform::kubernetes::{
         credentials::Stored,
-        layout::{Rack, Revisions},
+        layout::{Disks, Rack, Revisions},
         namespace::namespace_of,
         network::Network,
         observed::ordinal,
@@ -280,6 +280,7 @@ async fn pod_facts(
     let network = Network::default();
     let names = network.names(std::iter::empty());
     let revisions = Revisions::read(client, namespace, &Vec::from_iter(&sets), pods).await;
+    let disks = Disks::read(client, namespace, &Vec::from_iter(pods)).await;
 
     let mut facts = BTreeMap::new();
     for set in &sets {
@@ -287,7 +288,8 @@ async fn pod_facts(
         for pod in pods {
             let name = pod.name_any();
             if rack(cluster, &name) == set.metadata.name.as_ref() {
-                let layout = reading.layout(&name, Some(pod), revisions.of(set, pod), &names);
+                let revision = revisions.of(set, pod);
+                let layout = reading.layout(&name, Some(pod), revision, &names, &disks);
                 facts.insert(name, reading.facts(layout, Some(pod)));
             }
         }

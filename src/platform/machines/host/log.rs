@@ -4,10 +4,16 @@ use super::{
     Host,
     hooks::{self, shell},
 };
-use crate::dialect::scylla::log::{SIGNS, START, is_end, last_end, lines};
+use crate::{
+    dialect::scylla::log::{SIGNS, START, is_end, last_end, lines},
+    model::text::shell_word,
+};
 
 /// How far back the log of an ended server is searched, in seconds.
 const DAY: i64 = 86_400;
+
+/// A part of the lines that a server logs while it stops.
+const STOP: &str = "Shutting down";
 
 impl Host<'_> {
     /// Returns the lines of the log around each start and each end.
@@ -39,6 +45,29 @@ impl Host<'_> {
         let is_time =
             |it: &&str| it.starts_with(|it: char| it.is_ascii_digit()) && it.contains(':');
         Some(self.log(60).await?.pop()?.split(' ').filter(|it| !is_time(it)).collect())
+    }
+
+    /// Says that the server still stops, and how to end that. `None` if it has stopped.
+    pub(super) async fn slow_stop(self) -> Option<String> {
+        let (last_line, kill) = if let Some(machine) = self.manager() {
+            let kill = format!("sudo systemctl kill -s KILL {}", shell_word(machine.unit));
+            (lines(&machine.stopping().await?).pop(), kill)
+        } else {
+            // Only the log shows which half of the user's command runs.
+            let log = self.log(60).await?;
+            let newest = log.iter().rfind(|line| line.contains(STOP) || line.contains(START))?;
+            newest.contains(STOP).then_some(())?;
+            (log.last().cloned(), "sudo pkill -KILL -x scylla".into())
+        };
+
+        let log = last_line.map(|line| format!(" Its log ends: {}.", line.trim_end_matches('.')));
+        Some(format!(
+            "{} still stops.{} A large node needs minutes for that, but a request that waits for \
+             group 0 holds it up for good. If its log stands still, run `{kill}` on that machine. \
+             The commit log keeps its rows, and this command goes on.",
+            self.route,
+            log.unwrap_or_default()
+        ))
     }
 
     /// Adds the last error of the server to a text, and then the lines around it.

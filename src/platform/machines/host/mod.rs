@@ -19,6 +19,7 @@ use crate::{
     model::{
         act::Failure,
         observe::{Configuration, Inspection, Packages, Service},
+        progress::Events,
         request::Settings,
         text::shortened,
     },
@@ -27,7 +28,7 @@ use hooks::{Hooks, lasting, shell};
 use script::Script;
 use std::{sync::Arc, time::Duration};
 use systemd::Systemd;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 use uuid::Uuid;
 
 /// The time for a command that only reads. The `nodetool` of earlier releases starts a JVM.
@@ -35,6 +36,9 @@ pub(super) const READING_MAX: Duration = Duration::from_mins(1);
 
 /// The time for a package manager to read all its repositories twice.
 const PACKAGES_MAX: Duration = Duration::from_mins(10);
+
+/// A stop that takes longer is reported. The shipped unit waits for 15 minutes.
+const SLOW_STOP: Duration = Duration::from_secs(15);
 
 const ENDED: &str = "the server has ended";
 
@@ -53,6 +57,8 @@ pub(super) struct Restart {
 /// The new node in the place of a lost host.
 pub(super) struct Successor {
     pub lost: Uuid,
+    /// ScyllaDB replaces a node without tokens only by another such node.
+    pub is_arbiter: bool,
     /// Addresses, with commas.
     pub seeds: String,
     pub release: String,
@@ -300,7 +306,21 @@ impl<'a> Host<'a> {
     }
 
     /// Stops the server, runs `install`, and starts the server. These go on together if this program is killed.
-    pub async fn restart(self, order: &Restart) -> Result<(), Failure> {
+    pub async fn restart(self, order: &Restart, events: &Events) -> Result<(), Failure> {
+        let mut restart = Box::pin(self.stop_and_start(order));
+        let report = async {
+            sleep(SLOW_STOP).await;
+            timeout(READING_MAX, self.slow_stop()).await.ok().flatten()
+        };
+
+        tokio::select! {
+            outcome = &mut restart => return outcome,
+            Some(text) = Box::pin(report) => events.say(text),
+        }
+        restart.await
+    }
+
+    async fn stop_and_start(self, order: &Restart) -> Result<(), Failure> {
         let install = order.install.as_deref();
         match (self.hooks, install) {
             (Hooks { restart: Some(command), .. }, None) => {
@@ -345,6 +365,7 @@ impl<'a> Host<'a> {
         hook.env("HOST_ID", successor.lost.to_string())
             .env("SEEDS", &successor.seeds)
             .env("RELEASE", &successor.release)
+            .env("JOIN_RING", (!successor.is_arbiter).to_string())
             .env("IGNORE", ignored.join(","));
         self.hooks.act(&mut hook).await
     }

@@ -247,6 +247,11 @@ impl Systemd<'_> {
         Ok(output.text().trim() != "failed")
     }
 
+    /// Returns the last lines of the log, while the server stops.
+    pub async fn stopping(self) -> Option<String> {
+        Some(self.task("stopping", &[]).await.ok()?.text())
+    }
+
     /// Returns the last lines with one of these signs, each with some lines before it.
     pub async fn log(self, seconds: &str, signs: &[&str]) -> Result<Output, Failure> {
         self.task("log", &[("seconds", seconds), ("signs", &signs.join("\n"))]).await

@@ -219,6 +219,10 @@ log)
   journalctl --sync 2>/dev/null || true
   journalctl -u "$unit" --since "-${seconds}s" -o cat | grep -aF -B 3 -e "$signs" | tail -n 80
   ;;
+stopping)
+  [ "$(property ActiveState)" = deactivating ]
+  journalctl -u "$unit" -n 3 -o cat
+  ;;
 nodetool)
   # shellcheck disable=SC2086
   nodetool -p "$port" $arguments

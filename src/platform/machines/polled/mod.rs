@@ -3,6 +3,7 @@
 
 pub(crate) mod jump;
 pub(crate) mod preflight;
+mod snapshot;
 pub(crate) mod tasks;
 pub(crate) mod views;
 
@@ -277,11 +278,15 @@ impl Machines {
                     Failure::Refused(it) => Failure::Refused(it.lines().take(1).collect()),
                     other => other,
                 };
-                self.host(route).restart(&order).await.map_err(first_line).inspect_err(|why| {
-                    self.events.say(format!(
+                self.host(route)
+                    .restart(&order, &self.events)
+                    .await
+                    .map_err(first_line)
+                    .inspect_err(|why| {
+                        self.events.say(format!(
                         "the restart of {node}: {why}. The recovery goes on when the node answers"
                     ));
-                })
+                    })
             }
             DatabaseTask::RemoveExcluded { host } => {
                 let ignore = self.successor(host.0).ignored.into_iter().map(HostId).collect();
@@ -311,17 +316,19 @@ impl Machines {
         self.installer.command(self.host(route), target).map(Some)
     }
 
-    /// Carries out a task that prepares a jump. Returns `None` for any other.
+    /// Carries out a task of the step with the snapshots. Returns `None` for any other.
     async fn safeguard(
         &self,
-        route: &Route,
+        (route, has_rest): (&Route, bool),
         task: &MaintenanceTask,
+        is_told: bool,
     ) -> Option<Result<(), Failure>> {
-        let access = &self.shared.access;
-
         Some(match task {
             MaintenanceTask::SaveSchema { file } => {
-                self.installer.save_schema(access, route, file).await
+                let outcome = self.installer.save_schema(&self.shared.access, route, file).await;
+                outcome.inspect_err(|why| {
+                    self.events.say(format!("The schema is not saved: {}.", why.reason()));
+                })
             }
             MaintenanceTask::Prepare(work) => {
                 if let Some(release) = &work.release
@@ -329,7 +336,9 @@ impl Machines {
                 {
                     return Some(Err(failure));
                 }
-                access.take_snapshot(route, work, |_| String::new()).await
+
+                let person = (!is_told).then_some((&self.events, &self.commands));
+                snapshot::take(self.host(route), work, has_rest, person).await
             }
             _ => return None,
         })
@@ -340,8 +349,15 @@ impl Machines {
         let survivors = self.survivors();
         let releases = survivors.iter().filter_map(|it| it.facts.version.parse::<Release>().ok());
 
+        let is_arbiter = self.all.values().any(|machine| {
+            let answer = machine.follow.last();
+            let details = answer.known().and_then(|node| node.details.as_ref());
+            details.is_some_and(|details| details.without_tokens.contains(&lost))
+        });
+
         Successor {
             lost,
+            is_arbiter,
             seeds: self.seeds(),
             release: releases.min().map(|release| release.to_string()).unwrap_or_default(),
             ignored: survivors.first().map(|it| it.facts.to_ignore(lost)).unwrap_or_default(),
@@ -520,12 +536,12 @@ impl Platform for Machines {
             let routes = self.all.values().map(|it| it.route.clone()).collect();
             return self.job.compare_metadata(self.shared.access.clone(), routes, action).await;
         }
+        let has_rest = answer.known().is_some_and(|node| node.api.mode.is_some());
         if let Action::Maintain { task, .. } = action
-            && let Some(outcome) = Box::pin(self.safeguard(&route, task)).await
+            && let Some(outcome) = Box::pin(self.safeguard((&route, has_rest), task, is_told)).await
         {
             return outcome;
         }
-        let has_rest = answer.known().is_some_and(|node| node.api.mode.is_some());
         let task =
             if let Action::RecoverDatabase { task, .. } = action { Some(task) } else { None };
         match task

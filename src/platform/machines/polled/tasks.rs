@@ -108,9 +108,10 @@ pub(super) fn instruct(
             lines.push("sudo pkill -HUP -x scylla".into());
         }
         DatabaseTask::Replace { host, .. } => {
-            let Successor { seeds, release, ignored, .. } = successor(host.0);
+            let Successor { seeds, release, ignored, is_arbiter, .. } = successor(host.0);
             lines.push(format!("# and with seeds: {seeds}"));
             lines.extend(ignore_setting(&ignored).map(|setting| format!("# and with {setting}")));
+            lines.extend(is_arbiter.then(|| "# and with join_ring: false".into()));
             lines.push(format!("# It must run release {release}"));
         }
         _ => {}

@@ -156,9 +156,10 @@ impl<R: Reader> Sampled<R> {
                         needs_clean_stop: *needs_clean_stop,
                         is_down: self.is_down(&node),
                     };
+                    let events = self.channels.events.clone();
                     let restart = async move {
                         let host = Host { access: &access, hooks: &hooks, route: &route };
-                        host.restart(&order).await.map_err(|why| host.excusing(why))
+                        host.restart(&order, &events).await.map_err(|why| host.excusing(why))
                     };
                     self.restarts.insert(node, tokio::spawn(restart));
                 }

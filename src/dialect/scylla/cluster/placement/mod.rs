@@ -3,6 +3,7 @@
 mod ring;
 
 use super::{facts::DATA_CENTERS_MAX, rows::kept};
+use crate::model::table_name::TableName;
 use serde::{Deserialize, Serialize};
 use std::{
     borrow::Cow,
@@ -20,6 +21,12 @@ const AUDIT_LOG: &str = "audit_log";
 /// The keyspace with the roles, until the topology is on Raft.
 pub(crate) const AUTH: &str = "system_auth";
 
+/// Ends the name of the table with the changes of another one.
+pub(crate) const CDC_LOG: &str = "_scylla_cdc_log";
+/// Follows each text that says that CDC's list of streams is lost.
+pub(crate) const CDC_CURE: &str =
+    "The next node that joins publishes a new list. Earlier changes stay unlisted.";
+
 /// The keyspaces that ScyllaDB creates for itself. Some ignore racks or have one replica, by design.
 pub(crate) const INTERNAL: [&str; 7] = [
     "system",
@@ -36,7 +43,7 @@ const LOCAL: [&str; 2] = ["system", "system_schema"];
 
 /// Returns the keyspace of `KEYSPACE.TABLE`.
 pub(crate) fn keyspace_of(table: &str) -> &str {
-    table.split_once('.').map_or(table, |(keyspace, _)| keyspace)
+    TableName::read(table).keyspace
 }
 
 /// How often a keyspace stores each row.

@@ -1,4 +1,4 @@
-//! The steps that a jump adds to the procedure with `recovery_leader`.
+//! The steps that a jump adds to the procedure with `recovery_leader`, or changes in it.
 
 use super::LeaderRecovery;
 use crate::{
@@ -6,7 +6,7 @@ use crate::{
         cluster::release::Behavior,
         procedure::request::{NodeRequest, Request},
         recovery::{
-            jump,
+            jump, net,
             steps::{RecoveryStep, StepKind},
             survivors::Survivor,
         },
@@ -15,8 +15,6 @@ use crate::{
 };
 use std::net::IpAddr;
 use uuid::Uuid;
-
-pub(in crate::dialect::scylla::recovery) const DESCRIBE: &str = "DESCRIBE SCHEMA WITH INTERNALS";
 
 /// Returns the task for a survivor that has stored only a former address of the leader, and cannot
 /// learn the present one: before 2025.2, it drops all gossip of another group 0.
@@ -55,33 +53,32 @@ impl LeaderRecovery<'_> {
         }
     }
 
-    /// Returns the step that keeps the way into a new cluster open. Only the journal shows its end.
+    /// Returns the step with the snapshots. On machines it saves the schema, too, which a new cluster
+    /// would need.
     pub(super) fn safeguard(&self, has_left: bool) -> Option<RecoveryStep> {
-        let tag = DatabaseRecovery::snapshot_tag(self.jump?);
-        let begun = self.input.begun.as_ref().filter(|begun| begun.jump() == self.jump);
+        let place = (StepKind::NameLeader, self.former);
+        let mut step = net::step(self.input, self.all(), place, has_left)?;
 
-        let mut orders = Vec::new();
-        if !self.input.is_in_pods {
-            orders.push(NodeRequest {
-                done: has_left || begun.is_some_and(DatabaseRecovery::has_saved_schema),
-                ..NodeRequest::new(self.leader.name, Request::Cql(vec![DESCRIBE.into()]))
-            });
-        }
-        for node in self.all() {
-            let snapshot = Request::Nodetool(format!("snapshot -t group0-{tag}"));
-            orders.push(NodeRequest {
-                done: has_left || begun.is_some_and(|begun| begun.has_snapshot(node.name)),
-                ..NodeRequest::new(node.name, snapshot)
-            });
+        if !self.input.is_in_pods && (self.input.is_carried_out || self.jump.is_some()) {
+            let begun = self.input.begun.as_ref().filter(|begun| begun.group.0 == self.former);
+            let describe = NodeRequest {
+                done: has_left || begun.is_some_and(DatabaseRecovery::has_tried_schema),
+                ..NodeRequest::new(self.leader.name, Request::Cql(vec![net::DESCRIBE.into()]))
+            };
+            step.orders.insert(0, describe);
         }
 
-        let note = "Install nothing yet. Each survivor gets the release while it is stopped for its \
-                    restart, after it has forgotten its group.";
-        Some(RecoveryStep::new(
-            StepKind::NameLeader,
-            "Take a snapshot on every survivor",
-            note,
-            orders,
-        ))
+        if let Some(target) = self.jump {
+            // The step also fetches the packages, which an earlier plan has not done.
+            let is_new = self.input.begun.as_ref().is_none_or(|begun| begun.jump() != Some(target));
+            for order in step.orders.iter_mut().filter(|_| is_new) {
+                order.done = has_left;
+            }
+
+            step.note += " Install nothing yet. Each survivor gets the release while it is stopped \
+                          for its restart, after it has forgotten its group.";
+        }
+
+        Some(step)
     }
 }

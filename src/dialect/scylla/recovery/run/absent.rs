@@ -1,6 +1,6 @@
 //! Says why a survivor is silent during a recovery, and which command brings it back.
 
-use super::{due, task};
+use super::{due, interrupted, task};
 use crate::{
     dialect::scylla::{
         findings::finding::Remedy,
@@ -10,16 +10,25 @@ use crate::{
             request::{NodeRequest, Request},
             writes::LEADER_KEY,
         },
-        recovery::steps::StepKind,
+        recovery::{snapshot, steps::StepKind},
     },
     model::{
         blocker::Blocker,
         crd::{DueCommand, DueKind, Phase},
+        finding::RefusalCode,
         journal::{DatabaseTask, LastTask},
         observe::{PodName, PodState},
         plan::{DatabaseRecoveryReport, Plan},
     },
 };
+use k8s_openapi::jiff::SignedDuration;
+
+/// The time between two inspections of the machine of a silent survivor.
+pub(super) const INSPECT_EVERY: SignedDuration = SignedDuration::from_secs(5);
+/// A pod that ends for longer is reported.
+const SLOW_STOP: SignedDuration = SignedDuration::from_secs(15);
+/// The words with which a server refuses to start.
+const REFUSALS: [&str; 2] = ["Startup failed", "Bad configuration"];
 
 const STRANDED: &str = "a survivor cannot start by itself. Run the command in status.recovery.due";
 
@@ -52,12 +61,81 @@ pub(super) fn await_start(input: &PlanInput<'_>, last: &LastTask) -> Plan {
             );
             (Blocker::RecoveryStepRunning { step }, None)
         }
+        (_, Some(PodState::Ending)) if input.now.duration_since(last.at) > SLOW_STOP => {
+            (Blocker::RecoveryStepRunning { step: slow_stop(input, &last.node) }, None)
+        }
         _ => (
             Blocker::RecoveryStepRunning { step: task::action(&last.node, &last.task).to_string() },
             None,
         ),
     };
     waiting(input, blocker, due)
+}
+
+/// A request that waits for group 0 keeps a server from closing its connections.
+fn slow_stop(input: &PlanInput<'_>, node: &PodName) -> String {
+    let log = input.observed.reach.hosting.inspection(node).and_then(|it| it.last_error.as_ref());
+    let log = log.map(|line| format!(" Its log ends: {line}.")).unwrap_or_default();
+    let kill = observation::commands(input).as_owner(&node.name, "pkill -KILL -x scylla");
+
+    format!(
+        "{node} still stops.{log} If that lasts, end its server, whose commit log keeps the rows: {kill}"
+    )
+}
+
+/// Replaces the reasons of a plan that waits, if a survivor refuses to start.
+pub(super) fn explained(input: &PlanInput<'_>, mut waiting: Plan) -> Plan {
+    let Some(recovery) = input.journal.active_database_recovery() else { return waiting };
+    let hosting = &input.observed.reach.hosting;
+
+    let is_silent = |name: &&PodName| {
+        let is_restarted = recovery.without_group.contains(name)
+            || recovery.last.as_ref().is_some_and(|last| {
+                last.node == **name && matches!(last.task, DatabaseTask::RestartPod { .. })
+            });
+        let survives =
+            input.journal.node(name).host.is_some_and(|host| !recovery.lost.contains(&host));
+
+        is_restarted && survives && input.node(name).is_none()
+    };
+    let Some(node) = input.observed.nodes.keys().find(is_silent) else { return waiting };
+
+    if hosting.is_on_machines && hosting.is_outdated(node, INSPECT_EVERY) {
+        waiting.report.guidance.needs.machines.insert(node.clone());
+    }
+
+    // The rescue cures a start that has lacked its key.
+    let is_refusal = |error: &&String| {
+        REFUSALS.iter().any(|words| error.contains(words)) && !error.contains(interrupted::NO_GROUP)
+    };
+    let error = hosting.inspection(node).and_then(interrupted::start_error).filter(is_refusal);
+    let Some(error) = error.and_then(|error| error.lines().next()) else { return waiting };
+
+    let start = if hosting.is_on_machines {
+        format!(
+            "and start it: {}.",
+            observation::commands(input).remedy(&node.name, &Remedy::Start).concat()
+        )
+    } else {
+        "and Kubernetes starts it again.".into()
+    };
+    let why = format!(
+        "The survivor fails to start: {}. Keep its data. Remove that cause, {start}",
+        error.trim_end_matches('.')
+    );
+    let nodes = vec![node.to_string()];
+    waiting.report.blockers =
+        vec![Blocker::RecoveryRefused { code: RefusalCode::WouldNotStart, nodes, why }];
+
+    let due = waiting.report.database_recovery.take().map(|report| report.due);
+    waiting.report.database_recovery = Some(DatabaseRecoveryReport {
+        step: StepKind::AwaitSurvivors.name(),
+        lines: snapshot::from_net(recovery),
+        since: Some(recovery.began_at),
+        due: due.unwrap_or_default(),
+        ..DatabaseRecoveryReport::default()
+    });
+    waiting
 }
 
 /// Returns the plan that waits for a command, if a survivor would never start by itself.

@@ -70,7 +70,7 @@ pub(super) fn plan(
     let mut work = completion::wanted(Some(stored), situation);
     work.repairs |= gives_up;
     let health = assess(&answers::survey(members), None, STUCK_AFTER);
-    let (work, verdict) = (&work, &health.readiness);
+    let (work, verdict) = (&work, &health.readiness_to_move);
     let cluster =
         &Cluster { input, members, situation, survivors, absent, verdict, recovery, work };
     let steps = [Stage::Move, Stage::Add, Stage::Repair].map(|stage| (stage, cluster));

@@ -4,8 +4,9 @@ use super::{Outcome, completion, due, proceed_without};
 use crate::{
     dialect::scylla::{
         node::PlanInput,
+        observation::{self, answers},
         procedure::runner,
-        recovery::{self, INCOMPLETE, RecoveryInput, exposure, steps::StepKind},
+        recovery::{self, INCOMPLETE, RecoveryInput, exposure, net, steps::StepKind},
     },
     model::{
         crd::{PERSON, Phase, RecoveryMode},
@@ -72,11 +73,14 @@ pub(super) fn end(input: &PlanInput<'_>, situation: &RecoveryInput) -> Outcome {
         recovery.ended_at.get_or_insert(input.now);
     }
 
+    let (survey, commands) = (answers::survey(input), observation::commands(input));
     let report = journal.database_recovery.as_ref().map(|recovery| {
         let mut lines = Vec::from_iter(recovery.is_incomplete().then(|| INCOMPLETE.to_owned()));
         lines.extend(recovery.gaps().map(str::to_owned));
+        lines.extend(net::to_load(recovery, &survey, &commands));
         lines.extend(to_do(input, situation, recovery));
-        lines.extend(to_undo(input, recovery));
+        lines.extend(net::to_delete(recovery, &survey, &commands));
+        lines.extend(to_undo(input));
 
         DatabaseRecoveryReport {
             step: StepKind::Done.name(),
@@ -117,16 +121,8 @@ fn to_do(
 }
 
 /// Lists the changes that were made for the recovery alone.
-fn to_undo(input: &PlanInput<'_>, recovery: &DatabaseRecovery) -> Vec<String> {
+fn to_undo(input: &PlanInput<'_>) -> Vec<String> {
     let mut lines = Vec::new();
-
-    if let Some(target) = recovery.jump() {
-        lines.push(format!(
-            "Once you trust the cluster, free the disk of each survivor with `nodetool \
-             clearsnapshot -t group0-{}`.",
-            DatabaseRecovery::snapshot_tag(target)
-        ));
-    }
 
     let mut releases = input.observed.answers().map(|node| &node.facts.version);
     let first = releases.next();
@@ -177,14 +173,15 @@ fn of_stateful_sets(input: &PlanInput<'_>) -> Vec<String> {
 
 fn of_spec(input: &PlanInput<'_>) -> Vec<String> {
     let spec = &input.spec.recovery;
-    let Some(name) = crate::dialect::scylla::observation::commands(input).0.upgrade else {
+    let Some(name) = observation::commands(input).0.upgrade else {
         return Vec::new();
     };
-    if !spec.delete_lost_claims && spec.to_release.is_none() {
+    if !spec.delete_lost_claims && !spec.skip_snapshot && spec.to_release.is_none() {
         return Vec::new();
     }
 
-    let patch = r#"{"spec":{"recovery":{"deleteLostClaims":null,"toRelease":null}}}"#;
+    let patch =
+        r#"{"spec":{"recovery":{"deleteLostClaims":null,"skipSnapshot":null,"toRelease":null}}}"#;
     vec![
         "Withdraw the consents that would also hold for the next recovery:".into(),
         outline::command(format!(

@@ -87,7 +87,7 @@ pub(super) fn failed_start(
 }
 
 /// systemd starts a server that has aborted again, but not one that has refused to start.
-fn start_error(inspection: &Inspection) -> Option<&String> {
+pub(super) fn start_error(inspection: &Inspection) -> Option<&String> {
     match (&inspection.service, &inspection.mishap) {
         (Some(Service::Ended(error)), _) => Some(error),
         (Some(_), Some(crash)) if crash.text.contains(LOG_WITH_GAP) => Some(&crash.text),

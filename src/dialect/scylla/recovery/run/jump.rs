@@ -4,18 +4,12 @@ use crate::{
     dialect::scylla::{
         cluster::{jump::Target, release::Release, way},
         node::PlanInput,
-        procedure::{request::Request, runner::Wait},
-        recovery::{jump, leader::jump::DESCRIBE},
+        procedure::runner::Wait,
+        recovery::jump,
         upgrade,
     },
-    model::{
-        blocker::Blocker,
-        finding::RefusalCode,
-        journal::{Action, DatabaseRecovery, MaintenanceTask, Preparation, change_key},
-        observe::PodName,
-    },
+    model::{blocker::Blocker, finding::RefusalCode, journal::change_key, observe::PodName},
 };
-use std::collections::BTreeMap;
 
 /// One run asks a machine so often to install the release.
 const INSTALLS_MAX: u32 = 3;
@@ -28,39 +22,6 @@ pub(super) fn wanted(input: &PlanInput<'_>) -> Option<Target> {
 /// Whether this node answers, and gets another release in its next restart.
 pub(super) fn is_due(input: &PlanInput<'_>, target: Option<Target>, node: &PodName) -> bool {
     input.node(node).zip(target).is_some_and(|(node, target)| jump::lacks(&node.facts, target))
-}
-
-/// Returns the action for a request of the step with the snapshots.
-pub(super) fn safeguard(
-    input: &PlanInput<'_>,
-    recovery: &DatabaseRecovery,
-    node: &PodName,
-    request: &Request,
-) -> Option<Action> {
-    let target = recovery.jump()?;
-    let tag = DatabaseRecovery::snapshot_tag(target);
-
-    let task = match request {
-        Request::Cql(statements) if *statements == [DESCRIBE] => {
-            MaintenanceTask::SaveSchema { file: format!("schema-{tag}-{}.cql", recovery.group.0) }
-        }
-        Request::Nodetool(arguments) if arguments.ends_with(&tag) => {
-            MaintenanceTask::Prepare(Box::new(Preparation {
-                tag,
-                settings: BTreeMap::new(),
-                replaced: BTreeMap::new(),
-                release: is_due(input, Some(target), node).then(|| target.to_string()),
-                keeps_packages: false,
-                snapshot: true,
-                keyspaces: Vec::new(),
-                command: None,
-                hinted: Vec::new(),
-            }))
-        }
-        _ => return None,
-    };
-
-    Some(Action::Maintain { node: node.clone(), task })
 }
 
 /// Fails if this machine has ignored the earlier installs.

@@ -15,11 +15,12 @@ mod jump;
 mod obstacles;
 mod repair;
 mod rescue;
+mod safeguard;
 mod seeds;
 mod task;
 
 use super::{
-    RecoveryInput, exposure,
+    RecoveryInput, exposure, forecast, net,
     refusal::Refusal,
     steps::{RecoveryStep, StepKind},
     text,
@@ -126,6 +127,7 @@ pub(in crate::dialect::scylla) fn decide(whole: &PlanInput<'_>) -> Outcome {
         rescue::note(input, recovery);
         interrupted::note(input, recovery);
     }
+    let known = input;
     let input = &input.with(&journal);
     if let Some(it) = journal.active_database_recovery().and_then(|it| it.contradiction.as_ref()) {
         return refused(
@@ -136,7 +138,15 @@ pub(in crate::dialect::scylla) fn decide(whole: &PlanInput<'_>) -> Outcome {
     if lost.is_empty() {
         return proceed_without(input, Vec::new(), None);
     }
-    let situation = situation(input, &answers::survey(whole), lost);
+    let survey = answers::survey(whole);
+    let situation = situation(input, &survey, lost);
+
+    let mut journal = journal.clone();
+    if let Some(recovery) = journal.database_recovery.as_mut().filter(|it| it.ended_at.is_none()) {
+        safeguard::note_dropped(input, (&situation, &survey), recovery);
+    }
+    let input = &known.with(&journal);
+
     if let unread @ [_, ..] = situation.unread().as_slice() {
         let step = format!("read the keyspaces and the Raft log of {}", listed(unread));
         let reads = vec![Blocker::RecoveryStepRunning { step }];
@@ -169,16 +179,20 @@ pub(in crate::dialect::scylla) fn decide(whole: &PlanInput<'_>) -> Outcome {
         return ending::complete(input, &situation);
     }
     let target = recovery::jump::target(&situation, jump::wanted(input));
-    let outcome = match recovery::plan_with(&situation, target) {
-        Ok(plan) => follow(input, &situation, &plan, target),
+    let outcome = match recovery::plan_with(&situation, target, &survey) {
+        Ok(mut plan) => {
+            if input.spec.recovery.skip_snapshot && target.is_none() {
+                net::remove(&mut plan);
+            }
+            follow(input, (&situation, &survey), &plan, target)
+        }
         Err(refusals) => refused(input, refusals),
     };
     match outcome {
-        Outcome::Recover(plan) if plan.actions.is_empty() => Outcome::Recover(rescue::plan(
-            input,
-            &situation.lost,
-            absent::stranded(input).unwrap_or(plan),
-        )),
+        Outcome::Recover(plan) if plan.actions.is_empty() => {
+            let waiting = absent::explained(input, absent::stranded(input).unwrap_or(plan));
+            Outcome::Recover(rescue::plan(input, &situation.lost, waiting))
+        }
         other => other,
     }
 }
@@ -328,7 +342,7 @@ fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Outcome {
 /// Follows the plan, as far as `spec` and the approval of a person permit.
 fn follow(
     input: &PlanInput<'_>,
-    situation: &RecoveryInput,
+    (situation, survey): (&RecoveryInput, &Survey),
     plan: &recovery::RecoveryPlan,
     target: Option<Target>,
 ) -> Outcome {
@@ -360,11 +374,13 @@ fn follow(
     let step = plan.steps.iter().find(is_open);
     let replaced = plan.led.iter().flat_map(|led| led.fates.values()).map(|fate| &fate.node);
     let emptied = replaced.chain(plan.completion.iter().flat_map(|it| it.pods.keys()));
+    let mut warnings = forecast::lines(situation, survey, plan);
+    warnings.extend(target.iter().flat_map(|target| recovery::jump::warning(situation, *target)));
     let mut report = DatabaseRecoveryReport {
         due: due::fences(input, emptied.filter(|_| active.is_none()).map(String::as_str)),
         to_restore: Vec::new(),
         step: step.map_or(StepKind::AwaitSurvivors, |step| step.kind).name(),
-        lines: warned(text::status_lines(plan, &commands(input, plan)), situation, target),
+        lines: text::warned(text::status_lines(plan, &commands(input, plan)), &warnings),
         hash: hash.clone(),
         since: active.map(|recovery| recovery.began_at),
     };
@@ -432,24 +448,11 @@ fn follow(
         let approved = spec.approved_plan_hash.clone();
         let of = Approval::DatabaseRecovery { hash, approved };
         let mut asks = input.wait(Phase::Recovering, vec![Blocker::AwaitingApproval { of }]);
-        asks.report.guidance.brief = warned(text::brief(plan, target.is_some()), situation, target);
+        asks.report.guidance.brief = text::warned(text::brief(plan, target.is_some()), &warnings);
         asks
     };
     planned.report.database_recovery = Some(report);
     Outcome::Recover(planned)
-}
-
-/// Puts the warning of a jump before the summary, which ends a plan.
-fn warned(
-    mut lines: Vec<String>,
-    situation: &RecoveryInput,
-    target: Option<Target>,
-) -> Vec<String> {
-    if let Some(target) = target {
-        let at = lines.len().saturating_sub(1);
-        lines.splice(at..at, recovery::jump::warning(situation, target));
-    }
-    lines
 }
 
 /// Returns the record of a plan that was just approved.
@@ -483,7 +486,7 @@ fn begin(
         led: plan.led.clone(),
         completion: plan.completion.clone(),
         loss: plan.data.as_deref().map(exposure::bounded),
-        done: active.map(DatabaseRecovery::replacements).unwrap_or_default(),
+        done: active.map(|it| &it.replacements() | &it.lasting_marks(group.0)).unwrap_or_default(),
         earlier_hosts,
         earlier_tables: former
             .filter(|_| !is_dismissed)

@@ -5,6 +5,7 @@ use crate::{
     model::{
         journal::{DatabaseRecovery, DatabaseTask, LastTask},
         observe::PodName,
+        table_name::TableName,
     },
 };
 use std::collections::BTreeSet;
@@ -44,10 +45,11 @@ pub(super) fn by_table(
 fn next_tables(left: &mut BTreeSet<String>, tablets: bool) -> Option<String> {
     let most = if tablets { 1 } else { (left.len() / 10).min(50) };
     let mut names = left.pop_first()?;
-    let keyspace = format!("{}.", names.split('.').next()?);
+    let keyspace = TableName::read(&names).keyspace.to_owned();
     for _ in 1..most {
-        let Some(name) = left.first().and_then(|it| it.strip_prefix(&keyspace)) else { break };
-        names.extend([",", name]);
+        let next = left.first().map(|name| TableName::read(name));
+        let Some(next) = next.filter(|next| next.keyspace == keyspace) else { break };
+        names.extend([",", next.table]);
         left.pop_first();
     }
     Some(names)

@@ -22,8 +22,6 @@ use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
-/// The time between two inspections of the machine of a silent survivor.
-const INSPECT_EVERY: SignedDuration = SignedDuration::from_secs(5);
 /// A service that is still down this long after its restart is started again.
 const RESTART_AGAIN_AFTER: SignedDuration = SignedDuration::from_mins(1);
 /// A server that has ended after so many starts has another problem, or a person keeps it off.
@@ -74,11 +72,11 @@ pub(super) fn plan(input: &PlanInput<'_>, declared: &BTreeSet<Uuid>, mut waiting
     else {
         return waiting;
     };
-    if input.observed.reach.hosting.is_outdated(node, INSPECT_EVERY) {
+    if input.observed.reach.hosting.is_outdated(node, absent::INSPECT_EVERY) {
         waiting.report.guidance.needs.machines.insert(node.clone());
     }
     if let Some(refusal) = interrupted::failed_start(input, recovery, node) {
-        waiting.report.blockers = vec![refusal];
+        (waiting.report.blockers, waiting.report.database_recovery) = (vec![refusal], None);
         return waiting;
     }
     let Some(task) = remedy(input, recovery, led.leader, node) else {

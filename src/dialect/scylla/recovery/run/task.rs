@@ -3,6 +3,7 @@
 use super::{
     due, interrupted, jump,
     repair::{by_table, placement},
+    safeguard,
 };
 use crate::{
     dialect::scylla::{
@@ -268,7 +269,7 @@ impl Step for Observed<'_> {
             Request::Replace { .. } => by_a_person(NO_POD),
             _ => pending(),
         })?;
-        if let Some(action) = jump::safeguard(input, recovery, name, request) {
+        if let Some(action) = safeguard::action(input, recovery, name, request) {
             return Ok(action.into());
         }
         // The pod of a lost node may be missing.

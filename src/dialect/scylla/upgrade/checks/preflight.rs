@@ -5,7 +5,11 @@
 use super::{effect, inspections, inspections::INSPECT_EVERY, packages};
 use crate::{
     dialect::scylla::{
-        cluster::{facts::Facts, release::Release},
+        cluster::{
+            facts::Facts,
+            release::Release,
+            start::{Start, options::FileOptions},
+        },
         observation::answers::with_returned_gossip_key,
         roll,
         roll::{Batch, hazards::Change},
@@ -162,7 +166,7 @@ impl Machine<'_> {
             faults.push(fault);
         } else {
             faults.extend(self.gossip_key());
-            faults.extend(self.file().or_else(|| self.settings()));
+            faults.extend(self.file().or_else(|| self.settings()).or_else(|| self.start()));
             faults.extend(self.release());
             faults.extend(self.space());
         }
@@ -253,10 +257,36 @@ impl Machine<'_> {
 
         let is_shared = self.job.chosen.len() != 1;
         let mut hazards = Vec::from_iter(change.lost_keys());
+        if self.job.goal == Goal::Restart && self.job.changes.prepare.is_none() {
+            hazards.extend(change.in_vain(self.running()));
+        }
         hazards.extend(change.danger(self.context.request.access.connection, is_shared));
         hazards.retain(|hazard| !hazard.risk().is_some_and(|risk| self.context.accepts(risk)));
 
         if hazards.is_empty() { None } else { Some(MachineFault::Hazards(hazards)) }
+    }
+
+    /// Asks the start conditions for the file and the release that the node gets.
+    fn start(&self) -> Option<MachineFault> {
+        let (view, job) = (self.context.view?, self.job);
+        if job.undoes.is_some() || self.context.accepts(Risk::RiskySetting) {
+            return None;
+        }
+
+        let facts = view.facts().find(|facts| facts.host_id == self.host)?;
+        let mut start = Start::next(view, &self.context.node(self.host)?.name, facts)?;
+
+        let running = view.survey.vitals.get(&self.host)?.options.as_ref();
+        if let Some(running) = running {
+            let file = self.inspection.file().and_then(FileOptions::of_file);
+            start.options = running.on_machine(file.as_ref());
+        }
+        for (key, value) in job.settings(self.host) {
+            start.options.change(key, value.as_deref());
+        }
+
+        let violation = start.with_release(job.target()).violations().into_iter().next()?;
+        Some(MachineFault::RefusedStart(violation))
     }
 
     fn release(&self) -> Option<MachineFault> {

@@ -2,7 +2,7 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::{gossip_key::GossipKey, release::Release},
+        cluster::{gossip_key::GossipKey, release::Release, start::Violation},
         roll::hazards::Hazard,
     },
     model::request::Target,
@@ -25,6 +25,7 @@ pub(crate) enum MachineFault {
     },
     UneditableFile(String),
     Hazards(Vec<Hazard>),
+    RefusedStart(Violation),
     NoReinstall {
         former: String,
     },

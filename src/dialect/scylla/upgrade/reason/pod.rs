@@ -2,7 +2,9 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::{downgrade::Downgrade, gossip_key::GossipKey, release::Release},
+        cluster::{
+            downgrade::Downgrade, gossip_key::GossipKey, release::Release, start::Violation,
+        },
         roll::hazards::Hazard,
     },
     model::{finding::Finding, journal::AuthVeto, observe::PodName, request::Target},
@@ -93,6 +95,7 @@ pub(crate) enum CommitFault {
     /// The text says that this program is too old for the release.
     NewerRelease(String),
     RollbackNeedsTables(Target),
+    RefusedStart(Target, Violation),
     Cancelled,
     MemberWithoutPod(String),
     NeedsMoveFirst,

@@ -38,6 +38,12 @@ pub(crate) fn text(fault: &CommitFault, audience: Audience<'_>) -> String {
             );
             audience.overrule(&cause, Risk::NoRollback)
         }
+        CommitFault::RefusedStart(target, violation) => {
+            let remedy = violation.remedy.trim_end_matches('.');
+            let cause =
+                format!("a pod would not start with {target}: {}. {remedy}", violation.cause);
+            audience.overrule(&cause, Risk::RiskySetting)
+        }
         CommitFault::Cancelled => {
             "spec.cancel is set. Unset it. To roll back, revert the commit".into()
         }

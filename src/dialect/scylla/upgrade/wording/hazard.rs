@@ -17,6 +17,9 @@ pub(crate) fn cause(hazard: &Hazard) -> String {
             &format!("an argument of the server sets {key}, and wins over scylla.yaml")
         }
         Hazard::LostKeys { key, lost } => &format!("the new {key} drops {}", listed(lost)),
+        Hazard::IgnoredKeys(keys) => {
+            &format!("the server ignores {}, so its restart would change nothing", listed(keys))
+        }
         Hazard::NeedsLogin => {
             "with this authenticator, the node would ask this program for a login"
         }
@@ -65,6 +68,7 @@ pub(crate) fn remedy_in_command(hazard: &Hazard) -> Option<String> {
         Hazard::MovesApiPort => "Change that key by hand",
         Hazard::SharedAddress(_) => "Roll one node at a time",
         Hazard::UnknownKey { .. }
+        | Hazard::IgnoredKeys(_)
         | Hazard::EndsCql
         | Hazard::OtherFolder(_)
         | Hazard::ForcesGossip

@@ -76,6 +76,11 @@ fn text(fault: &MachineFault) -> String {
         MachineFault::Hazards(hazards) => {
             hazards.iter().map(of_hazard).collect::<Vec<_>>().join(". Also, ")
         }
+        MachineFault::RefusedStart(violation) => {
+            let remedy = violation.remedy.trim_end_matches('.');
+            let cause = format!("the node would not start again: {}. {remedy}", violation.cause);
+            audience.overrule(&cause, Risk::RiskySetting)
+        }
         MachineFault::NoReinstall { former } => format!(
             "no command installs {former} again. Add --install apt, --install dnf, or --install \
              with your own command, which gets $RELEASE"

@@ -3,6 +3,7 @@
 use super::first_sight;
 use crate::{
     dialect::scylla::{
+        cluster::ignored_keys::is_ignored,
         observation::answers,
         roll,
         roll::Batch,
@@ -124,6 +125,9 @@ pub(crate) fn read(context: Context<'_>, ledger: &mut Ledger) -> Result<Drift, W
     }
     drift.wanted = format!("{} {}", input.template_hash(), hashes.join(" "));
 
+    if has_same_effect(context, &drift, &hashes, ledger) {
+        ledger.rename_file(&hashes[0]);
+    }
     record_pods(context, &hashes, ledger)?;
     ledger.files = hashes;
 
@@ -154,6 +158,27 @@ pub(crate) fn read(context: Context<'_>, ledger: &mut Ledger) -> Result<Drift, W
     Ok(drift)
 }
 
+/// Whether a commit changes only keys that each server ignores. The ledger has the keys of all racks
+/// together, so it shows that only if they share their file.
+fn has_same_effect(
+    context: Context<'_>,
+    drift: &Drift,
+    hashes: &[String],
+    ledger: &Ledger,
+) -> bool {
+    let is_shared =
+        |all: &[String]| all.iter().all(|hash| *hash == all[0] && hash != Ledger::UNSEEN_FILE);
+    let has_last_file =
+        !ledger.files.is_empty() && ledger.former.ends_with(&ledger.files.join(" "));
+    if hashes == ledger.files || !has_last_file || !is_shared(hashes) || !is_shared(&ledger.files) {
+        return false;
+    }
+
+    let oldest = context.releases().min();
+    let mut changed = ledger.former_keys.symmetric_difference(&drift.keys);
+    changed.all(|hashed| hashed.rsplit_once('=').is_some_and(|(key, _)| is_ignored(key, oldest)))
+}
+
 /// Records the file and the release with which the server of each pod has started.
 fn record_pods(context: Context<'_>, hashes: &[String], ledger: &mut Ledger) -> Result<(), Wait> {
     let input = context.input;
@@ -167,10 +192,6 @@ fn record_pods(context: Context<'_>, hashes: &[String], ledger: &mut Ledger) -> 
         let process = context.view.zip(host).and_then(|(view, host)| roll::process(view, host.0));
         let loaded = ledger.record_server(name, &pod.uid, process, &hashes[name.rack]);
 
-        if let Some(has_file) = compared.get(name) {
-            loaded.record_check(&hashes[name.rack], *has_file);
-        }
-
         let may_have_started = pod.state == PodState::Running || pod.state.has_crashed();
         match answers::running_release(input, name) {
             Some(release) => loaded.release = Some(release.to_string()),
@@ -178,6 +199,10 @@ fn record_pods(context: Context<'_>, hashes: &[String], ledger: &mut Ledger) -> 
                 loaded.release = None;
             }
             None => {}
+        }
+
+        if let Some(keys) = compared.get(name) {
+            ledger.record_check(name, &hashes[name.rack], keys.clone());
         }
     }
 

@@ -15,14 +15,14 @@ use crate::{
         observe::{FileSource, PodName},
     },
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-/// Says for each unchecked server that answers whether it has the values of its file. Fails until
-/// their `system.config` is read.
+/// Returns for each unchecked server that answers the keys in which it differs from its file. Fails
+/// until their `system.config` is read.
 pub(crate) fn compare(
     context: Context<'_>,
     ledger: &Ledger,
-) -> Result<BTreeMap<PodName, bool>, Wait> {
+) -> Result<BTreeMap<PodName, BTreeSet<String>>, Wait> {
     let is_due = |name: &PodName| {
         let is_unchecked = match ledger.loaded.get(name) {
             Some(loaded) if context.input.pod(name).is_some_and(|pod| pod.uid == loaded.pod) => {
@@ -44,17 +44,20 @@ pub(crate) fn compare(
             return Err(Wait::on(Pending::SystemConfig).lasting(READ_AFTER).needing(due.clone()));
         };
 
-        results.insert(name.clone(), values.has_numbers_of(file));
+        let differences = values.differences(file, answers::running_release(context.input, name));
+        results.insert(name.clone(), &differences - &ledger.ineffective);
     }
 
     // A script that copies the file may change it, too. Only a server without the difference shows
     // that it does not.
     let matching_racks: Vec<_> =
-        results.iter().filter(|(_, has_file)| **has_file).map(|(name, _)| name.rack).collect();
-    for (name, has_file) in &mut results {
+        results.iter().filter(|(_, keys)| keys.is_empty()).map(|(name, _)| name.rack).collect();
+    for (name, keys) in &mut results {
         let layout = context.hosting().layout(name);
         let is_copied = layout.is_some_and(|layout| matches!(layout.file, FileSource::Copied(_)));
-        *has_file |= is_copied && !matching_racks.contains(&name.rack);
+        if is_copied && !matching_racks.contains(&name.rack) {
+            keys.clear();
+        }
     }
 
     Ok(results)

@@ -36,7 +36,10 @@ pub(crate) fn summary(context: Context<'_>, drift: &Drift, ledger: &Ledger, job:
         parts.push(format!("{} in scylla.yaml", listed(&keys)));
     }
     if parts.is_empty() {
-        parts.push("the present scylla.yaml".into());
+        parts.push(match Vec::from_iter(ledger.differing_keys()).as_slice() {
+            [] => "the present scylla.yaml".into(),
+            keys => format!("{} of the present scylla.yaml", listed(keys)),
+        });
     }
 
     let change = parts.join(", and ");

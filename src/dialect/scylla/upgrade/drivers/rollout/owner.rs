@@ -15,7 +15,7 @@ use crate::{
         },
     },
     model::{
-        observe::{Layout, User},
+        observe::{Layout, Server, User},
         request::Risk,
     },
 };
@@ -48,7 +48,7 @@ fn of_pod(layout: &Layout, running: Release, next_release: Release) -> Option<Ow
 
     let from = account(present.user, running);
     let to = account(next.user, next_release);
-    if from == to || to == Account::Id(0) || next.changes_owner {
+    if from == to || to == Account::Id(0) || gives_files_to(next, to) {
         return None;
     }
 
@@ -60,6 +60,16 @@ fn of_pod(layout: &Layout, running: Release, next_release: Release) -> Option<Ow
         image: next.image.clone(),
         mounts: next.data_mounts.clone(),
     })
+}
+
+/// Whether an init container may give the files to this user. Only the image knows the id of a name.
+fn gives_files_to(server: &Server, user: Account) -> bool {
+    match (server.new_owner.as_deref(), user) {
+        (None, _) => server.changes_owner,
+        (Some("" | "root" | "0"), _) => false,
+        (Some(owner), Account::Id(id)) => owner.parse().map_or(true, |owner: i64| owner == id),
+        (Some(owner), Account::Scylla) => owner == "scylla" || owner.parse::<i64>().is_ok(),
+    }
 }
 
 /// An image of another maker may have any user. Its operator then accepts the risk.

@@ -109,7 +109,15 @@ pub(crate) fn image_fault(
         return Some(CommitFault::RollbackNeedsTables(target));
     }
 
-    None
+    // The former release of a revert has started before.
+    if drift.wanted == ledger.former || context.accepts(Risk::RiskySetting) {
+        return None;
+    }
+
+    let mut starts = context.view?.starts().filter(|(_, start)| !target.is(start.release));
+    let violation =
+        starts.find_map(|(_, start)| start.with_release(Some(target)).violations().pop())?;
+    Some(CommitFault::RefusedStart(target, violation))
 }
 
 /// Says why the present change may reach no further pod.

@@ -4,7 +4,7 @@
 use super::drift::{Drift, ImageChange};
 use crate::{
     dialect::scylla::{
-        cluster::view::View,
+        cluster::{ignored_keys::is_ignored, view::View},
         roll,
         roll::hazards::{Change, Hazard},
         settings::values::{self, Keys},
@@ -223,6 +223,9 @@ fn miss(
     // The review has refused each change that an argument overrides.
     let mut changed = drift.changed_keys(context.file(host)?, ledger);
     changed.retain(|key, _| values.rows.get(key).is_some_and(|[source, ..]| source != "cli"));
+
+    let release = context.view.and_then(|view| roll::release(view, host));
+    changed.retain(|key, _| !is_ignored(key, release));
 
     values.miss(&changed)
 }

@@ -1,0 +1,199 @@
+//! Says before the approval what the new group 0 does with the work that is in flight, and what
+//! ScyllaDB's own keyspaces lose. `docs/scylladb/recover-rows.md` lists all cases.
+
+use super::{
+    RecoveryInput, RecoveryPlan,
+    dropped::{self, Ranges},
+    leader, net,
+    survivors::{self, RecoveryStage, Survivor},
+};
+use crate::{
+    dialect::scylla::{
+        cluster::{facts::Migration, survey::Survey},
+        placement::{AUTH, CDC_CURE, CDC_LOG, Placement, Range, keyspace_of, percent},
+    },
+    model::{
+        outline::item,
+        text::{counted, listed},
+    },
+};
+use std::collections::{BTreeMap, BTreeSet};
+
+const DISTRIBUTED: &str = "system_distributed";
+/// The token of the one partition that lists the generations of CDC.
+const CDC_TOKEN: i64 = -6_823_264_545_042_778_445;
+
+/// Returns further lines for a plan that has not begun.
+pub(crate) fn lines(
+    situation: &RecoveryInput,
+    survey: &Survey,
+    plan: &RecoveryPlan,
+) -> Vec<String> {
+    let survivors = survivors::of(situation);
+    let is_untouched = |node: &Survivor<'_>| {
+        node.reached == RecoveryStage::Nothing && node.facts.group == plan.group
+    };
+    if plan.lost.is_empty() || !survivors.iter().all(is_untouched) {
+        return Vec::new();
+    }
+
+    let tag = net::open(plan).next().map(|(_, tag)| tag);
+    let mut items = Vec::new();
+
+    let newest = leader::choose(&survivors).or(survivors.first());
+    if let Some(newest) = newest
+        && let Some(placement) = survivors::placement(&survivors, newest)
+    {
+        let members = survivors::members(&survivors);
+        let ranges = Ranges { placement, members: &members, lost: &situation.lost };
+
+        if plan.led.is_some() {
+            items.extend(of_tables(&ranges, survey, tag.is_some()));
+        }
+        items.extend(of_own_keyspaces(&ranges, newest));
+    }
+    if plan.led.is_some() {
+        items.extend(of_requests(survey));
+    }
+    items.extend(of_arbiters(plan, newest));
+
+    items.extend(tag.map(|tag| {
+        format!(
+            "Each survivor first gets the snapshot group0-{tag}. It takes no room at first, and \
+             grows to the size of the node's data until you delete it."
+        )
+    }));
+
+    let heading = (!items.is_empty()).then(|| "Also know this:".to_owned());
+    heading.into_iter().chain(items.iter().map(item)).collect()
+}
+
+fn of_tables(ranges: &Ranges<'_>, survey: &Survey, has_snapshots: bool) -> Vec<String> {
+    let mut lines = Vec::new();
+
+    let expected = ranges.expected(survey);
+    if let Some(share) = expected.values().copied().reduce(f64::max) {
+        let extent =
+            if expected.len() == 1 { percent(share) } else { format!("up to {}", percent(share)) };
+        let outcome = if has_snapshots {
+            "Only the snapshot keeps these rows, and the ending prints how to load them."
+        } else {
+            "Without a snapshot, THESE ROWS ARE LOST."
+        };
+
+        lines.push(format!(
+            "ScyllaDB will DELETE the last surviving replica of {extent} of the tokens of {}, \
+             because it finishes a change of their replicas. {outcome}",
+            listed(&expected.keys().collect::<Vec<_>>())
+        ));
+    }
+
+    let truncated = dropped::truncated(ranges.placement, survey);
+    if !truncated.is_empty() {
+        lines.push(format!(
+            "A TRUNCATE of {} waits. The new group carries it out, and so also deletes the rows \
+             that are written until then.",
+            listed(&truncated)
+        ));
+    }
+
+    lines
+}
+
+/// Returns what the new group does with a request of this kind, while the lost hosts are members.
+fn fate(kind: &str) -> &'static str {
+    match kind {
+        "join" | "replace" | "leave" | "remove" => {
+            "is cancelled or rolled back, unless its data has been copied already"
+        }
+        "rebuild" => "ends, and deletes nothing",
+        "keyspace_rf_change" => "is carried out, also if it lowers the replication",
+        "truncate_table" => "is carried out",
+        "cleanup" => "is carried out, and deletes the vnodes that a node does not own",
+        "restore_tablets" => "is carried out, and can bring deleted rows back",
+        "new_cdc_generation" | "finalize_migration" | "quiesce" => "fails, and changes no row",
+        "noop_request" | "snapshot_tables" => "ends, and changes no row",
+        _ => "has an effect that this program does not know",
+    }
+}
+
+fn of_requests(survey: &Survey) -> Vec<String> {
+    let Some(activity) = &survey.activity else { return Vec::new() };
+
+    let open = activity.requests.iter().filter(|it| it.ended.is_none() && !it.is_abandoned);
+    let kinds: BTreeSet<_> = open.map(|request| request.kind.as_str()).collect();
+    let mut lines: Vec<_> = kinds
+        .into_iter()
+        .map(|kind| format!("The open request `{kind}` {}.", fate(kind)))
+        .collect();
+
+    if !activity.moves.is_empty() {
+        lines.push(format!(
+            "The new group finishes or rolls back the transitions of {}.",
+            counted(activity.moves.len(), "tablet")
+        ));
+    }
+
+    lines
+}
+
+fn has_cdc_on_vnodes(placement: &Placement) -> bool {
+    let mut logs = placement.table_names.iter().filter(|name| name.ends_with(CDC_LOG));
+    logs.any(|name| !placement.with_tablets.contains(keyspace_of(name)))
+}
+
+/// Leaves out the keyspaces of which each node has all rows, and `system_traces`, which nothing needs.
+fn of_own_keyspaces(ranges: &Ranges<'_>, node: &Survivor<'_>) -> Vec<String> {
+    let is_lost = |range: &Range| {
+        !range.replicas.is_empty() && range.replicas.iter().all(|host| ranges.lost.contains(host))
+    };
+    let (mut shares, mut lacks_list) = (BTreeMap::<_, f64>::new(), false);
+
+    for spread in
+        ranges.placement.spreads(ranges.members, |name| [AUTH, DISTRIBUTED].contains(&name))
+    {
+        for (_, _, share) in spread.parts().filter(|(_, range, _)| is_lost(range)) {
+            for keyspace in &spread.keyspaces {
+                *shares.entry(*keyspace).or_default() += share;
+            }
+        }
+
+        let owner =
+            spread.ranges.iter().find(|range| range.last >= CDC_TOKEN).or(spread.ranges.first());
+        lacks_list |= spread.keyspaces.contains(&DISTRIBUTED) && owner.is_some_and(is_lost);
+    }
+
+    let mut lines = Vec::new();
+    if let Some(share) = shares.get(DISTRIBUTED).filter(|_| has_cdc_on_vnodes(ranges.placement)) {
+        let list = if lacks_list { "is certainly lost" } else { "may lack a generation" };
+        lines.push(format!(
+            "{DISTRIBUTED} loses {} of its tokens. CDC's list of streams {list}, so that its \
+             consumers miss changes. {CDC_CURE}",
+            percent(*share)
+        ));
+    }
+
+    if node.facts.auth != Migration::Raft {
+        for (keyspace, rows) in [(AUTH, "roles and grants"), (DISTRIBUTED, "service levels")] {
+            lines.extend(shares.get(keyspace).map(|share| {
+                format!(
+                    "{keyspace} loses {} of its tokens, so some {rows} may have to be created again.",
+                    percent(*share)
+                )
+            }));
+        }
+    }
+
+    lines
+}
+
+fn of_arbiters(plan: &RecoveryPlan, node: Option<&Survivor<'_>>) -> Option<String> {
+    let arbiters = &node?.details.without_tokens;
+    let fates = plan.led.iter().flat_map(|led| &led.fates);
+    let replaced = fates.filter(|(host, fate)| fate.is_replaced && arbiters.contains(&host.0));
+    let names: Vec<_> = replaced.map(|(_, fate)| &fate.node).collect();
+
+    (!names.is_empty()).then(|| {
+        format!("The new node for each lost arbiter needs `join_ring: false`: {}.", listed(&names))
+    })
+}
