@@ -252,7 +252,9 @@ mod tests {
 
         let keys = |release: &str| {
             let all = server.differences(&file, release.parse().ok());
-            Vec::from_iter(all.iter().map(|hashed| hashed.split('=').next().unwrap().to_owned()))
+            all.iter()
+                .map(|hashed| hashed.split('=').next().unwrap().to_owned())
+                .collect::<Vec<_>>()
         };
         assert_eq!(keys("2026.1.11"), ["read_request_timeout_in_ms"]);
         assert_eq!(keys("2025.1.14"), ["cpu_scheduler", "read_request_timeout_in_ms"]);

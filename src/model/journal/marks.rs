@@ -79,22 +79,17 @@ impl DatabaseRecovery {
             || self.done.contains(&format!("{SNAPSHOT}of {node}"))
     }
 
-    /// Returns the marks of the snapshots that a changed plan for this group keeps. A survivor that
-    /// has only served since gets a newer one.
-    pub(crate) fn lasting_marks(&self, next_group: Uuid) -> BTreeSet<String> {
-        let own = Self::snapshot_tag(next_group);
-        let is_kept = |tag: &str| self.is_irreversible || tag != own;
-        let mut marks = BTreeSet::new();
+    /// Returns the marks about snapshots that a changed plan keeps. A new jump takes the snapshots
+    /// again, because that step also fetches its packages.
+    pub(crate) fn lasting_marks(&self, jump: Option<Target>) -> BTreeSet<String> {
+        let takes_again = jump.is_some() && jump != self.jump() && !self.is_irreversible;
 
-        for (tag, nodes) in self.snapshots().into_iter().filter(|(tag, _)| is_kept(tag)) {
-            marks.extend(nodes.iter().map(|node| format!("{SNAPSHOT}{tag} of {node}")));
-        }
-        for (tag, tables) in self.dropped_tables().into_iter().filter(|(tag, _)| is_kept(tag)) {
-            marks.extend(tables.iter().map(|table| format!("{DROPPED}{tag} {table}")));
-        }
-
-        marks.extend(self.done.iter().filter(|mark| mark.starts_with(TRUNCATED)).cloned());
-        marks
+        let is_kept = |mark: &&String| {
+            (mark.starts_with(SNAPSHOT) && !takes_again)
+                || mark.starts_with(DROPPED)
+                || mark.starts_with(TRUNCATED)
+        };
+        self.done.iter().filter(is_kept).cloned().collect()
     }
 
     /// Records that the survivors lose rows of this table, which they had at their snapshot.

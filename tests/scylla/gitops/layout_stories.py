@@ -21,7 +21,12 @@ def gaps(protection):
 
 def read_gaps(world):
     """The status, the plugin and `check` agree. Returns the subjects with a gap."""
-    status = world.until("what is guarded", lambda it: condition(it, "RecoveryPossible") in ("True", "False") and it.get("protection"))["status"]
+    def is_settled(status):
+        # The first dry run can come before the webhook listens.
+        is_reached = status.get("protection") and "does not reach the webhook" not in str(status["protection"])
+        return is_reached and condition(status, "RecoveryPossible") in ("True", "False")
+
+    status = world.until("what is guarded", is_settled)["status"]
     checked = world.box.plane.attempt("group0-operator", "check", "--namespace", world.box.name, "-o", "json")
     [cluster] = json.loads(checked.stdout)["clusters"]
     assert gaps(cluster["protection"]) == gaps(status["protection"]), (cluster["protection"], status["protection"])

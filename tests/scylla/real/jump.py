@@ -181,11 +181,12 @@ def snapshot(user):
     cluster = user.cluster
     survivor, *rest = found(user, 3)
     recovery = Recovery(user, lose(user, user.programs.old, TABLES, rest))
-    printed = user.run("recover", *recovery.options).stdout
     recovery.choose_release()
     recovery.run(lambda event: "exclude" in event.get("text", "") and recovery.process.terminate())
 
     place = f"set -e; cd {cluster.folder}; DATA=/etc/scylla/data/data\n"
+    survivor.stop()
+    printed = subprocess.run(user.command("recover", *recovery.options, hosts=[survivor]), capture_output=True, text=True).stderr
     [pack] = re.findall(r"^    (\(cd .*tar.*)", printed, re.MULTILINE)
     user.shell(f"{place}cp recovery.json.schema-*.cql schema.cql\n{pack}", survivor)
     survivor.switch_off()

@@ -437,7 +437,7 @@ fn follow(
         let mut begun = active
             .cloned()
             .filter(|_| is_begun)
-            .unwrap_or_else(|| begin(input, situation, plan, hash, group));
+            .unwrap_or_else(|| begin(input, situation, plan, hash, (group, target)));
         begun.done.extend(target.map(DatabaseRecovery::jump_mark));
         let changes = if is_begun { input.journal.changes.clone() } else { BTreeMap::new() };
         let (planned, due) =
@@ -461,7 +461,7 @@ fn begin(
     situation: &RecoveryInput,
     plan: &recovery::RecoveryPlan,
     hash: String,
-    group: GroupId,
+    (group, target): (GroupId, Option<Target>),
 ) -> DatabaseRecovery {
     let (active, former) =
         (input.journal.active_database_recovery(), input.journal.database_recovery.as_ref());
@@ -486,7 +486,7 @@ fn begin(
         led: plan.led.clone(),
         completion: plan.completion.clone(),
         loss: plan.data.as_deref().map(exposure::bounded),
-        done: active.map(|it| &it.replacements() | &it.lasting_marks(group.0)).unwrap_or_default(),
+        done: active.map(|it| &it.replacements() | &it.lasting_marks(target)).unwrap_or_default(),
         earlier_hosts,
         earlier_tables: former
             .filter(|_| !is_dismissed)

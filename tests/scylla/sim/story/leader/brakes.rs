@@ -193,7 +193,10 @@ fn a_survivor_that_answers_while_its_pod_ends_is_reported_as_restarting() {
     assert_eq!(world.go_on(), (0, "RecoveryStepRunning".into()));
     let status = world.api.object.status.unwrap();
     let running = status.recovery.unwrap().running.unwrap();
-    assert!(running.starts_with("restart db-"), "{running}");
+    assert!(
+        running.contains("still stops") && running.ends_with("pkill -KILL -x scylla"),
+        "{running}"
+    );
     assert!(status.message.contains("see scylladb/recover-kubernetes"), "{}", status.message);
 }
 
