@@ -93,6 +93,9 @@ def serve_one(address, net, name):
     for row in rows:
         if value := ({"abort_on_internal_error": "true"} | given).get(row[0]):
             row[1], row[3] = "config", value
+        # The recording has the name of the cluster, whatever a test writes into the file.
+        if row[0] == "cluster_name":
+            row[1], row[3] = "cli", '"test"'
     if FORGOTTEN.exists() and "recovery_leader" not in given:
         sys.exit("Startup failed: persistent group 0 ID is not present")
     served.scene["rest"]["GET /v2/config/rpc_address"] = {address: [{"status": 200, "body": address}] * 2}

@@ -1,0 +1,72 @@
+"""The server refuses each start that `health` warns of, and makes those that it allows."""
+from cluster import Ended
+from health import health, healthy
+from loss import start
+
+REPLACED = "00000000-0000-0000-0000-000000000001"
+
+
+def refused_settings(node):
+    """Returns one change for each checked row that applies to a cluster of two nodes in one rack."""
+    return [
+        {"rf_rack_valid_keyspaces": True},
+        {"commitlog_use_fragmented_entries": False},
+        {"cluster_name": "other"},
+        {"endpoint_snitch": "SimpleSnitch"},
+        {"rpc_address": "0.0.0.0"},
+        {"num_tokens": 0},
+        {"join_ring": False},
+        {"enable_user_defined_functions": True},
+        {"force_gossip_topology_changes": True},
+        {"seeds": node.address, "replace_node_first_boot": REPLACED},
+        {"seeds": node.address, "broadcast_address": f"{node.cluster.net}.99"},
+        {"replace_address": f"{node.cluster.net}.99"},
+        {"role_manager": "NoSuchRoleManager"},
+        {"alternator_port": 8000},
+    ]
+
+
+def warning(user, node, program, settings):
+    node.settings = settings
+    node.configure(program)
+
+    findings = health(user)["findings"]
+    return next((it["message"] for it in findings if "would not start again" in it["message"]), None)
+
+
+def refusal(node, program, settings):
+    node.settings = settings
+    try:
+        node.start(program)
+    except Ended:
+        last_start = node.whole_log().rpartition("command used")[2]
+        return next((line for line in last_start.splitlines() if "Startup failed" in line), last_start)
+
+    node.stop()
+    return None
+
+
+def story(user, program):
+    first, node = start(user, program, ["dc1"] * 2, cluster_name="shop")
+    first.cql("CREATE KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 2}")
+    first.cql("CREATE TABLE shop.rows (id int PRIMARY KEY)")
+    healthy(user)
+
+    cases = refused_settings(node)
+    if node.rest("GET", "/storage_service/scylla_release_version") >= "2026":
+        cases.append({"enforce_rack_list": True})
+    allowed = {"num_tokens": 4, "replace_node_first_boot": REPLACED, "rpc_address": "0.0.0.0", "broadcast_rpc_address": node.address,
+               "alternator_port": 8000, "alternator_write_isolation": "always", "concurrent_reads": 64,
+               "partitioner": "org.apache.cassandra.dht.RandomPartitioner"}
+
+    warnings = [warning(user, node, program, it) for it in [*cases, allowed]]
+    node.stop()
+
+    wrong = []
+    for settings, warned in zip([*cases, allowed], warnings, strict=True):
+        refused = refusal(node, program, settings)
+        user.say(f"{settings}: {warned or 'allowed'} The server: {(refused or 'starts')[-160:]}")
+        if not (bool(warned) == bool(refused) == (settings is not allowed)):
+            wrong.append(settings)
+
+    assert not wrong, wrong
