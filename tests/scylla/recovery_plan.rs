@@ -121,7 +121,12 @@ async fn recover_says_what_to_do_and_continues_after_a_kill() {
             .await;
     assert!(asked.contains("point of no return") && asked.contains("Not confirmed"), "{asked}");
 
-    let (mut arguments, mut restarts) = (vec!["recover", "--yes", "--lost", &lost], 0);
+    // These nodes take no snapshot.
+    let line = ["recover", "--yes", "--lost", &lost];
+    let refused = until_exit(2, &mut on_machines(&cluster, folder.path(), &line)).await;
+    assert!(refused.contains("no-snapshot"), "{refused}");
+
+    let (mut arguments, mut restarts) = ([&line[..], &["--accept=no-snapshot"]].concat(), 0);
     let ended = 'runs: loop {
         let mut child = on_machines(&cluster, folder.path(), &arguments).spawn().unwrap();
         let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
@@ -140,7 +145,8 @@ async fn recover_says_what_to_do_and_continues_after_a_kill() {
         child.kill().await.unwrap();
         carry_out(&mut cluster, &json!({"request": "restart"}), &start).await;
         // The journal has the lost hosts and the approval. These nodes cannot repair.
-        (arguments, restarts) = (vec!["recover", "--skip-repair"], restarts + 1);
+        (arguments, restarts) =
+            (vec!["recover", "--skip-repair", "--accept=no-snapshot"], restarts + 1);
     };
     assert_eq!((ended.code(), restarts), (Some(0), 2));
     assert_is_in_another_group(&cluster, &former).await;
@@ -185,9 +191,9 @@ async fn a_cluster_that_lost_its_majority_is_recovered_by_the_printed_plan() {
         let is_done = |step: &Value| {
             step["orders"].as_array().into_iter().flatten().all(|order| order["done"] == true)
         };
-        // Nothing shows that the lost nodes are kept out, until the recovery was ordered.
+        // Nothing shows the isolation or the snapshots, until the recovery was ordered.
         let next = plan.iter().position(|step| !is_done(step)).expect("one is left");
-        let next = if next == 0 { 1 } else { next };
+        let next = next.max(2);
         steps.push(next + 1);
         for order in plan[next]["orders"].as_array().into_iter().flatten() {
             carry_out(&mut cluster, order, &start).await;
@@ -195,6 +201,6 @@ async fn a_cluster_that_lost_its_majority_is_recovered_by_the_printed_plan() {
     }
     // A node may need a moment after its last restart until it is in the new group 0.
     steps.dedup();
-    assert_eq!(steps, [2, 3, 4, 5, 7, 8], "each step was shown as done after it was carried out");
+    assert_eq!(steps, [3, 4, 5, 6, 8, 9], "each step was shown as done after it was carried out");
     assert_is_in_another_group(&cluster, &group).await;
 }

@@ -98,6 +98,8 @@ impl Scene {
         let owners = scylla_operator::owners(&scene.client, &scene.namespace, true).await;
         let mut set = serde_json::to_value(stateful_set(SET, 0, replicas, &[scene.pod])).unwrap();
         scylla_operator::shape(&mut set, owners);
+        // The kubelet of these tests keeps the data of a pod without any volume.
+        set["metadata"]["annotations"]["group0.dev/lasting-data"] = json!("true");
         scene.add_cluster(as_scylla(serde_json::from_value(set).unwrap())).await;
         scene.until_ready(replicas).await;
         scene

@@ -44,7 +44,7 @@ async fn execute(scene: &Scene, pod: u32, statement: &str) -> Answer {
 /// Creates the `Group0Upgrade`, and returns its status when the cluster is at rest.
 async fn prepare(scene: &Scene, topology: Topology) -> Group0UpgradeStatus {
     scene
-        .upgrade(json!({"clusterRef": {"dialect": "ScyllaDB"}, "recovery": {"carryOut": true, "skipRepair": true}}))
+        .upgrade(json!({"clusterRef": {"dialect": "ScyllaDB"}, "recovery": {"carryOut": true, "skipRepair": true, "skipSnapshot": true}}))
         .await;
 
     // The seed is the address of pod 0. That pod survives here, but the status cannot know that.
@@ -142,8 +142,8 @@ async fn one_command_recovers_a_cluster_that_had_no_object() {
     let recovery = scene.api::<Group0Upgrade>().get(SET).await.unwrap().spec.recovery;
     assert!(recovery.confirm_dead.is_empty() && !recovery.carry_out, "{recovery:?}");
 
-    let said = person.group0("recover --yes --lost db-1,db-2");
-    // `group0-node` refuses each repair.
+    let said = person.group0("recover --yes --lost db-1,db-2 --accept no-snapshot");
+    // `group0-node` refuses each snapshot and each repair.
     let is_real = std::env::var_os("GROUP0_SCYLLA_PROGRAM").is_some();
     let (code, result) = if is_real { (0, "recovery is complete") } else { (1, "NOT complete") };
     assert!(said.code == code && said.out.contains(result), "{said:?}");
