@@ -66,8 +66,10 @@ fn the_journal_of_each_step_opens_whole() {
     for mut stored in
         runs().into_iter().map(|run| run.journals).chain(simulated).flatten().chain(first)
     {
-        // The mark of the record is no part of a journal. The checkpoints of the simulator cover its format.
-        stored.as_object_mut().unwrap().remove("record");
+        // These lie beside a journal in its file. The checkpoints of the simulator cover their formats.
+        for key in ["record", "trustedCommands"] {
+            stored.as_object_mut().unwrap().remove(key);
+        }
         let today = match stored.get("group0Roll") {
             Some(_) => simulation::reopened(stored.clone()).unwrap(),
             None => serde_json::to_value(Group0Upgrade::deserialize(&stored).unwrap()).unwrap(),
