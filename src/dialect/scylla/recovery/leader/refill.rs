@@ -153,28 +153,9 @@ impl LeaderRecovery<'_> {
         self.order(
             self.leader.name,
             named,
-            (self.is_gone(host) || is_orphaned || self.awaits_next_node(host, led))
-                && self.silent().is_empty(),
+            (self.is_gone(host) || is_orphaned) && self.silent().is_empty(),
             led,
         )
-    }
-
-    /// Whether only a further new node can rebuild the tablets that still name this replaced host.
-    /// After a raise of the replication, its successor may have got their added replica.
-    fn awaits_next_node(&self, host: Uuid, led: &LeaderPlan) -> bool {
-        let members = &self.leader.facts.in_topology;
-        let has_next =
-            led.fates.iter().any(|(lost, fate)| fate.is_replaced && members.contains(&lost.0));
-        let Some(placement) = self.placement().filter(|_| has_next && !members.contains(&host))
-        else {
-            return false;
-        };
-
-        let living: Vec<_> =
-            members.difference(&self.input.lost).filter(|it| placement.stores(**it)).collect();
-        let tablets = placement.tables.iter().flat_map(|table| &table.tablets);
-        let mut left = tablets.filter(|tablet| tablet.replicas.contains(&host));
-        left.all(|tablet| living.iter().all(|node| tablet.replicas.contains(node)))
     }
 
     /// Only the views of the survivors show that a new node has ended. ScyllaDB rolls one back by itself
