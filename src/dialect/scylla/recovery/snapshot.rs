@@ -121,7 +121,7 @@ fn saved_rows(nodes: &[String], commands: &Commands) -> Vec<String> {
     }
 
     lines.extend([
-        "2. Copy the files to a survivor, and stop the node for good".into(),
+        "2. Copy the files to a survivor, and keep the node stopped".into(),
         item("In a pod, `pkill -STOP -x scylla` halts a server that Kubernetes would start again."),
         "3. Add its host id to --lost, or to spec.recovery.confirmDead, and recover".into(),
         "4. On that survivor, load the tables. Their views fill by themselves".into(),

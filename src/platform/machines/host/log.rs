@@ -63,7 +63,7 @@ impl Host<'_> {
         let log = last_line.map(|line| format!(" Its log ends: {}.", line.trim_end_matches('.')));
         Some(format!(
             "{} still stops.{} A large node needs minutes for that, but a request that waits for \
-             group 0 holds it up for good. If its log stands still, run `{kill}` on that machine. \
+             group 0 blocks the stop. If its log gets no new line, run `{kill}` on that machine. \
              The commit log keeps its rows, and this command goes on.",
             self.route,
             log.unwrap_or_default()
