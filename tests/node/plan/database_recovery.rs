@@ -58,7 +58,7 @@ fn hash(plan: &Plan) -> String {
     plan.report.database_recovery.as_ref().expect("there is a recovery plan").hash.clone()
 }
 
-/// Returns the spec and the journal after a person has approved the recovery.
+/// Returns the spec and the journal after the approval and the snapshot.
 fn begun() -> (Group0UpgradeSpec, Journal) {
     let mut spec = spec();
     let begun = plan(&spec, &lost("r0-majority-lost"), &journal(), now());
@@ -77,7 +77,7 @@ fn begun() -> (Group0UpgradeSpec, Journal) {
         led: None,
         completion: None,
         loss: None,
-        done: [].into(),
+        done: [format!("snapshot before-recovery-{} of db-0", &group.0.to_string()[..8])].into(),
         contradiction: None,
         repaired: BTreeMap::new(),
         advance: None,
@@ -114,6 +114,9 @@ fn the_next_task_follows_from_what_the_survivors_report() {
         let task = task(state);
         assert!(matches!(task, DatabaseTask::Write { write, .. } if write == expected), "{task:?}");
     };
+    let first = plan(&begun().0, &lost("r0-majority-lost"), &journal(), now()).actions;
+    assert!(matches!(first[..], [Action::Maintain { task: MaintenanceTask::Prepare(_), .. }]));
+
     is_write("r0-majority-lost", Write::OrderRecovery);
     assert!(matches!(task("r1-recovery-set"), DatabaseTask::RestartPod { .. }));
     assert!(matches!(task("r2-recovery-mode"), DatabaseTask::RemoveHost { .. }));

@@ -57,7 +57,6 @@ fn after_the_loss_of_the_majority() {
         recovery-plan: GET /storage_service/hostid/local
         recovery-plan: GET /storage_service/nodes/joining
         recovery-plan: GET /storage_service/nodes/leaving
-        recovery-plan: GET /storage_service/operation_mode
         recovery-plan: POST /raft/read_barrier
     "]]
     .assert_eq(&unnoticed(name, &["ok-to-stop .1", &plan]));

@@ -36,7 +36,8 @@ class Replayed(Network):
 
     def close(self):
         super().close()
-        shutil.rmtree(self.folder)
+        # An agent of gpg removes its sockets at the same time.
+        subprocess.run(["rm", "-rf", self.folder], check=True)
 
     def serve(self, scene, *numbers):
         return [self.start(Machine(self, number), scene) for number in numbers]
