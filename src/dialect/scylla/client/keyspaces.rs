@@ -97,7 +97,12 @@ impl Session {
             Ok(true) => Err(Failure::Refused(format!(
                 "CDC's list of streams is lost, so its consumers find no changes. {CDC_CURE}"
             ))),
-            Ok(false) | Err(CqlFailure::Refused { .. }) => Ok(()),
+            Ok(false) => Ok(()),
+            Err(why) if is_forbidden(&why) => Ok(()),
+            Err(CqlFailure::Refused { message, .. }) => Err(Failure::Refused(format!(
+                "CDC's list of streams cannot be read. `health` says what the cluster lacks. The \
+                 error is: {message}"
+            ))),
             Err(why) => Err(Failure::Unknown(why.to_string())),
         }
     }

@@ -118,7 +118,15 @@ fn fate(kind: &str) -> &'static str {
 }
 
 fn of_requests(survey: &Survey) -> Vec<String> {
-    let Some(activity) = &survey.activity else { return Vec::new() };
+    let Some(activity) = &survey.activity else {
+        let failure = survey.vitals.values().find_map(|vitals| vitals.failure.as_ref());
+        return Vec::from_iter(failure.map(|why| {
+            format!(
+                "A survivor has answered in part ({why}). The new group may finish a change that \
+                 deletes a last replica. The ending then names the table."
+            )
+        }));
+    };
 
     let open = activity.requests.iter().filter(|it| it.ended.is_none() && !it.is_abandoned);
     let kinds: BTreeSet<_> = open.map(|request| request.kind.as_str()).collect();
