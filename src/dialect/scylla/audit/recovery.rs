@@ -63,7 +63,7 @@ pub(in crate::dialect::scylla) fn audit(
         audit.without_majority(),
         audit.lost_are_silent(),
         audit.has_witness(),
-        audit.all_survivors_answer(),
+        audit.all_survivors_answer(task),
         harm,
     ]
     .into_iter()
@@ -168,13 +168,14 @@ impl Audit<'_> {
 
     /// Returns a violation if a member does not answer and is not declared lost. The recovery would
     /// leave such a member out, and the member would keep its former group 0 forever.
-    fn all_survivors_answer(&self) -> Option<String> {
+    fn all_survivors_answer(&self, task: &DatabaseTask) -> Option<String> {
         let answers = |host| self.survivors().any(|(_, facts)| facts.host_id == host);
         let mut members = self.survivors().flat_map(|(_, facts)| &facts.members);
         let silent = members.find_map(|member| {
             let host = member.host_id?;
             let is_lost = self.recovery.lost.iter().any(|lost| lost.0 == host);
-            (!is_lost && !answers(host)).then_some(host)
+            let is_excused = member.up && self.awaits_replacement(host, task);
+            (!is_lost && !answers(host) && !is_excused).then_some(host)
         });
         silent.map(|host| {
             format!(
@@ -182,6 +183,31 @@ impl Audit<'_> {
                  lost"
             )
         })
+    }
+
+    /// Whether this task begins a replacement, without which this new node could never serve: it
+    /// already has a replica of each tablet that names a replaced host.
+    fn awaits_replacement(&self, host: Uuid, task: &DatabaseTask) -> bool {
+        let begins_replacement = matches!(
+            task,
+            DatabaseTask::Replace { .. }
+                | DatabaseTask::Configure { .. }
+                | DatabaseTask::RestartPod { .. }
+        );
+        if !begins_replacement || self.recovery.served.iter().any(|served| served.0 == host) {
+            return false;
+        }
+
+        let mut details = self.observed.answers().filter_map(|node| node.details.as_ref());
+        let Some(placement) = details.find_map(|it| it.placement.as_ref()) else { return false };
+        let is_replaced = |replica: &Uuid| {
+            self.recovery.lost.iter().any(|lost| lost.0 == *replica)
+                && self.survivors().any(|(_, facts)| !facts.in_topology.contains(replica))
+        };
+
+        let tablets = placement.tables.iter().flat_map(|table| &table.tablets);
+        let mut open = tablets.filter(|tablet| tablet.replicas.iter().any(is_replaced)).peekable();
+        open.peek().is_some() && open.all(|tablet| tablet.replicas.contains(&host))
     }
 
     fn is_harmless(&self, node: &PodName, task: &DatabaseTask) -> bool {

@@ -7,7 +7,11 @@ use group0_operator::dialect::scylla::{
     recovery::{losses::Replication, survivors::Details},
 };
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, mem::replace, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    mem::{replace, take},
+    sync::Arc,
+};
 use uuid::Uuid;
 
 /// The setting that names the leader.
@@ -75,13 +79,41 @@ impl Cluster {
                 self.join_as_replacement(of, now);
             } else if host.role == Role::Waiting {
                 self.follow_leader(of, now);
-            } else if let Some(lost) = host.replaces.take() {
-                let replicas = self.tablets.iter_mut().flatten();
-                replicas.filter(|it| **it == lost).for_each(|it| *it = host.id);
+            } else if let Some(lost) = host.replaces {
+                self.rebuild(of, lost, now);
             } else if log.applied < log.committed && now - log.applied_at >= log.pace {
                 (log.applied, log.applied_at) = (log.applied + 1, now);
             }
         }
+    }
+
+    /// Moves the replicas of a replaced host. Its successor serves only when all have a new place.
+    fn rebuild(&mut self, of: usize, lost: Uuid, now: Millis) {
+        let own = self.hosts[of].id;
+        let others = self.members().map(|(_, host)| host).filter(|host| host.ended.is_none());
+        let takers: Vec<_> = [own].into_iter().chain(others.map(|host| host.id)).collect();
+
+        for replicas in &mut self.tablets {
+            let taker = takers.iter().find(|host| !replicas.contains(host));
+            if let Some((replica, taker)) = replicas.iter_mut().find(|it| **it == lost).zip(taker) {
+                *replica = *taker;
+            }
+        }
+
+        let host = &mut self.hosts[of];
+        if self.tablets.iter().flatten().any(|replica| *replica == lost) {
+            host.process.normal_at = now + 10 * SECOND;
+        } else {
+            host.replaces = None;
+        }
+    }
+
+    /// Whether this replacement has work left that needs no further node.
+    pub fn rebuilds(&self, host: &Host) -> bool {
+        let Some(lost) = host.replaces else { return false };
+        let mut open = self.tablets.iter().filter(|replicas| replicas.contains(&lost)).peekable();
+
+        open.peek().is_none() || open.any(|replicas| !replicas.contains(&host.id))
     }
 
     fn follow_leader(&mut self, of: usize, now: Millis) {
@@ -154,6 +186,10 @@ impl Cluster {
         } else {
             self.removed.insert(lost);
             self.hosts[of].replaces = Some(lost);
+            if take(&mut self.lacks_replica) {
+                let own = self.hosts[of].id;
+                self.tablets.iter_mut().for_each(|replicas| replicas.push(own));
+            }
             self.join(of, group, now + self.rebuild_takes);
         }
     }

@@ -223,6 +223,9 @@ pub struct Cluster {
     pub tablets: Vec<Vec<Uuid>>,
     /// The time that a replacement needs to rebuild its tablets.
     pub rebuild_takes: Millis,
+    /// Whether the replication was raised, so that the next new node gets a replica of each tablet.
+    #[serde(skip)]
+    pub lacks_replica: bool,
     pub needs_login: bool,
     /// Whether `system_auth` has new replicas that no repair has filled.
     pub has_empty_auth: bool,

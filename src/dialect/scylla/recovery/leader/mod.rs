@@ -4,6 +4,7 @@
 pub(crate) mod give_up;
 pub(super) mod jump;
 mod refill;
+pub(super) mod stall;
 mod steps;
 
 use super::{

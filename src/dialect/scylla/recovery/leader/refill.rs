@@ -1,7 +1,7 @@
 //! The steps that give the data its replicas back: replacements, removals and the repair. They take
 //! hours, so each has its progress, and a sign that it has failed.
 
-use super::LeaderRecovery;
+use super::{LeaderRecovery, stall};
 use crate::{
     dialect::scylla::{
         cluster::{
@@ -150,12 +150,30 @@ impl LeaderRecovery<'_> {
         let named = Request::Cql(vec![
             "SELECT keyspace_name, table_name, replicas FROM system.tablets".into(),
         ]);
-        self.order(
-            self.leader.name,
-            named,
-            (self.is_gone(host) || is_orphaned) && self.silent().is_empty(),
-            led,
-        )
+
+        let is_stalled = !facts.in_topology.contains(&host) && !self.stalled().is_empty();
+        let has_ended = self.is_gone(host) || is_orphaned || is_stalled;
+        self.order(self.leader.name, named, has_ended && self.awaited().is_empty(), led)
+    }
+
+    fn stalled(&self) -> BTreeSet<Uuid> {
+        match (&self.input.begun, self.placement()) {
+            (Some(begun), Some(placement)) => {
+                stall::awaiting_next_node(begun, self.leader.facts, placement)
+            }
+            _ => BTreeSet::new(),
+        }
+    }
+
+    /// Returns the silent members for which the next replacement waits.
+    fn awaited(&self) -> Vec<(Uuid, String)> {
+        let mut silent = self.silent();
+        if !silent.is_empty() {
+            let stalled = self.stalled();
+            silent.retain(|(host, _)| !stalled.contains(host));
+        }
+
+        silent
     }
 
     /// Only the views of the survivors show that a new node has ended. ScyllaDB rolls one back by itself
@@ -173,7 +191,7 @@ impl LeaderRecovery<'_> {
                 && views.liveness(host) == Liveness::Dead
                 && members.any(|it| it.host_id == Some(host) && it.standing() != Standing::Joining)
         };
-        let silent = self.silent();
+        let silent = self.awaited();
         if let Some((host, node)) = silent.iter().find(|it| is_rebuilding && has_ended(it.0)) {
             return Some(Setback::ReplacementEnded { host: HostId(*host), node: node.clone() });
         }

@@ -19,7 +19,7 @@ use crate::{
         },
         recovery::{
             self,
-            leader::jump::address_correction,
+            leader::{jump::address_correction, stall},
             steps::{RecoveryStep, StepKind},
         },
     },
@@ -35,7 +35,7 @@ use crate::{
     },
 };
 use k8s_openapi::jiff::SignedDuration;
-use std::net::IpAddr;
+use std::{collections::BTreeSet, net::IpAddr};
 
 /// If a task shows no effect, it is repeated after this time. Each task may be carried out twice.
 const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(30);
@@ -315,6 +315,10 @@ impl Step for Observed<'_> {
             }
             DatabaseTask::RestartPod { .. } if jumps => jump::may_install(input, name)?,
             DatabaseTask::Repair { .. } if placement(input).is_none() => return Err(pending()),
+            // After a rebuild, nothing shows that a range had lost its last replica.
+            DatabaseTask::Replace { .. } if placement(input).is_none() => {
+                return Err(running("read which nodes have the replicas"));
+            }
             DatabaseTask::RemoveExcluded { host } => has_room(input, recovery, *host, advance)?,
             DatabaseTask::Replace { host, .. } if !input.observed.reach.hosting.is_on_machines => {
                 let claims = self.to_delete(name)?;
@@ -592,14 +596,23 @@ pub(super) fn would_stay_away(input: &PlanInput<'_>, pod: &PodName, task: &Datab
         && before.any(|(_, view)| fresh(input.spec, &view.node).is_err())
 }
 
-/// Whether every member that is not lost answers. One that does not may be a replacement that
-/// rebuilds its data.
+/// Whether every member that is not lost answers, or waits for the next replacement. Any other may
+/// be a replacement that rebuilds its data.
 fn is_whole(input: &PlanInput<'_>, recovery: &DatabaseRecovery) -> bool {
     let answers =
         || input.observed.nodes.values().filter_map(|view| fresh(input.spec, &view.node).ok());
+    let leader = recovery.led.as_ref().map(|led| led.leader);
+    let stalled = match (answers().find(|node| Some(node.host()) == leader), placement(input)) {
+        (Some(leader), Some(placement)) => {
+            stall::awaiting_next_node(recovery, &leader.facts, placement)
+        }
+        _ => BTreeSet::new(),
+    };
+
     let mut members = answers().flat_map(|node| node.facts.member_ids());
     members.all(|host| {
-        recovery.lost.iter().any(|lost| lost.0 == host)
+        recovery.lost.contains(&HostId(host))
+            || stalled.contains(&host)
             || answers().any(|it| it.facts.host_id == host)
     })
 }

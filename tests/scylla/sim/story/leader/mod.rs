@@ -419,6 +419,27 @@ fn on_2025_4_each_replacement_names_the_other_lost_hosts() {
 }
 
 #[test]
+fn after_a_raise_the_next_replacement_does_not_wait_for_the_first() {
+    let worlds = (0..40).map(|seed| new_world(seed, None));
+    let mut stalls = 0;
+
+    for mut world in worlds.filter(|world| world.cluster.hosts.len() == 3) {
+        let survivor = world.survivors().next().unwrap().id;
+        for (number, replicas) in world.cluster.tablets.iter_mut().enumerate() {
+            *replicas = vec![survivor, *world.lost.iter().nth(number % 2).unwrap()];
+        }
+        world.story.tablets.clone_from(&world.cluster.tablets);
+        world.cluster.lacks_replica = true;
+
+        world.follow_recovery(|cluster| !cluster.harm.is_empty());
+        assert_eq!(world.cluster.harm, [""; 0]);
+        assert!(world.has_ended());
+        stalls += 1;
+    }
+    assert!(stalls > 0);
+}
+
+#[test]
 fn without_any_one_guard_harm_is_done() {
     use Missing::{Condition, Exclusion, Key, LeaderFirst, Loss, Rebuild, Rest, SignOfLife};
     assert_needed::<Leader>(&[Rebuild, Missing::Leader, Loss, SignOfLife], &(0..100));

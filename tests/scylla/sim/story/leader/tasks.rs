@@ -49,7 +49,7 @@ impl World<Leader> {
         let is_replacement = matches!(task, DatabaseTask::Replace { .. });
         let harm = [
             (self.is_lost_alive(), "a lost node is alive"),
-            (self.survivors().any(|it| it.replaces.is_some()), "a replacement rebuilds"),
+            (self.survivors().any(|it| self.cluster.rebuilds(it)), "a replacement rebuilds"),
             (is_replacement && !self.lost_tablets().iter().all(is_named), "the loss is not saved"),
             (
                 is_replacement && self.survivors().any(|it| it.key.is_some()),
