@@ -40,7 +40,7 @@ former! {
         pub use cli::check::{args, *};
         pub mod find {
             pub use crate::cli::check::find::*;
-            use crate::cli::check::args::Host;
+            use crate::cli::connection::{args::Host, find::locate};
             use crate::dialect::scylla::client::{ask::Access, sample::{Depth, Sampler}};
             use crate::dialect::scylla::readiness::verdict::Node;
 

@@ -1,7 +1,8 @@
 //! The command line.
 
 use super::{
-    check::args::{CheckArguments, RecoveryPlanArguments},
+    check::args::RecoveryPlanArguments,
+    connection::args::CheckArguments,
     health::args::{HealthArguments, RemoveArguments, StopArguments},
     help,
     kubectl::args::{ExplainArguments, Plugin},

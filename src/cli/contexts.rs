@@ -1,7 +1,7 @@
 //! Reads the file in which a user names connections. Its keys are the names of options. No message quotes a value,
 //! because somebody may have put a secret there.
 
-use super::check::files::{read_text, unreadable};
+use super::connection::files::{read_text, unreadable};
 use crate::model::{
     error::Error,
     text::{listed, meant, printable},

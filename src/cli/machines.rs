@@ -1,7 +1,7 @@
 //! Connects a command to a ScyllaDB cluster on machines.
 
 use super::{
-    check::{
+    connection::{
         args::CheckArguments,
         source::{Cluster, Purpose, Source},
     },

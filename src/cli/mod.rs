@@ -2,6 +2,7 @@
 
 pub mod args;
 pub mod check;
+pub(crate) mod connection;
 mod contexts;
 mod driver;
 pub mod generated;

@@ -1,29 +1,23 @@
 //! `group0-operator check` reports whether a ScyllaDB cluster is ready for release 2026.2. Nodes of
 //! that release refuse to start unless all metadata is on Raft.
 //!
-//! A [`source`] connects as the [`settings`] say. It finds the nodes from some addresses ([`find`]) or
-//! in a Kubernetes namespace ([`pods`]), or takes their facts from a file ([`saved`]). The dialect
-//! judges these facts. [`recovery`] prints a plan with its [`commands`]. Nothing here changes a node.
+//! [`recovery`] prints the plan of a recovery. Nothing here changes a node.
 
 pub mod args;
-pub(crate) mod chosen;
-pub(crate) mod commands;
-mod cqlshrc;
-pub(super) mod files;
 pub mod find;
 pub mod pods;
 pub mod recovery;
 pub mod report;
-mod rollouts;
-mod saved;
-pub(crate) mod search;
-mod settings;
 pub mod shell;
-pub(crate) mod source;
-pub(crate) mod space;
-pub(crate) mod ssh;
 
-use super::terminal::{Output, text_width};
+use super::{
+    connection::{
+        args::CheckArguments,
+        pods::{Found, Namespace},
+        source::{Cluster, Purpose, Source},
+    },
+    terminal::{Output, text_width},
+};
 use crate::{
     dialect::scylla::{
         client::ask::Access,
@@ -35,11 +29,8 @@ use crate::{
     },
     model::{error::Error, finding::Outcome, text::printable_json},
 };
-use args::CheckArguments;
-use pods::{Found, Namespace};
 use report::CheckReport;
 use serde::Serialize;
-use source::{Cluster, Purpose, Source};
 use std::io::{self, Write as _};
 
 /// Runs the check and prints the report. Returns exit code 0 if nothing is left to do on the

@@ -7,10 +7,12 @@ use super::{
     json, print,
     report::title,
     shell::Shell,
-    source::{Cluster, Purpose, Source},
 };
 use crate::{
-    cli::terminal::{self, Output, WIDTH},
+    cli::{
+        connection::source::{Cluster, Purpose, Source},
+        terminal::{self, Output, WIDTH},
+    },
     dialect::scylla::{
         procedure::{commands::Commands, request::NodeRequest},
         recovery::{

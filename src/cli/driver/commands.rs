@@ -2,8 +2,8 @@
 
 use crate::{
     cli::{
-        check::args::CheckArguments, recover::args::RecoverArguments, roll::args::RollArguments,
-        upgrade::args::UpgradeArguments, words,
+        connection::args::CheckArguments, recover::args::RecoverArguments,
+        roll::args::RollArguments, upgrade::args::UpgradeArguments, words,
     },
     model::{
         open_run::{OpenRun, RunCommand},

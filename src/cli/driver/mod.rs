@@ -14,7 +14,7 @@ mod setback;
 pub(super) mod topology;
 mod waits;
 
-use super::check::ssh::Warnings;
+use super::connection::ssh::Warnings;
 use crate::{
     engine::reconcile::{Operator, Reconciled},
     model::{

@@ -2,7 +2,7 @@
 
 use crate::{
     cli::{
-        check::args::{CheckArguments, seconds},
+        connection::args::{CheckArguments, seconds},
         terminal::Output,
     },
     dialect::scylla::gate::answer::Consistency,

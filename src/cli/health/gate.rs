@@ -3,7 +3,7 @@
 use super::args::{GateOptions, Remove, Stop};
 use crate::{
     cli::{
-        check::{
+        connection::{
             chosen::{in_place, named},
             source::{Cluster, Purpose, Source},
         },

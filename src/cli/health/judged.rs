@@ -2,7 +2,7 @@
 
 use super::args::HealthOptions;
 use crate::{
-    cli::{check::source::Cluster, driver::commands},
+    cli::{connection::source::Cluster, driver::commands},
     dialect::scylla::{
         cluster::{facts::Facts, release::Release, states::Mode, way::Way},
         findings::finding::ExplainedFinding,

@@ -8,7 +8,7 @@ mod judged;
 mod screen;
 
 use super::{
-    check::source::{Purpose, Source},
+    connection::source::{Purpose, Source},
     terminal::{self, Layout, Output, Screen},
 };
 use crate::{

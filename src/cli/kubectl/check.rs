@@ -10,7 +10,8 @@ use super::{
 };
 use crate::{
     cli::{
-        check::{self, pods::Namespace, source::Source},
+        check,
+        connection::{pods::Namespace, source::Source},
         terminal::{self, Output, text_width, wrapped},
     },
     dialect::{profile, scylla::client::ask::Access},

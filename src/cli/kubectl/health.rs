@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     cli::{
-        check::source::Source,
+        connection::source::Source,
         health::{self, gate::Question},
     },
     model::error::Error,

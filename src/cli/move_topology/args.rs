@@ -1,7 +1,7 @@
 //! The arguments of `move-topology`.
 
 use crate::{
-    cli::{check::args::CheckArguments, machines::on_machines},
+    cli::{connection::args::CheckArguments, machines::on_machines},
     platform::machines::host::hooks::unit,
 };
 use clap::Args;

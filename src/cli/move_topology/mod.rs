@@ -3,7 +3,7 @@
 pub(super) mod args;
 
 use super::{
-    check::source::Cluster,
+    connection::source::Cluster,
     driver::{
         console::Console,
         drive,

@@ -2,8 +2,7 @@
 
 use crate::{
     cli::{
-        check::args::{CheckArguments, Lost},
-        machines::on_machines,
+        check::args::Lost, connection::args::CheckArguments, machines::on_machines,
         roll::values::command,
     },
     model::request::Target,

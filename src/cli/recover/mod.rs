@@ -4,13 +4,14 @@
 pub(super) mod args;
 pub(super) mod jump;
 mod routes;
+pub(super) mod space;
 
 use super::{
     check::{
         args::Lost,
         recovery::{among_lost, refused, situation},
-        source::{Cluster, Source},
     },
+    connection::source::{Cluster, Source},
     driver::{
         abandon::abandon,
         console::Console,

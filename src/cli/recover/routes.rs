@@ -1,10 +1,8 @@
 //! Makes sure, before a person is asked to confirm, that a command reaches all that it needs.
 
+use super::space;
 use crate::{
-    cli::check::{
-        source::{Cluster, Source},
-        space,
-    },
+    cli::connection::source::{Cluster, Source},
     dialect::scylla::{client::ask::Access, cluster::answer::Node, recovery::RecoveryPlan},
     model::{outline::item, request::Target, text::printable},
     platform::machines::{

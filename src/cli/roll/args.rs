@@ -3,7 +3,7 @@
 use super::values::{command, key, moment, risks, script, setting};
 use crate::{
     cli::{
-        check::args::{CheckArguments, seconds},
+        connection::args::{CheckArguments, seconds},
         health::args::{GateOptions, code, time},
         machines::on_machines,
     },

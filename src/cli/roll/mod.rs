@@ -6,7 +6,7 @@ mod reader;
 pub(super) mod values;
 
 use super::{
-    check::{
+    connection::{
         chosen,
         source::{Cluster, Source},
         ssh::Warnings,

@@ -1,7 +1,7 @@
 //! Reads the cluster of a roll at the addresses of all its members, because each of them restarts.
 
 use crate::{
-    cli::check::{
+    cli::connection::{
         args::{GAP, Host},
         source::{Cluster, Purpose, Source},
     },

@@ -6,7 +6,8 @@ mod operator;
 pub use operator::{Webhook, measurements};
 
 use super::{
-    check::{args::Lost, ssh::Warnings},
+    check::args::Lost,
+    connection::ssh::Warnings,
     driver::{console::Console, drive, inherited, recovery::Recovery, roll::Rolling},
     recover::{args::RecoverArguments, jump::lacks_consent, recovery_object, valid},
     roll::args::RollArguments,

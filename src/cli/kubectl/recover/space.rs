@@ -2,13 +2,10 @@
 
 use crate::{
     cli::{
-        check::{
-            args::Lost,
-            recovery::situation,
-            source::Purpose,
-            space::{of_removals, unchecked},
-        },
+        check::{args::Lost, recovery::situation},
+        connection::source::Purpose,
         kubectl::{check::source, place::Cluster},
+        recover::space::{of_removals, unchecked},
     },
     dialect::scylla::recovery,
     model::crd::Group0Upgrade,

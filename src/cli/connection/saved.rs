@@ -1,7 +1,7 @@
 //! The facts about clusters, and their file for `--save` and `--from`. Every later release must read
 //! such a file, which `examples/dead-node.json` checks.
 
-use super::{files::unreadable, pods::Found, shell::Shell};
+use super::{files::unreadable, pods::Found};
 use crate::{
     dialect::scylla::{
         cluster::{
@@ -12,7 +12,7 @@ use crate::{
         placement::{Placement, keyspace_of},
         recovery::refusal::Refusal,
     },
-    model::error::Error,
+    model::{error::Error, workplace::Shell},
     platform::machines::record::copies::Copies,
 };
 use flate2::read::MultiGzDecoder;

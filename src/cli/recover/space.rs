@@ -1,7 +1,7 @@
 //! Judges, before a person approves a recovery, whether the disks of the survivors have room for their
 //! snapshots, and for the vnodes of the removed hosts.
 
-use super::source::{Cluster, Source};
+use crate::cli::connection::source::{Cluster, Source};
 use crate::{
     dialect::scylla::{
         gate::{answer::Ruling, room::vnode_space},

@@ -1,0 +1,106 @@
+//! Finds the nodes of a cluster from some of them. Asks the addresses that [`super::search`] names,
+//! all at once.
+
+pub use crate::dialect::scylla::client::sample::AT_ONCE;
+
+use super::{
+    args::Host,
+    search::{Address, Search},
+};
+use crate::dialect::scylla::{
+    client::{route::Route, sample::Sampler, ssh::Ssh},
+    cluster::{addresses::addresses, answer::Node, facts::Facts, identity::unlisted},
+};
+use futures::{StreamExt as _, future::join_all, stream::FuturesUnordered};
+use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::{IpAddr, SocketAddr},
+    time::Duration,
+};
+use tokio::{net::lookup_host, sync::Semaphore, time::timeout};
+use uuid::Uuid;
+
+/// A node, and the way to it.
+pub(crate) type Located = (Node, Route);
+
+/// Finds and queries all nodes of a cluster: each of `hosts`, and every member that one of them
+/// lists. If none of the given hosts answers, returns each of them with its error.
+pub(crate) async fn locate(
+    sampler: &Sampler<'_>,
+    hosts: &[Host],
+    ssh: Option<&Ssh>,
+) -> Vec<Located> {
+    let access = sampler.access;
+    let resolve = async |host: &Host| {
+        let port = host.port.unwrap_or(access.cql_port);
+        let found = timeout(access.limit, lookup_host((host.name.as_str(), port))).await;
+        let found: Vec<SocketAddr> = found.into_iter().flatten().flatten().collect();
+        let only = found.first().copied().filter(|first| found.iter().all(|it| it == first));
+        (Address { host: host.name.clone(), port }, only)
+    };
+    let given = join_all(hosts.iter().filter(|host| !host.name.is_empty()).map(resolve)).await;
+    let found = run(sampler, Search::new(given, access.cql_port), &[], ssh).await;
+    // The search may have reached a machine by several addresses.
+    let used: BTreeSet<_> = found.iter().map(|(_, route)| route.to_string()).collect();
+    if let Some(ssh) = ssh {
+        ssh.retain(|host| used.contains(host));
+    }
+    found
+}
+
+/// Finds and queries the members that these nodes list, but that are none of them.
+pub(super) async fn others(sampler: &Sampler<'_>, nodes: &[Node]) -> Vec<Located> {
+    let known: Vec<_> = nodes.iter().filter_map(|node| node.answer.as_ref().ok()).collect();
+    let mut search = Search::new(Vec::new(), sampler.access.cql_port);
+    for facts in &known {
+        search.follow(facts, None);
+    }
+    run(sampler, search, &known, None).await
+}
+
+async fn run(
+    sampler: &Sampler<'_>,
+    mut search: Search,
+    known: &[&Facts],
+    ssh: Option<&Ssh>,
+) -> Vec<Located> {
+    let route = |at: &Address| Route::to_machine(&at.host, at.port, ssh);
+    let (turns, bar) = (Semaphore::new(AT_ONCE), progress());
+    let ask = async |address: Address| {
+        let _turn = turns.acquire().await;
+        let node = sampler.ask(&route(&address)).await;
+        (address, node)
+    };
+    let mut open: FuturesUnordered<_> = search.due().into_iter().map(ask).collect();
+    while !search.is_done() {
+        let (found, all) = search.progress();
+        bar.set_length(all as u64);
+        bar.set_position(found as u64);
+        let Some((address, node)) = open.next().await else { break };
+        search.record(address, node);
+        open.extend(search.due().into_iter().map(ask));
+    }
+    search.finish(known).into_iter().map(|(node, address)| (node, route(&address))).collect()
+}
+
+/// Returns a line that counts the nodes that were read. It shows only if standard error is a
+/// terminal, and disappears when it is dropped.
+pub(super) fn progress() -> ProgressBar {
+    let style = ProgressStyle::with_template("{spinner} {pos} of {len} nodes read, {elapsed}");
+    let bar = ProgressBar::new(0).with_finish(ProgressFinish::AndClear);
+    let bar = bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_spinner()));
+    if !bar.is_hidden() {
+        bar.enable_steady_tick(Duration::from_millis(200));
+    }
+    bar
+}
+
+/// Returns the nodes that have not been queried yet, but that a queried node lists as members. The
+/// result maps the host id of each such node to its most likely CQL address.
+pub fn unasked(nodes: &[Node]) -> BTreeMap<Uuid, IpAddr> {
+    let missing = unlisted(nodes);
+    let listed = nodes.iter().filter_map(|node| node.answer.as_ref().ok()).flat_map(addresses);
+    let listed = listed.filter(|(host, _)| missing.contains(host));
+    listed.filter_map(|(host, all)| Some((host, *all.first()?))).collect()
+}
