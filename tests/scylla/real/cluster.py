@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, TypeVar
+from urllib.parse import quote
 
 SCENES = Path(__file__).resolve().parent.parent / "scenes"
 sys.path[:0] = [str(SCENES), str(SCENES.parents[1] / "support/hosts")]
@@ -132,7 +133,7 @@ class Node(Machine):
         return json.loads(result.stdout or "null")
 
     def inject(self, name: str, is_on: bool = True, **parameters: str) -> None:
-        self.rest("POST" if is_on else "DELETE", f"/v2/error_injection/injection/{name}?one_shot=false", parameters)
+        self.rest("POST" if is_on else "DELETE", f"/v2/error_injection/injection/{quote(name, safe='')}?one_shot=false", parameters)
 
     def host_id(self) -> str:
         return self.rest("GET", "/storage_service/hostid/local")

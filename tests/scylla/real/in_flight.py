@@ -129,7 +129,8 @@ def commands_in(text):
 class Administrator:
     """Runs `recover`, and does only what it prints."""
 
-    def __init__(self, user, loss):
+    def __init__(self, user, loss, *options):
+        self.options = options
         self.user, self.loss, self.agent = user, loss, Agent(user, loss)
         self.folder = user.cluster.folder
         self.place = f"set -e; cd {self.folder}; DATA=/etc/scylla/data/data\n"
@@ -139,7 +140,7 @@ class Administrator:
         return next(it for it in self.user.cluster.nodes if re.search(rf"{it.address}\b", text))
 
     def recover(self):
-        options = ["--lost", ",".join(self.loss.lost), "--journal", str(self.folder / "recovery.json"), "--yes", *self.agent.options()]
+        options = ["--lost", ",".join(self.loss.lost), "--journal", str(self.folder / "recovery.json"), "--yes", *self.agent.options(), *self.options]
         line = ["timeout", str(PATIENCE), *self.user.command("recover", *options, hosts=self.loss.survivors)]
         text = ""
 

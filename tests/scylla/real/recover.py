@@ -30,7 +30,7 @@ class Agent(ThreadingHTTPServer):
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def options(self) -> list[str]:
-        url = f"http://{self.user.cluster.net}.250:{self.server_port}/?NODE=$NODE&HOST_ID=$HOST_ID&SEEDS=$SEEDS&RELEASE=$RELEASE&IGNORE=$IGNORE"
+        url = f"http://{self.user.cluster.net}.250:{self.server_port}/?NODE=$NODE&HOST_ID=$HOST_ID&SEEDS=$SEEDS&RELEASE=$RELEASE&IGNORE=$IGNORE&JOIN_RING=$JOIN_RING"
         return ["--replace", f'curl -fsS --noproxy "*" "{url}"']
 
     def replace(self, given: dict[str, str]) -> None:
@@ -39,6 +39,8 @@ class Agent(ThreadingHTTPServer):
             successor.settings = {"replace_node_first_boot": given["HOST_ID"]} | ({"seeds": given["SEEDS"]} if "SEEDS" in given else {})
             if "IGNORE" in given:
                 successor.settings["ignore_dead_nodes_for_replace"] = given["IGNORE"]
+            if given.get("JOIN_RING") == "false":
+                successor.settings["join_ring"] = False
             new = self.user.programs.new
             successor.spawn(new if new and given.get("RELEASE") == release_of(new) else self.loss.program)
             successor.has_served = True
