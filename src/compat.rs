@@ -689,13 +689,14 @@ pub mod quorum_loss {
     }
 
     pub fn remaining_work(situation: &Situation, namespace: Option<&str>) -> Vec<String> {
-        let place = namespace.map(|it| ("kubectl".into(), crate::model::text::shell_word(it)));
-        <[_; 2]>::from(today::remaining(
-            situation,
-            place,
-            &crate::model::journal::Completion::default(),
-        ))
-        .concat()
+        use crate::model::{journal::Completion, text::shell_word};
+        use today::remaining::{Kubectl, Remaining};
+
+        let kubectl = namespace
+            .map(|name| Kubectl { program: "kubectl".into(), namespace: shell_word(name) });
+        let Remaining { tasks, commands } =
+            Remaining::of(&situation.situation(), kubectl.as_ref(), &Completion::default());
+        [tasks, commands].concat()
     }
 
     pub mod refusal {
@@ -809,14 +810,12 @@ pub mod quorum_loss {
         pub fn lines(plan: &Plan, namespace: &str) -> Vec<String> {
             let steps = plan.steps.iter().map(Step::for_text).collect();
             let plan = moved!(plan.clone() => today::RecoveryPlan { procedure, group, lost, losses, afterwards; steps, led: None, completion: None, later_steps: Vec::new(), strangers: Vec::new(), data: None });
-            today::text::status_lines(
-                &plan,
-                &crate::dialect::scylla::procedure::commands::Commands::in_pods(
-                    namespace,
-                    "scylla",
-                    &crate::model::crd::ClusterRef::new(Vec::new()),
-                ),
-            )
+            let commands = crate::dialect::scylla::procedure::commands::Commands::in_pods(
+                namespace,
+                "scylla",
+                &crate::model::crd::ClusterRef::new(Vec::new()),
+            );
+            crate::model::outline::Section::lines(&today::text::open(&plan, &[], &commands))
         }
     }
 

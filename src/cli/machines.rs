@@ -12,8 +12,9 @@ use crate::{
     model::{
         crd::Group0Upgrade,
         error::Error,
-        journal::{DatabaseRecovery, Journal},
+        journal::{Journal, RecoveryState},
         observe::Service,
+        outline::Section,
         progress::Events,
         text::{printable, shell_word},
     },
@@ -78,8 +79,8 @@ pub(super) async fn read(
 
     if let Some(Err(why)) = nodes.first().map(|it| &it.answer).filter(|_| cluster.name().is_none())
     {
-        let recovery = journal.and_then(Journal::active_database_recovery);
-        let text = ended_server(&source, &cluster, hooks, recovery).await;
+        let recovery = journal.and_then(Journal::active_recovery_state);
+        let text = ended_server(&source, &cluster, hooks, recovery.as_ref()).await;
         return Err(Error::mistake(text.unwrap_or_else(|| {
             printable(&format!("no node can be read: {why}. If it is starting, try again"))
         })));
@@ -102,7 +103,7 @@ async fn ended_server(
     source: &Source,
     cluster: &Cluster,
     hooks: &Hooks,
-    recovery: Option<&DatabaseRecovery>,
+    recovery: Option<&RecoveryState>,
 ) -> Option<String> {
     let seen = inspections::read(&source.settings.access, hooks, cluster.found.routes.iter()).await;
     let (node, error) = seen.iter().find_map(|(node, seen)| match &seen.service {
@@ -120,7 +121,7 @@ async fn ended_server(
     let way_on = recovery.map(snapshot::from_net).unwrap_or_default();
     if !way_on.is_empty() {
         text += ".\n";
-        text += terminal::plan(&way_on, "", WIDTH).trim_end();
+        text += terminal::plan(&Section::lines(&way_on), "", WIDTH).trim_end();
     }
     Some(text)
 }

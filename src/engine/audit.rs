@@ -43,7 +43,11 @@ impl<N: NodeFacts> Audit<'_, N> {
     fn no_action_while_paused(&self) -> Option<String> {
         let recovers = |action: &Action| match action {
             Action::RecoverDatabase { .. } | Action::Own { .. } => true,
-            Action::Maintain { task, .. } => task.is_of_recovery(),
+            Action::Maintain { task, .. } => self
+                .plan
+                .journal
+                .active_recovery_state()
+                .is_some_and(|recovery| recovery.owns(task)),
             _ => false,
         };
         let only_recovers =

@@ -295,7 +295,7 @@ fn record_success(journal: &mut Journal, action: &Action) {
             lost_there.for_each(|host| host.replaced = true);
         }
         Action::RecoverDatabase { node, task } => {
-            journal.database_recovery.iter_mut().for_each(|it| it.complete(&node.name, task));
+            journal.update_recovery(|recovery| recovery.complete(&node.name, task));
         }
         // In pods, this is all that a node needs before its stop.
         Action::RemoveForcedGossip { node } | Action::EnableRaftSchema { node }

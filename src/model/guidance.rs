@@ -17,8 +17,10 @@ pub struct Guidance {
     pub(crate) notice: Option<Notice>,
     /// Facts that the person sees once each.
     pub(crate) news: Vec<String>,
-    /// The plan of a recovery that awaits its approval, without the commands.
-    pub(crate) brief: Vec<String>,
+    /// The plan of a recovery, or its ending. The status has the same as lines.
+    pub(crate) recovery: Vec<Section>,
+    /// That plan without the commands, while it awaits its approval.
+    pub(crate) brief: Vec<Section>,
     /// The lines of `status.protection`. This field and the next are here because `Report` is
     /// released, and so gains none.
     pub(crate) protection: Vec<Protection>,

@@ -132,6 +132,11 @@ impl Section {
         Self { title: title.into(), entries: entries.into_iter().collect(), ..Self::default() }
     }
 
+    /// Returns a paragraph without entries.
+    pub fn text(title: impl Into<String>) -> Self {
+        Self::new(title, [])
+    }
+
     pub fn in_short(self, short: Short) -> Self {
         Self { short, ..self }
     }

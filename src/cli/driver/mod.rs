@@ -8,11 +8,9 @@ pub(super) mod commands;
 pub(super) mod console;
 pub(super) mod end;
 pub(super) mod inherited;
-pub(super) mod recovery;
 pub(super) mod roll;
-mod setback;
 pub(super) mod topology;
-mod waits;
+pub(super) mod waits;
 
 use super::connection::ssh::Warnings;
 use crate::{

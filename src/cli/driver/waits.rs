@@ -10,7 +10,7 @@ use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
 
 /// Before the approval, a command without `--wait` ends if one reason holds it up for this time.
-pub(super) const GIVE_UP_AFTER: SignedDuration = SignedDuration::from_secs(30);
+pub(in crate::cli) const GIVE_UP_AFTER: SignedDuration = SignedDuration::from_secs(30);
 
 /// A reason to wait is shown once it has lasted this long. Most pass within a moment.
 const SHOW_AFTER: SignedDuration = SignedDuration::from_secs(3);
@@ -23,7 +23,7 @@ const STANDSTILL_EVERY: SignedDuration = SignedDuration::from_mins(1);
 const REMIND_EVERY: SignedDuration = SignedDuration::from_mins(5);
 
 #[derive(Default)]
-pub(super) struct Waits {
+pub(in crate::cli) struct Waits {
     /// The present reason to wait, and since when it holds.
     waiting: Option<(String, Timestamp)>,
     /// The lines that were shown since the last task that has succeeded.

@@ -8,7 +8,6 @@ use super::{
 use crate::model::{
     blocker::{Blocker, Ends},
     crd::{Dialect, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase, UnresponsiveHostStatus},
-    journal::DatabaseRecovery,
 };
 use k8s_openapi::jiff::Timestamp;
 use serde::Serialize;
@@ -171,9 +170,9 @@ fn losses(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
 /// turn their next outage into a permanent loss.
 fn mistaken_declarations(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Vec<Advice> {
     // A recovery has removed these, so they are not silent. The status of their pods still has their ids.
-    let recovery = status.journal.iter().flat_map(|journal| &journal.database_recovery);
+    let recovery = status.journal.iter().filter_map(|journal| journal.recovery_state());
     let removed: Vec<_> =
-        recovery.flat_map(DatabaseRecovery::settled_hosts).map(|host| host.to_string()).collect();
+        recovery.flat_map(|last| last.settled_hosts()).map(|host| host.to_string()).collect();
     let is_mistaken = |id: &String| {
         object.spec.recovery.confirm_dead.iter().any(|dead| dead.host_id == *id)
             && !removed.contains(id)

@@ -1,9 +1,12 @@
 //! The options of a recovery in which the survivors get a newer release.
 
-use super::args::{RecoverArguments, UNDOCUMENTED};
+use super::{
+    args::{RecoverArguments, UNDOCUMENTED},
+    object,
+};
 use crate::{
     cli::roll::values::script,
-    dialect::scylla::recovery::{RecoveryInput, jump, survivors},
+    dialect::scylla::recovery::{Situation, jump},
     model::{
         crd::Group0Upgrade,
         error::Error,
@@ -23,29 +26,24 @@ pub(super) fn installer(arguments: &RecoverArguments) -> Result<Installer, Error
     Ok(Installer { changes, journal: arguments.journal.clone() })
 }
 
-/// Returns the release of the jump, which may be that of the `begun` recovery. Fails if an option
+/// Returns the release of the jump, which may be that of a recovery that has begun. Fails if an option
 /// for it is missing.
-pub(super) fn target(
+pub(super) fn checked(
     arguments: &RecoverArguments,
-    begun: Option<&Group0Upgrade>,
-    situation: &RecoveryInput,
+    situation: &Situation<'_>,
 ) -> Result<Option<Target>, Error> {
-    let stored = begun.and_then(|object| object.spec.recovery.to_release.as_ref()?.parse().ok());
-    let wanted = arguments.to.or(stored);
-    if wanted.is_none() && arguments.install.is_some() {
+    if situation.wishes.release.is_none() && arguments.install.is_some() {
         return Err(Error::mistake("--install needs the release: add --to, such as --to 2026.1"));
     }
 
-    let Some(target) = jump::target(situation, wanted) else {
-        return Ok(None);
-    };
+    let Some(target) = situation.jump() else { return Ok(None) };
     if arguments.to.is_some_and(|to| to != target) {
         return Err(Error::mistake(format!(
             "this recovery has begun with --to {target}; finish it with that release"
         )));
     }
 
-    let is_due = survivors::of(situation).iter().any(|node| jump::lacks(node.facts, target));
+    let is_due = situation.survivors().iter().any(|node| jump::lacks(node.facts, target));
     if is_due && arguments.install.is_none() && !arguments.dry_run {
         return Err(Error::mistake(format!(
             "a survivor needs {target}, so give --install: apt, dnf, or your command that installs \
@@ -61,10 +59,10 @@ pub(in crate::cli) fn lacks_consent(
     arguments: &RecoverArguments,
     begun: Option<&Group0Upgrade>,
 ) -> bool {
-    let journal = begun.and_then(|object| object.status.as_ref()?.journal.as_ref());
-    let is_approved = journal.and_then(|it| it.active_database_recovery()?.jump()).is_some();
-    let is_wanted =
-        arguments.to.is_some() || begun.is_some_and(|it| it.spec.recovery.to_release.is_some());
+    let is_approved =
+        begun.and_then(object::active_recovery).is_some_and(|state| state.jump.is_some());
+    let is_wanted = arguments.to.is_some()
+        || begun.is_some_and(|object| object.spec.recovery.to_release.is_some());
 
     is_wanted && !is_approved && !arguments.accepts(UNDOCUMENTED)
 }

@@ -1,36 +1,39 @@
 //! Judges, before a person approves a recovery, whether the disks of the survivors have room for their
 //! snapshots, and for the vnodes of the removed hosts.
 
-use crate::cli::connection::source::{Cluster, Source};
 use crate::{
+    cli::connection::source::{Cluster, Source},
     dialect::scylla::{
         gate::{answer::Ruling, room::vnode_space},
         procedure::request::Request,
         recovery::{RecoveryPlan, net},
     },
-    model::{outline::item, text::listed},
+    model::{
+        outline::{Entry, Section},
+        text::listed,
+    },
 };
 use std::collections::BTreeSet;
 
-/// Returns sentences for the plan, or the lines of a refusal. Only the removals that are still to come count.
+/// Returns sentences for the plan, or a refusal. Only the removals that are still to come count.
 pub(crate) async fn of_removals(
     source: &Source,
     cluster: &mut Cluster,
     plan: &RecoveryPlan,
     accepts_little_space: bool,
-) -> Result<Vec<String>, Vec<String>> {
-    let open = plan.steps.iter().flat_map(|it| &it.orders).filter(|it| !it.done);
-    let removed: BTreeSet<_> = open
-        .filter_map(
-            |it| if let Request::Remove { host, .. } = it.request { Some(host) } else { None },
-        )
-        .collect();
-    let mut ruling = Ruling::default();
+) -> Result<Vec<String>, Section> {
+    let mut removed = BTreeSet::new();
+    for order in plan.steps.iter().flat_map(|step| &step.orders) {
+        if let (Request::Remove { host, .. }, false) = (&order.request, order.done) {
+            removed.insert(*host);
+        }
+    }
     if !removed.is_empty() || net::open(plan).next().is_some() {
         source.add_volumes(cluster).await;
     }
-    ruling.covers.extend(of_snapshots(cluster, plan));
 
+    let mut ruling = Ruling::default();
+    ruling.covers.extend(of_snapshots(cluster, plan));
     if !removed.is_empty() {
         match (cluster.view(), &cluster.placement) {
             (Some(view), Ok(placement)) => vnode_space(&view, placement, &removed, &mut ruling),
@@ -38,15 +41,15 @@ pub(crate) async fn of_removals(
             (_, Err(why)) => return Ok(unchecked(&format!("the replicas are not known: {why}"))),
         }
     }
+
     let Ruling { objections, covers, caveats } = ruling;
-    if let Some(it) = objections.first().filter(|_| !accepts_little_space) {
-        return Err(vec![
-            "The removal of the lost nodes may fill a disk. This run has changed nothing.".into(),
-            item(&it.message),
-            item("This is an estimate. To go on all the same, add --accept little-space."),
-        ]);
+    if !accepts_little_space && let Some(objection) = objections.first() {
+        let title = "The removal of the lost nodes may fill a disk. This run has changed nothing.";
+        let way_on = "This is an estimate. To go on all the same, add --accept little-space.";
+        return Err(Section::new(title, [Entry::item(&objection.message), Entry::item(way_on)]));
     }
-    Ok(covers.into_iter().chain(caveats.into_iter().map(|it| it.message)).collect())
+
+    Ok(covers.into_iter().chain(caveats.into_iter().map(|caveat| caveat.message)).collect())
 }
 
 /// Names the survivors whose snapshots can outgrow their disks. That takes days, so it refuses nothing.
@@ -57,7 +60,7 @@ fn of_snapshots(cluster: &Cluster, plan: &RecoveryPlan) -> Option<String> {
         let volume = node.and_then(|node| survey.volumes.get(&node.host_id?));
         volume.is_some_and(|volume| volume.free < volume.data)
     };
-    let tight: Vec<_> = net::open(plan).map(|(name, _)| name).filter(is_tight).collect();
+    let tight: Vec<_> = net::open(plan).filter(is_tight).collect();
 
     (!tight.is_empty()).then(|| {
         format!(

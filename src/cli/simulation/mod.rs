@@ -8,8 +8,14 @@ pub use operator::{Webhook, measurements};
 use super::{
     check::args::Lost,
     connection::ssh::Warnings,
-    driver::{console::Console, drive, inherited, recovery::Recovery, roll::Rolling},
-    recover::{args::RecoverArguments, jump::lacks_consent, recovery_object, valid},
+    driver::{console::Console, drive, inherited, roll::Rolling},
+    recover::{
+        args::RecoverArguments,
+        dialogue::Terms,
+        jump::lacks_consent,
+        object::{declared, valid},
+        procedure::Recovery,
+    },
     roll::args::RollArguments,
     upgrade::args::UpgradeArguments,
 };
@@ -129,9 +135,10 @@ pub async fn run(
         Line::Recover(it) => {
             let lost = it.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect();
             let stored = valid(serde_json::from_value(journal).map_err(wrong)?, &mut site.keeper)?;
-            let procedure =
-                Recovery::default().lacking_consent(lacks_consent(&it, stored.as_ref()));
-            site.object = recovery_object(&it, stored, &lost).0;
+            let terms =
+                Terms { is_dry_run: false, lacks_consent: lacks_consent(&it, stored.as_ref()) };
+            let procedure = Recovery::new(Vec::new(), false, terms);
+            site.object = declared(&it, stored, &lost);
             return drive(&mut site, procedure, console, Warnings::default())
                 .await
                 .map(|it| it.exit_code);

@@ -57,7 +57,9 @@ impl Rules for ScyllaNode {
             Outcome::Continue { journal, blockers, report } => {
                 let mut plan = upgrade::decide(&input.with(&journal), &health.readiness_to_move);
                 plan.report.blockers.splice(0..0, blockers);
-                plan.report.database_recovery = report;
+                if let Some(report) = report {
+                    report.attach(&mut plan);
+                }
                 plan
             }
         };

@@ -1,15 +1,13 @@
 //! Records how far the operator has carried out the recovery of a ScyllaDB cluster.
 
-use crate::model::{
-    observe::{Claim, GroupId, HostId, PodName},
-    table_name::TableName,
-};
+use crate::model::observe::{Claim, GroupId, HostId, PodName};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fmt,
+    fmt::{self, Debug},
+    hash::Hash,
     net::IpAddr,
 };
 
@@ -87,101 +85,6 @@ pub enum DatabaseTask {
     },
 }
 
-/// The start of the mark of a replacement.
-const REPLACEMENT: &str = "replacement of ";
-
-/// The start of the mark of a process that has started with an interrupted join.
-fn interrupted_mark(host: HostId) -> String {
-    format!("interrupted {host} ")
-}
-
-impl DatabaseRecovery {
-    /// Remembers a process that shows an interrupted join, until another process of its host answers.
-    /// Once the stored state is corrected, nothing else shows that the process still has the former one.
-    pub(crate) fn note_process(&mut self, host: HostId, started: Timestamp, is_interrupted: bool) {
-        let prefix = interrupted_mark(host);
-        let present = format!("{prefix}{}", started.as_second());
-        self.done.retain(|mark| !mark.starts_with(&prefix) || *mark == present);
-        if is_interrupted {
-            self.done.insert(present);
-        }
-    }
-
-    /// Whether this host still runs such a process.
-    pub(crate) fn owes_restart(&self, host: HostId) -> bool {
-        let prefix = interrupted_mark(host);
-        self.done.iter().any(|mark| mark.starts_with(&prefix))
-    }
-
-    /// Records that a task has succeeded.
-    pub(crate) fn complete(&mut self, node: &str, task: &DatabaseTask) {
-        self.done.extend(task.mark(node));
-        if let DatabaseTask::RepairTable { tablets, table, .. } = task {
-            let last = match table.rsplit_once(',') {
-                Some((_, name)) => format!("{}.{name}", TableName::read(table).keyspace),
-                None => table.clone(),
-            };
-            self.repaired
-                .extend(DatabaseTask::Repair { tablets: *tablets }.mark(node).map(|it| (it, last)));
-        }
-    }
-
-    /// Returns those of these tables that the repair on this node has not finished.
-    pub(crate) fn unrepaired(
-        &self,
-        node: &str,
-        tablets: bool,
-        mut all: BTreeSet<String>,
-    ) -> BTreeSet<String> {
-        let last =
-            DatabaseTask::Repair { tablets }.mark(node).and_then(|it| self.repaired.get(&it));
-        all.retain(|table| Some(table) > last);
-        all
-    }
-
-    /// Returns the last task, if it has begun the replacement of a host.
-    pub(crate) fn replacing(&self) -> Option<(HostId, &LastTask)> {
-        let last = self.last.as_ref()?;
-        if let DatabaseTask::Replace { host, .. } = last.task { Some((host, last)) } else { None }
-    }
-
-    /// Returns the hosts whose recovery is over.
-    pub(crate) fn settled_hosts(&self) -> BTreeSet<HostId> {
-        self.lost
-            .iter()
-            .filter(|_| self.ended_at.is_some())
-            .chain(&self.earlier_hosts)
-            .copied()
-            .collect()
-    }
-
-    /// Returns the tables that have lost rows in the recoveries that are over.
-    pub(crate) fn to_restore(&self) -> BTreeSet<String> {
-        let lost =
-            self.loss.iter().flatten().filter(|it| {
-                self.ended_at.is_some() && it.billionths.contains_key(&Exposure::Lost)
-            });
-        let tables = lost.flat_map(|it| it.tables.iter().filter(|name| !it.views.contains(name)));
-        let dropped =
-            self.dropped_tables().into_values().flatten().filter(|_| self.ended_at.is_some());
-        tables.chain(&self.earlier_tables).cloned().chain(dropped.map(str::to_owned)).collect()
-    }
-
-    /// Lets the last replacement begin once more.
-    pub(crate) fn retry(&mut self) {
-        if let Some(mark) = self.replacing().and_then(|(_, last)| last.task.mark("")) {
-            self.done.remove(&mark);
-            self.last = None;
-        }
-        self.retries += 1;
-    }
-
-    /// Returns the marks that hold for a changed plan, too. Every other task may be repeated.
-    pub(crate) fn replacements(&self) -> BTreeSet<String> {
-        self.done.iter().filter(|mark| mark.starts_with(REPLACEMENT)).cloned().collect()
-    }
-}
-
 impl DatabaseTask {
     pub(crate) const fn moves_data(&self) -> bool {
         !matches!(
@@ -191,29 +94,6 @@ impl DatabaseTask {
                 | Self::Configure { .. }
                 | Self::Exclude { .. }
         )
-    }
-
-    /// Returns the name under which the journal records that this task is done on a node. `None` if
-    /// the node's answers show that.
-    pub(crate) fn mark(&self, node: &str) -> Option<String> {
-        Some(match self {
-            Self::Configure { key, value } => {
-                format!("{node} {key}={}", value.as_deref().unwrap_or(""))
-            }
-            Self::Refill { .. } => format!("{node} refill"),
-            Self::Repair { tablets: true }
-            | Self::RepairTable { tablets: true, is_last: true, .. } => "repair of tablets".into(),
-            Self::Repair { tablets: false }
-            | Self::RepairTable { tablets: false, is_last: true, .. } => format!("{node} repair"),
-            Self::Replace { host, .. } => format!("{REPLACEMENT}{host}"),
-            Self::Write { .. }
-            | Self::RepairTable { .. }
-            | Self::RemoveHost { .. }
-            | Self::RestartPod { .. }
-            | Self::AddNode { .. }
-            | Self::Exclude { .. }
-            | Self::RemoveExcluded { .. } => return None,
-        })
     }
 }
 

@@ -158,7 +158,9 @@ impl MaintenanceTask {
             Self::MovePeer { former, present } => {
                 write!(f, "tell {node} that its peer {former} has the address {present} now")
             }
-            Self::Prepare(it) if it.is_of_recovery() => write!(f, "take a snapshot on {node}"),
+            Self::Prepare(it) if it.tag.starts_with("before-") => {
+                write!(f, "take a snapshot on {node}")
+            }
             Self::Prepare(it) if it.settings.is_empty() => write!(f, "prepare {node}"),
             Self::Prepare(it) => {
                 let keys: Vec<_> = it.settings.keys().map(String::as_str).collect();

@@ -1,188 +1,233 @@
-//! The facts of a recovery that are stored as marks in [`DatabaseRecovery::done`], because that
-//! released type gains no field.
+//! The facts of a recovery that no node shows, and their stored form.
+//!
+//! A journal keeps each as one text in [`DatabaseRecovery::done`](super::DatabaseRecovery::done).
+//! Only this file knows those texts, and they never change.
 
-use super::{DatabaseRecovery, MaintenanceTask, Preparation};
-use crate::model::{act::Failure, request::Target, text::shortened};
-use std::collections::{BTreeMap, BTreeSet};
-use uuid::Uuid;
+use super::DatabaseTask;
+use crate::model::observe::HostId;
+use std::fmt;
 
-const JUMP: &str = "release ";
-/// `snapshot TAG of NODE`. Release 0.4 wrote `snapshot of NODE`, and only before a jump.
-const SNAPSHOT: &str = "snapshot ";
-/// `dropped TAG KEYSPACE.TABLE`
-const DROPPED: &str = "dropped ";
-/// `truncated KEYSPACE.TABLE`
-const TRUNCATED: &str = "truncated ";
-const SCHEMA: &str = "saved schema";
-const NO_SCHEMA: &str = "unsaved schema";
-const READING: &str = "read keyspaces";
-const GAP: &str = "gap: ";
+/// A task that is done, or something that a recovery has seen.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Mark {
+    /// The key was set in the node's `scylla.yaml`. Without a value, it was removed.
+    Setting {
+        node: String,
+        key: String,
+        value: Option<String>,
+    },
+    /// The pod with this UID was deleted, so that its server gets a change of `recovery_leader`.
+    KeyRestart {
+        pod: String,
+        change: KeyChange,
+        uid: String,
+    },
+    /// The process that started in this second of Unix time has shown an interrupted join.
+    InterruptedJoin {
+        host: HostId,
+        started: i64,
+    },
+    /// The replacement of this host was begun.
+    Replacement(HostId),
+    /// The new node of this host may have started without `replace_node_first_boot`.
+    RevertedKey(HostId),
+    Refill {
+        node: String,
+    },
+    TabletRepair,
+    VnodeRepair {
+        node: String,
+    },
+    /// Release 0.4 stored no tag, and took a snapshot only before a jump.
+    Snapshot {
+        tag: Option<String>,
+        node: String,
+    },
+    /// Only the snapshot with this tag has some rows of the table.
+    Dropped {
+        tag: String,
+        table: String,
+    },
+    /// A `TRUNCATE` empties the table, so no snapshot may fill it again.
+    Truncated {
+        table: String,
+    },
+    SavedSchema,
+    /// The server has refused to describe the schema.
+    UnsavedSchema,
+    ReadKeyspaces,
+    /// A sentence for people on why the cluster is not whole at the end.
+    Gap(String),
+    /// A text of another release. It is stored again as it is.
+    Unknown(String),
+}
 
-/// Begins the tag of the snapshots of a recovery.
-const TAG: &str = "before-";
-const GAP_CHARS_MAX: usize = 500;
-/// Together about 200 kB, of the 1,500 that an object may have.
-const MARKS_MAX: usize = 2_500;
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum KeyChange {
+    NameLeader,
+    ClearLeader,
+}
 
-impl Preparation {
-    pub(crate) fn is_of_recovery(&self) -> bool {
-        self.tag.starts_with(TAG)
+const REVERTED_KEY: &str = "revert of replace_node_first_boot=";
+
+impl Mark {
+    pub fn setting(node: &str, key: &str, value: Option<&str>) -> Self {
+        let value = value.filter(|value| !value.is_empty()).map(str::to_owned);
+        Self::Setting { node: node.into(), key: key.into(), value }
+    }
+
+    pub fn repair(node: &str, of_tablets: bool) -> Self {
+        if of_tablets { Self::TabletRepair } else { Self::VnodeRepair { node: node.into() } }
+    }
+
+    /// Returns the mark that says that this task is done. `None` if the node's answers show that.
+    pub fn of_task(node: &str, task: &DatabaseTask) -> Option<Self> {
+        match task {
+            DatabaseTask::Configure { key, value } => {
+                Some(Self::setting(node, key, value.as_deref()))
+            }
+            DatabaseTask::Refill { .. } => Some(Self::Refill { node: node.into() }),
+            DatabaseTask::Repair { tablets }
+            | DatabaseTask::RepairTable { tablets, is_last: true, .. } => {
+                Some(Self::repair(node, *tablets))
+            }
+            DatabaseTask::Replace { host, .. } => Some(Self::Replacement(*host)),
+            DatabaseTask::Write { .. }
+            | DatabaseTask::RepairTable { .. }
+            | DatabaseTask::RemoveHost { .. }
+            | DatabaseTask::RestartPod { .. }
+            | DatabaseTask::AddNode { .. }
+            | DatabaseTask::Exclude { .. }
+            | DatabaseTask::RemoveExcluded { .. } => None,
+        }
+    }
+
+    /// Reads the stored form. The result always displays as `stored` again.
+    pub(super) fn read(stored: &str) -> Self {
+        match Self::parse(stored) {
+            Some(mark) if mark.to_string() == stored => mark,
+            _ => Self::Unknown(stored.into()),
+        }
+    }
+
+    fn parse(stored: &str) -> Option<Self> {
+        if let Some(text) = stored.strip_prefix("gap: ") {
+            return Some(Self::Gap(text.into()));
+        }
+        if let Some(host) = stored.strip_prefix(REVERTED_KEY) {
+            return host.parse().ok().map(Self::RevertedKey);
+        }
+
+        // A node may have any name, so the forms that begin with one come first.
+        let words: Vec<_> = stored.split(' ').collect();
+        Some(match words[..] {
+            [node, "refill"] => Self::Refill { node: node.into() },
+            [node, "repair"] => Self::VnodeRepair { node: node.into() },
+            [node, setting] if let Some((key, value)) = setting.split_once('=') => {
+                Self::setting(node, key, Some(value))
+            }
+            [pod, step @ ("NameLeader" | "ClearLeader"), ..] => {
+                let change = if step == "NameLeader" {
+                    KeyChange::NameLeader
+                } else {
+                    KeyChange::ClearLeader
+                };
+                Self::KeyRestart { pod: pod.into(), change, uid: words[2..].join(" ") }
+            }
+            ["interrupted", host, started] => {
+                Self::InterruptedJoin { host: host.parse().ok()?, started: started.parse().ok()? }
+            }
+            ["replacement", "of", host] => Self::Replacement(host.parse().ok()?),
+            ["repair", "of", "tablets"] => Self::TabletRepair,
+            ["snapshot", "of", node] => Self::Snapshot { tag: None, node: node.into() },
+            ["snapshot", tag, "of", node] => {
+                Self::Snapshot { tag: Some(tag.into()), node: node.into() }
+            }
+            ["dropped", tag, ..] => Self::Dropped { tag: tag.into(), table: words[2..].join(" ") },
+            ["truncated", ..] => Self::Truncated { table: words[1..].join(" ") },
+            ["saved", "schema"] => Self::SavedSchema,
+            ["unsaved", "schema"] => Self::UnsavedSchema,
+            ["read", "keyspaces"] => Self::ReadKeyspaces,
+            _ => return None,
+        })
     }
 }
 
-impl MaintenanceTask {
-    /// Whether only a recovery has this task.
-    pub(crate) fn is_of_recovery(&self) -> bool {
+/// Writes the stored form.
+impl fmt::Display for Mark {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Prepare(work) => work.is_of_recovery(),
-            other => matches!(other, Self::ReadKeyspaces | Self::MovePeer { .. }),
+            Self::Setting { node, key, value } => {
+                write!(f, "{node} {key}={}", value.as_deref().unwrap_or(""))
+            }
+            Self::KeyRestart { pod, change, uid } => write!(f, "{pod} {change:?} {uid}"),
+            Self::InterruptedJoin { host, started } => write!(f, "interrupted {host} {started}"),
+            Self::Replacement(host) => write!(f, "replacement of {host}"),
+            Self::RevertedKey(host) => write!(f, "{REVERTED_KEY}{host}"),
+            Self::Refill { node } => write!(f, "{node} refill"),
+            Self::TabletRepair => f.write_str("repair of tablets"),
+            Self::VnodeRepair { node } => write!(f, "{node} repair"),
+            Self::Snapshot { tag: None, node } => write!(f, "snapshot of {node}"),
+            Self::Snapshot { tag: Some(tag), node } => write!(f, "snapshot {tag} of {node}"),
+            Self::Dropped { tag, table } => write!(f, "dropped {tag} {table}"),
+            Self::Truncated { table } => write!(f, "truncated {table}"),
+            Self::SavedSchema => f.write_str("saved schema"),
+            Self::UnsavedSchema => f.write_str("unsaved schema"),
+            Self::ReadKeyspaces => f.write_str("read keyspaces"),
+            Self::Gap(text) => write!(f, "gap: {text}"),
+            Self::Unknown(text) => f.write_str(text),
         }
     }
 }
 
-impl DatabaseRecovery {
-    /// Returns the release with which the survivors rejoin, unless each keeps its own.
-    pub(crate) fn jump(&self) -> Option<Target> {
-        self.done.iter().find_map(|mark| mark.strip_prefix(JUMP)?.parse().ok())
-    }
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
 
-    pub(crate) fn jump_mark(target: Target) -> String {
-        format!("{JUMP}{target}")
-    }
-
-    /// Returns the tag of the snapshots before the recovery of this group. A server knows it with
-    /// the prefix `group0-`.
-    pub(crate) fn snapshot_tag(former_group: Uuid) -> String {
-        format!("{TAG}recovery-{:08x}", former_group.as_fields().0)
-    }
-
-    /// Returns the nodes that have each snapshot, by its tag. The loss of a new group 0 adds a tag.
-    pub(crate) fn snapshots(&self) -> BTreeMap<String, Vec<&str>> {
-        let mut all = BTreeMap::<_, Vec<_>>::new();
-
-        for mark in self.done.iter().filter_map(|mark| mark.strip_prefix(SNAPSHOT)) {
-            let of_former_release =
-                || Some((format!("{TAG}{}", self.jump()?), mark.strip_prefix("of ")?));
-            let tagged = mark.split_once(" of ").map(|(tag, node)| (tag.to_owned(), node));
-
-            if let Some((tag, node)) = of_former_release().or(tagged) {
-                all.entry(tag).or_default().push(node);
-            }
-        }
-
-        all
-    }
-
-    pub(crate) fn has_snapshot(&self, node: &str) -> bool {
-        let tag = Self::snapshot_tag(self.group.0);
-        self.done.contains(&format!("{SNAPSHOT}{tag} of {node}"))
-            || self.done.contains(&format!("{SNAPSHOT}of {node}"))
-    }
-
-    /// Returns the marks about snapshots that a changed plan keeps. A new jump takes the snapshots
-    /// again, because that step also fetches its packages.
-    pub(crate) fn lasting_marks(&self, jump: Option<Target>) -> BTreeSet<String> {
-        let takes_again = jump.is_some() && jump != self.jump() && !self.is_irreversible;
-
-        let is_kept = |mark: &&String| {
-            (mark.starts_with(SNAPSHOT) && !takes_again)
-                || mark.starts_with(DROPPED)
-                || mark.starts_with(TRUNCATED)
-        };
-        self.done.iter().filter(is_kept).cloned().collect()
-    }
-
-    /// Records that the survivors lose rows of this table, which they had at their snapshot.
-    pub(crate) fn note_dropped(&mut self, table: &str) {
-        if self.done.len() < MARKS_MAX {
-            self.done.insert(format!("{DROPPED}{} {table}", Self::snapshot_tag(self.group.0)));
-        } else {
-            self.note_gap("Further tables have lost rows that a survivor had. Compare all tables.");
-        }
-    }
-
-    /// Records that a `TRUNCATE` empties this table, so that no snapshot may fill it again.
-    pub(crate) fn note_truncated(&mut self, table: &str) {
-        self.done.insert(format!("{TRUNCATED}{table}"));
-    }
-
-    pub(crate) fn truncated_tables(&self) -> impl Iterator<Item = &str> {
-        self.done.iter().filter_map(|mark| mark.strip_prefix(TRUNCATED))
-    }
-
-    /// Returns the tables with rows that only a snapshot has, by its tag.
-    pub(crate) fn dropped_tables(&self) -> BTreeMap<&str, Vec<&str>> {
-        let mut all = BTreeMap::<_, Vec<_>>::new();
-
-        let marks = self.done.iter().filter_map(|mark| mark.strip_prefix(DROPPED)?.split_once(' '));
-        for (tag, table) in marks {
-            if !self.done.contains(&format!("{TRUNCATED}{table}")) {
-                all.entry(tag).or_default().push(table);
-            }
-        }
-
-        all
-    }
-
-    pub(crate) fn has_saved_schema(&self) -> bool {
-        self.done.contains(SCHEMA)
-    }
-
-    pub(crate) fn has_tried_schema(&self) -> bool {
-        self.has_saved_schema() || self.done.contains(NO_SCHEMA)
-    }
-
-    pub(crate) fn has_read_keyspaces(&self) -> bool {
-        self.done.contains(READING)
-    }
-
-    /// Records why the cluster is not whole at the end, as a sentence for people.
-    pub(crate) fn note_gap(&mut self, text: &str) {
-        self.done.insert(format!("{GAP}{}", shortened(text, GAP_CHARS_MAX)));
-    }
-
-    pub(crate) fn gaps(&self) -> impl Iterator<Item = &str> {
-        self.done.iter().filter_map(|mark| mark.strip_prefix(GAP))
-    }
-
-    pub(crate) fn is_incomplete(&self) -> bool {
-        let has_failed_repair =
-            self.completion.as_ref().is_some_and(|it| it.repair_error.is_some());
-        has_failed_repair || self.gaps().next().is_some() || !self.dropped_tables().is_empty()
-    }
-
-    /// Records the outcome of a task. Returns `false` if it is no task of a recovery.
-    pub(super) fn settle(
-        &mut self,
-        node: &str,
-        task: &MaintenanceTask,
-        outcome: &Result<(), Failure>,
-    ) -> bool {
-        let mark = match task {
-            MaintenanceTask::Prepare(work) if work.is_of_recovery() => {
-                format!("{SNAPSHOT}{} of {node}", work.tag)
-            }
-            MaintenanceTask::SaveSchema { .. } => SCHEMA.into(),
-            MaintenanceTask::ReadKeyspaces => READING.into(),
-            MaintenanceTask::MovePeer { .. } => return true,
-            _ => return false,
+    #[test]
+    fn each_released_text_has_its_mark() {
+        let id = "7393c766-360d-4d45-9554-c2800cdaba8e";
+        let host = id.parse().unwrap();
+        let restart = Mark::KeyRestart {
+            pod: "db-0".into(),
+            change: KeyChange::ClearLeader,
+            uid: "u".into(),
         };
 
-        match (task, outcome) {
-            (_, Ok(())) => drop(self.done.insert(mark)),
-            (MaintenanceTask::ReadKeyspaces, Err(Failure::Refused(why))) => {
-                self.done.insert(mark);
-                self.note_gap(why);
-            }
-            // Only a jump may leave no server that can describe the schema later.
-            (MaintenanceTask::SaveSchema { .. }, Err(Failure::Refused(_)))
-                if self.jump().is_none() =>
-            {
-                self.done.insert(NO_SCHEMA.into());
-            }
-            _ => {}
+        for (stored, mark) in [
+            (
+                "10.0.0.1 recovery_leader=a".into(),
+                Mark::setting("10.0.0.1", "recovery_leader", Some("a")),
+            ),
+            ("db-0 recovery_leader=".into(), Mark::setting("db-0", "recovery_leader", None)),
+            ("db-0 ClearLeader u".into(), restart),
+            (format!("interrupted {id} 17"), Mark::InterruptedJoin { host, started: 17 }),
+            (format!("replacement of {id}"), Mark::Replacement(host)),
+            (format!("revert of replace_node_first_boot={id}"), Mark::RevertedKey(host)),
+            ("dropped refill".into(), Mark::Refill { node: "dropped".into() }),
+            ("repair of tablets".into(), Mark::TabletRepair),
+            ("truncated repair".into(), Mark::repair("truncated", false)),
+            ("snapshot of db-0".into(), Mark::Snapshot { tag: None, node: "db-0".into() }),
+            (
+                "snapshot t of db-0".into(),
+                Mark::Snapshot { tag: Some("t".into()), node: "db-0".into() },
+            ),
+            ("dropped t a.b".into(), Mark::Dropped { tag: "t".into(), table: "a.b".into() }),
+            ("truncated a.b".into(), Mark::Truncated { table: "a.b".into() }),
+            ("saved schema".into(), Mark::SavedSchema),
+            ("unsaved schema".into(), Mark::UnsavedSchema),
+            ("read keyspaces".into(), Mark::ReadKeyspaces),
+            ("gap: repair".into(), Mark::Gap("repair".into())),
+        ] {
+            assert_eq!(Mark::read(&stored), mark);
         }
+    }
 
-        true
+    proptest! {
+        #[test]
+        fn any_text_is_stored_again_as_it_was(stored in "(snapshot|dropped|truncated|of|NameLeader|repair|gap:|[a= ]| ){0,6}") {
+            prop_assert_eq!(Mark::read(&stored).to_string(), stored);
+        }
     }
 }

@@ -15,6 +15,7 @@ mod job;
 mod maintenance;
 mod marks;
 mod recovery;
+mod recovery_state;
 mod roll;
 mod rollout;
 mod run_state;
@@ -32,10 +33,14 @@ pub use group0_types::{RecoveryPlan, RecoveryStep};
 pub use hosts::{Loss, LossEvidence, UnresponsiveHost};
 pub(crate) use job::{Former, Job};
 pub use maintenance::{Install, Logins, Maintenance, MaintenanceTask, Preparation};
+pub(crate) use marks::{KeyChange, Mark};
 pub(crate) use recovery::for_each_step;
 pub use recovery::{
     Donor, MAX_PLAN_BYTES, Recovery, ReplanEvent, ReplanReason, Step, approval_hash, frozen_plan,
     plan_hash,
+};
+pub(crate) use recovery_state::{
+    Milestone, RecoveryOutcome, RecoveryPhase, RecoveryState, snapshot_tag,
 };
 pub use roll::Roll;
 pub(crate) use roll::{Turn, TurnStage};

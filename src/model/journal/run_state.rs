@@ -303,9 +303,11 @@ impl Journal {
         task: &MaintenanceTask,
         outcome: &Result<(), crate::model::act::Failure>,
     ) {
-        if let Some(recovery) = self.database_recovery.as_mut().filter(|it| it.ended_at.is_none())
-            && recovery.settle(&node.name, task, outcome)
+        if let Some(mut recovery) = self.active_recovery_state()
+            && recovery.owns(task)
         {
+            recovery.settle(&node.name, task, outcome);
+            self.store_recovery(recovery);
             return;
         }
 

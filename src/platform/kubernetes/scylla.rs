@@ -273,19 +273,22 @@ impl Nodes {
         action: &Action,
         work: Preparation,
         run_id: String,
+        is_of_recovery: bool,
     ) -> Result<(), Failure> {
         let access = self.access.clone().map_err(Failure::Refused)?;
         let route = self.followed.get(node).map_err(Failure::Refused)?.way.route.clone();
 
         let requests = async move {
-            let accept = |risk: Risk| {
-                if work.is_of_recovery() {
-                    "set spec.recovery.skipSnapshot".into()
-                } else {
-                    format!("add {}@{run_id} to spec.rollout.accept", risk.name())
-                }
+            let accept =
+                |risk: Risk| format!("add {}@{run_id} to spec.rollout.accept", risk.name());
+            let consent = match (is_of_recovery, &work.release) {
+                (false, _) => Some(accept(Risk::NoSnapshot)),
+                (true, None) => Some("set spec.recovery.skipSnapshot".into()),
+                // A jump has no way without its snapshots.
+                (true, Some(_)) => None,
             };
-            access.take_snapshot(&route, &work, accept).await?;
+
+            access.take_snapshot(&route, &work, consent).await?;
             access.await_hints(&route, &work, accept).await
         };
         self.job.follow(action, requests).await

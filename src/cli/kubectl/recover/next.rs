@@ -53,7 +53,7 @@ pub(super) fn of(object: &Group0Upgrade, named: &[String], adds_nodes: bool) -> 
     let seen = object
         .status
         .as_ref()
-        .filter(|it| Some(it.observed_generation) >= object.metadata.generation);
+        .filter(|status| Some(status.observed_generation) >= object.metadata.generation);
     let Some(status) = seen else { return Next::Unseen };
     if object.spec.paused || status.phase == Phase::Failed {
         return Next::Refused(if object.spec.paused {
@@ -62,29 +62,32 @@ pub(super) fn of(object: &Group0Upgrade, named: &[String], adds_nodes: bool) -> 
             status.message.clone()
         });
     }
+
     let recovery = status.recovery.clone().unwrap_or_default();
     let is_active =
-        status.journal.as_ref().is_some_and(|it| it.active_database_recovery().is_some());
+        status.journal.as_ref().is_some_and(|journal| journal.active_database_recovery().is_some());
     if !is_active && !lacks_quorum(status) && recovery.plan_hash.is_empty() {
         return match status
             .conditions
             .iter()
-            .any(|it| it.type_ == "QuorumHealthy" && it.status == "True")
+            .any(|condition| condition.type_ == "QuorumHealthy" && condition.status == "True")
         {
             true if recovery.step == StepKind::Done.name() => Next::Done,
             true => Next::NotNeeded,
             false => Next::Refused(status.message.clone()),
         };
     }
+
     if let Some(next) = declaration(object, status, named, is_active) {
         return next;
     }
     if adds_nodes && !is_active && !object.spec.recovery.add_nodes {
         return Next::AddNodes;
     }
+
     match (recovery.due.first(), Kind::of(&status.blocked_by)) {
         (_, Some(Kind::RecoveryStepFailed)) => Next::Failed,
-        (Some(it), _) if is_active && it.kind.is_run_by_plugin() => Next::Restart(it.clone()),
+        (Some(due), _) if is_active && due.kind.is_run_by_plugin() => Next::Restart(due.clone()),
         (Some(_), Some(Kind::AwaitingApproval | Kind::RecoveryNeedsCommand)) => {
             Next::Leave(recovery.due)
         }
@@ -111,28 +114,33 @@ fn declaration(
     named: &[String],
     is_active: bool,
 ) -> Option<Next> {
-    let down = || status.silent.iter().filter(|it| it.since.is_some());
+    let down = || status.silent.iter().filter(|host| host.since.is_some());
     let means = |name: &String, host: &UnresponsiveHostStatus| {
         host.host_id.eq_ignore_ascii_case(name) || (!is_active && host.pod_name == *name)
     };
-    if let Some(name) = named.iter().find(|name| !is_active && !down().any(|it| means(name, it))) {
-        let hosts: Vec<_> = down().map(|it| format!("{} {}", it.pod_name, it.host_id)).collect();
+    if let Some(name) =
+        named.iter().find(|name| !is_active && !down().any(|host| means(name, host)))
+    {
+        let hosts: Vec<_> =
+            down().map(|host| format!("{} {}", host.pod_name, host.host_id)).collect();
         return Some(Next::Refused(format!(
             "--lost {name}: the survivors see no such node down. They see these down: {}",
             hosts.join(", ")
         )));
     }
+
     let spec = &object.spec.recovery;
     let is_lost = |host: &&UnresponsiveHostStatus| {
         (named.is_empty() && !is_active) || named.iter().any(|name| means(name, host))
     };
     let new = down()
         .filter(is_lost)
-        .filter(|host| spec.confirm_dead.iter().all(|it| it.host_id != host.host_id));
-    let new = new.map(|it| ConfirmedDead {
-        host_id: it.host_id.clone(),
+        .filter(|host| spec.confirm_dead.iter().all(|dead| dead.host_id != host.host_id));
+    let new = new.map(|host| ConfirmedDead {
+        host_id: host.host_id.clone(),
         reason: "kubectl group0 recover".into(),
     });
+
     let all: Vec<_> = spec.confirm_dead.iter().cloned().chain(new).collect();
     if all.len() > spec.confirm_dead.len()
         || (!is_active && (object.spec.only_watches() || !spec.carry_out))
@@ -141,6 +149,7 @@ fn declaration(
         let recovery = json!({"despiteDryRun": true, "carryOut": true, "confirmDead": all, "approvedPlanHash": null});
         return Some(Next::Declare(json!({"recovery": recovery})));
     }
+
     object.spec.only_watches().then(|| Next::Declare(json!({"recovery": {"despiteDryRun": true}})))
 }
 

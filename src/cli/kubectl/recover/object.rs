@@ -42,10 +42,9 @@ pub(super) async fn find(
         let sets = sets.list(&ListParams::default()).await.map_err(failed)?.items;
         let (name, (container, racks)) = choose(&sets, arguments, &cluster.namespace)?;
         let all = cluster.upgrades().list(&ListParams::default()).await.map_err(failed)?;
-        let Some(object) = all
-            .into_iter()
-            .find(|it| it.spec.cluster_ref.stateful_sets.iter().any(|it| racks.contains(it)))
-        else {
+        let Some(object) = all.into_iter().find(|object| {
+            object.spec.cluster_ref.stateful_sets.iter().any(|set| racks.contains(set))
+        }) else {
             reference["dialect"] = json!(Dialect::ScyllaDb);
             (reference["container"], reference["statefulSets"]) = (json!(container), json!(racks));
             let spec = serde_json::from_value(json!({"clusterRef": reference}))
@@ -61,12 +60,14 @@ pub(super) async fn find(
         };
         object
     };
+
     if object.spec.cluster_ref.dialect != Dialect::ScyllaDb {
         return Err(Error::mistake(format!(
             "{} is no ScyllaDB cluster. `kubectl group0 status` leads through its recovery",
             object.name_any()
         )));
     }
+
     Ok((
         write::patch(cluster, &object, None, &json!({"clusterRef": reference}))
             .await
@@ -81,9 +82,10 @@ pub(super) async fn attend(
     object: &Group0Upgrade,
 ) -> Result<Group0Upgrade, Error> {
     let (object, now) = (cluster.reread(object).await?, Timestamp::now());
-    let until = object.annotations().get(ATTENDED_UNTIL).and_then(|it| it.parse().ok());
+    let until = object.annotations().get(ATTENDED_UNTIL).and_then(|text| text.parse().ok());
+
     // A write during an action would keep the operator from storing its outcome.
-    let is_idle = object.status.as_ref().is_some_and(|it| it.intents.is_empty());
+    let is_idle = object.status.as_ref().is_some_and(|status| status.intents.is_empty());
     if is_idle && until < Some(now + ATTENDED_FOR / 2) {
         let mark = json!({"metadata": {"resourceVersion": object.resource_version(), "annotations": {ATTENDED_UNTIL: now + ATTENDED_FOR}}});
         let parameters =
@@ -91,6 +93,7 @@ pub(super) async fn attend(
         // The mark only words the status, and the next call tries again.
         drop(cluster.upgrades().patch(&object.name_any(), &parameters, &Patch::Merge(mark)).await);
     }
+
     Ok(object)
 }
 
@@ -100,14 +103,17 @@ fn access(arguments: &RecoverArguments) -> Value {
     if let Some(name) = &arguments.tls_secret {
         reference["tlsSecretRef"] = json!(name);
     }
+
     let fields = [
         ("credentialsSecretRef", json!(arguments.credentials_secret)),
         ("caConfigMapRef", json!(arguments.ca_config_map)),
         ("cqlPort", json!(arguments.cql_port)),
     ];
-    for (field, value) in fields.into_iter().filter(|it| !it.1.is_null()) {
+
+    for (field, value) in fields.into_iter().filter(|(_, value)| !value.is_null()) {
         reference["scylla"][field] = value;
     }
+
     reference
 }
 

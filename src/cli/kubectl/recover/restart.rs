@@ -37,22 +37,26 @@ pub(super) async fn is_forbidden(cluster: &Cluster) -> bool {
         verb: Some("get".into()),
         ..ResourceAttributes::default()
     });
+
     let answer = Api::all(cluster.client.clone()).create(&PostParams::default(), &review).await;
-    answer.is_ok_and(|it| it.status.is_some_and(|it| !it.allowed))
+    answer.is_ok_and(|review| review.status.is_some_and(|status| !status.allowed))
 }
 
 /// Returns the id of the server's container while it runs.
 fn running<'a>(pod: &'a Pod, reference: &ClusterRef) -> Option<&'a String> {
     let server = container_of(pod, reference);
     let mut all = pod.status.as_ref()?.container_statuses.iter().flatten();
-    all.find(|it| it.name == server && it.state.as_ref().is_some_and(|it| it.running.is_some()))?
-        .container_id
-        .as_ref()
+    all.find(|container| {
+        container.name == server
+            && container.state.as_ref().is_some_and(|state| state.running.is_some())
+    })?
+    .container_id
+    .as_ref()
 }
 
 /// Takes the label of its cluster from the pod of a job.
 async fn hide(pods: &Api<Pod>, name: &str) -> Result<(), kube::Error> {
-    if pods.get_opt(name).await?.is_some_and(|it| it.labels().contains_key("job-name")) {
+    if pods.get_opt(name).await?.is_some_and(|pod| pod.labels().contains_key("job-name")) {
         let patch =
             Patch::Merge(serde_json::json!({"metadata": {"labels": {CLUSTER_LABEL: null}}}));
         pods.patch(name, &PatchParams::default(), &patch).await?;
@@ -72,21 +76,23 @@ pub(super) async fn run(
     if due.kind == DueKind::HideJob {
         return hide(&pods, name).await.map_err(failed);
     }
+
     let Some(pod) =
-        pods.get_opt(name).await.map_err(failed)?.filter(|it| running(it, reference).is_some())
+        pods.get_opt(name).await.map_err(failed)?.filter(|pod| running(pod, reference).is_some())
     else {
         return Ok(());
     };
     if !pod
         .owner_references()
         .iter()
-        .any(|it| object.spec.cluster_ref.stateful_sets.contains(&it.name))
+        .any(|owner| object.spec.cluster_ref.stateful_sets.contains(&owner.name))
     {
         return Err(Error::failure(format!(
             "{name} is not restarted, because it is no pod of this cluster. Check who \
              writes the status"
         )));
     }
+
     let script =
         restart_script(Some(due.kind == DueKind::RestartWithLeader), "nodetool drain >/dev/null");
     let restart = async {
@@ -102,9 +108,10 @@ pub(super) async fn run(
             == running(&pod, reference)
         {
             // The script would wait for a key that nobody puts back.
-            let status = super::object::attend(cluster, object).await.ok().and_then(|it| it.status);
-            if status.is_some_and(|it| {
-                BlockerKind::of(&it.blocked_by) == Some(BlockerKind::ChangeReverted)
+            let status =
+                super::object::attend(cluster, object).await.ok().and_then(|object| object.status);
+            if status.is_some_and(|status| {
+                BlockerKind::of(&status.blocked_by) == Some(BlockerKind::ChangeReverted)
             }) {
                 return Ok(());
             }
@@ -113,6 +120,7 @@ pub(super) async fn run(
         sleep(NOTICED_WITHIN).await;
         Ok(())
     };
+
     let late = |_| {
         Error::failure(format!(
             "the container in {name} has not ended within 20 minutes. Read its log, check \

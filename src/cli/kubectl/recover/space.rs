@@ -2,43 +2,49 @@
 
 use crate::{
     cli::{
-        check::{args::Lost, recovery::situation},
+        check::args::Lost,
         connection::source::Purpose,
         kubectl::{check::source, place::Cluster},
-        recover::space::{of_removals, unchecked},
+        recover::{
+            situation,
+            space::{of_removals, unchecked},
+        },
     },
-    dialect::scylla::recovery,
-    model::crd::Group0Upgrade,
+    model::{crd::Group0Upgrade, outline::Section},
 };
 
-/// Returns sentences for the plan, or the lines of a refusal. As on machines, unread disks refuse nothing.
+/// Returns sentences for the plan, or a refusal. As on machines, unread disks refuse nothing.
 pub(super) async fn check(
     cluster: &Cluster,
     object: &Group0Upgrade,
     accepts_little_space: bool,
-) -> Result<Vec<String>, Vec<String>> {
+) -> Result<Vec<String>, Section> {
     let read = async {
         let mut source = source(cluster, Some(object)).await?;
-        source.read(Purpose::Recovery).await.map(|all| (source, all))
+        source.read(Purpose::Recovery).await.map(|databases| (source, databases))
     };
-    let (source, mut all) = match Box::pin(read).await {
-        Ok(it) => it,
+    let (source, mut databases) = match Box::pin(read).await {
+        Ok(read) => read,
         Err(why) => return Ok(unchecked(&why.to_string())),
     };
-    let lost = Lost(object.spec.recovery.declared_dead().map(|it| it.0).collect());
+
+    let spec = &object.spec.recovery;
+    let lost = Lost(spec.declared_dead().map(|host| host.0).collect());
     let mut why = "no pod answers".to_owned();
-    for database in &mut all {
+
+    for database in &mut databases {
         // The operator has judged the pods, and knows more about them.
-        let input = recovery::RecoveryInput {
-            obstacles: Vec::new(),
-            ..situation(database, Some(&lost), false)
-        };
-        let wanted = object.spec.recovery.to_release.as_ref().and_then(|text| text.parse().ok());
-        match recovery::plan_with(&input, recovery::jump::target(&input, wanted), &database.survey)
-        {
+        let mut situation = situation::of(database, Some(&lost));
+        situation.obstacles.clear();
+        situation.wishes.release = spec.to_release.as_ref().and_then(|text| text.parse().ok());
+
+        match situation.plan() {
             Ok(plan) => return of_removals(&source, database, &plan, accepts_little_space).await,
-            Err(refusals) => why = refusals.into_iter().next().map_or(why, |it| it.message),
+            Err(objections) => {
+                why = objections.into_iter().next().map_or(why, |first| first.message);
+            }
         }
     }
+
     Ok(unchecked(&why))
 }

@@ -9,7 +9,7 @@ use crate::{
     model::{
         crd::Group0UpgradeSpec,
         journal::{
-            Action, DatabaseRecovery, DatabaseTask, Journal, LeaderPlan, MaintenanceTask, Write,
+            Action, DatabaseTask, Journal, LeaderPlan, MaintenanceTask, RecoveryState, Write,
         },
         observe::{NodeFacts as _, PodName},
     },
@@ -23,7 +23,7 @@ fn starts_with_key(observed: &Observation, led: &LeaderPlan, node: &PodName) -> 
 pub(super) fn has_snapshots(
     spec: &Group0UpgradeSpec,
     observed: &Observation,
-    recovery: &DatabaseRecovery,
+    recovery: &RecoveryState,
 ) -> bool {
     let is_covered = |(name, view): (&PodName, &NodeView)| {
         let stores_rows = view.node.known().is_some_and(|node| {
@@ -32,7 +32,7 @@ pub(super) fn has_snapshots(
         !stores_rows || recovery.has_snapshot(&name.name)
     };
 
-    (spec.recovery.skip_snapshot && recovery.jump().is_none())
+    (spec.recovery.skip_snapshot && recovery.jump.is_none())
         || observed.nodes.iter().all(is_covered)
 }
 
@@ -42,15 +42,15 @@ pub(super) fn permits_maintenance(
     journal: &Journal,
     action: &Action,
 ) -> bool {
-    let recovery = journal.active_database_recovery();
+    let recovery = journal.active_recovery_state();
     let (Some(recovery), Action::Maintain { task, .. }) = (recovery, action) else { return false };
 
     match task {
         MaintenanceTask::Prepare(work) => {
-            work.is_of_recovery() && work.settings.is_empty() && work.command.is_none()
+            recovery.owns(task) && work.settings.is_empty() && work.command.is_none()
         }
         MaintenanceTask::SaveSchema { .. } => true,
-        MaintenanceTask::MovePeer { present, .. } if recovery.jump().is_some() => {
+        MaintenanceTask::MovePeer { present, .. } if recovery.jump.is_some() => {
             let leader = recovery.led.as_ref().map(|led| led.leader.0);
             let mut members = observed.answers().flat_map(|node| &node.facts.members);
             members.any(|member| member.host_id == leader && member.peer == *present)
@@ -62,7 +62,7 @@ pub(super) fn permits_maintenance(
 /// Whether this task gives a silent survivor without a group id the start that was meant for it.
 pub(super) fn is_rescue(
     observed: &Observation,
-    recovery: &DatabaseRecovery,
+    recovery: &RecoveryState,
     node: &PodName,
     task: &DatabaseTask,
 ) -> bool {
@@ -82,7 +82,7 @@ pub(super) fn is_rescue(
 pub(super) fn is_harmless(
     spec: &Group0UpgradeSpec,
     observed: &Observation,
-    (recovery, led): (&DatabaseRecovery, &LeaderPlan),
+    (recovery, led): (&RecoveryState, &LeaderPlan),
     node: &PodName,
     task: &DatabaseTask,
 ) -> bool {
@@ -103,7 +103,7 @@ pub(super) fn is_harmless(
             leader.facts.excluded.contains(&host.0) || !leader.facts.has(Behavior::ExcludeNode);
         fate.filter(|_| are_clear && is_barred)
     };
-    let jumps = own.zip(recovery.jump()).is_some_and(|(own, target)| {
+    let jumps = own.zip(recovery.jump).is_some_and(|(own, target)| {
         !own.facts.version.parse().is_ok_and(|release| target.is(release))
     });
     match (task, own) {

@@ -10,7 +10,7 @@ use crate::{
     },
     model::{
         crd::{Dialect, Group0UpgradeSpec, RecoveryMode},
-        journal::{Action, DatabaseRecovery, DatabaseTask, Write},
+        journal::{Action, DatabaseTask, RecoveryPhase, RecoveryState, Write},
         observe::{NodeFacts as _, Part, PodName},
         plan::Plan,
     },
@@ -36,12 +36,12 @@ pub(in crate::dialect::scylla) fn audit(
     if plan.actions.len() > 1 {
         return vec!["to begin several actions at once in a recovery".into()];
     }
-    let Some(recovery) = plan.journal.active_database_recovery() else {
+    let Some(recovery) = &plan.journal.active_recovery_state() else {
         return vec!["to recover the cluster without a recovery in the journal".into()];
     };
     let observed = &*without_strangers(observed, &plan.journal.own_hosts);
     let audit = Audit { spec, observed, recovery };
-    if recovery.completion.as_ref().is_some_and(|it| it.has_begun) {
+    if recovery.phase() == RecoveryPhase::Completing {
         let is_harmless =
             super::completion::is_harmless(spec, observed, &plan.journal, (node, task));
         let harm = (!is_harmless)
@@ -74,7 +74,7 @@ pub(in crate::dialect::scylla) fn audit(
 struct Audit<'a> {
     spec: &'a Group0UpgradeSpec,
     observed: &'a Observation,
-    recovery: &'a DatabaseRecovery,
+    recovery: &'a RecoveryState,
 }
 
 impl Audit<'_> {
@@ -103,7 +103,7 @@ impl Audit<'_> {
         let is_approved = self.spec.recovery.carry_out
             && self.spec.recovery.mode != RecoveryMode::Disabled
             && self.spec.recovery.approved_plan_hash.as_ref() == Some(&self.recovery.plan_hash);
-        (!is_approved && !self.recovery.is_irreversible)
+        (!is_approved && !self.recovery.is_irreversible())
             .then(|| "to recover the cluster without approval".into())
     }
 
@@ -221,7 +221,7 @@ impl Audit<'_> {
         };
         match task {
             DatabaseTask::Write { write: Write::OrderRecovery, .. } => {
-                let has_net = self.recovery.is_irreversible
+                let has_net = self.recovery.is_irreversible()
                     || super::leader::has_snapshots(self.spec, self.observed, self.recovery);
                 has_net
                     && (facts.group == Some(self.recovery.group.0) || self.never_had_group(facts))

@@ -45,25 +45,23 @@ fn named(request: &str, consent: &str, failure: Failure) -> Failure {
 }
 
 impl Access {
-    /// Takes the snapshot of a preparation, if it has one. `accept` words the consent to a risk.
+    /// Takes the snapshot of a preparation, if it has one. `consent` says how the user does without it,
+    /// if that is possible.
     pub(crate) async fn take_snapshot(
         &self,
         route: &Route,
         work: &Preparation,
-        accept: impl Fn(Risk) -> String,
+        consent: Option<String>,
     ) -> Result<(), Failure> {
         if !work.snapshot {
             return Ok(());
         }
 
         let outcome = self.snapshot(route, &work.tag, &work.keyspaces).await;
-        // A jump has no way without its snapshots.
-        if work.release.is_some() && work.is_of_recovery() {
-            return outcome;
-        }
+        let Some(consent) = consent else { return outcome };
 
-        let consent = format!("{} to go on without snapshots", accept(Risk::NoSnapshot));
-        outcome.map_err(|failure| named("the request for its snapshot", &consent, failure))
+        let way_on = format!("{consent} to go on without snapshots");
+        outcome.map_err(|failure| named("the request for its snapshot", &way_on, failure))
     }
 
     /// Whether the node lists a snapshot with this tag. It needs no REST API.

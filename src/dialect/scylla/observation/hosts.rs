@@ -6,7 +6,7 @@ use crate::{
         node::Observation,
     },
     model::{
-        journal::{DatabaseRecovery, Journal},
+        journal::{Journal, RecoveryState},
         observe::HostId,
     },
 };
@@ -38,7 +38,7 @@ pub(in crate::dialect::scylla) fn record(observed: &Observation, journal: &mut J
     }
     // A host that has left is not silent. Its pod has another one, which a person could take for it.
     let mut gone =
-        journal.database_recovery.as_ref().map(DatabaseRecovery::settled_hosts).unwrap_or_default();
+        journal.recovery_state().as_ref().map(RecoveryState::settled_hosts).unwrap_or_default();
     gone.extend(answers.iter().flat_map(|it| &it.removed).copied().map(HostId));
     // Release 0.2 took the nil id for a host.
     gone.insert(HostId(Uuid::nil()));

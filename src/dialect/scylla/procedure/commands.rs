@@ -73,6 +73,7 @@ impl Commands {
             has_tls: access.ca_config_map_ref.is_some() || cluster.tls_secret_ref.is_some(),
             ..CqlOptions::default()
         };
+
         let shell = Shell::Pod {
             namespace: namespace.into(),
             container: container.into(),
@@ -105,7 +106,7 @@ impl Commands {
 
     /// Returns the lines for a task of the journal that CQL cannot do, as its plan has them.
     pub fn task(&self, node: &str, task: &DatabaseTask) -> Vec<String> {
-        let ids = |hosts: &[HostId]| hosts.iter().map(|it| it.0).collect();
+        let ids = |hosts: &[HostId]| hosts.iter().map(|host| host.0).collect();
         let request = match task {
             DatabaseTask::RestartPod { .. } => Request::Restart,
             DatabaseTask::Configure { key, value: Some(value) } => {
@@ -128,6 +129,7 @@ impl Commands {
             }
             DatabaseTask::Write { .. } | DatabaseTask::AddNode { .. } => return Vec::new(),
         };
+
         self.of(&NodeRequest::new(node, request), false)
     }
 
@@ -174,6 +176,7 @@ impl Commands {
                 format!("{kubectl} delete pod -n {namespace} {pod} --grace-period=1")
             }
         };
+
         vec![line]
     }
 
@@ -185,6 +188,7 @@ impl Commands {
             || "scylla.yaml".into(),
             |name| format!("scylla.yaml in the ConfigMap {name} (create it if it is missing)"),
         );
+
         let is_managed = config_map.is_some();
         let label = |key: &str, change: &str| {
             let (kubectl, namespace, _) =
@@ -193,6 +197,7 @@ impl Commands {
                 (shell_word(&order.node), shell_word(&format!("{REPLACING_LABEL}{change}")));
             Some(format!("{kubectl} label -n {namespace} service/{service} --overwrite {change}"))
         };
+
         match (&order.request, &target.pod) {
             (Request::Cql(statements) | Request::Write { statements, .. }, _) => {
                 vec![cqlsh::command(&self.0.cql, &target, statements)]
@@ -240,9 +245,9 @@ impl Commands {
                 vec![label(key, "-").unwrap_or_else(|| format!("# remove from {file}: {key}"))]
             }
             (Request::Replace { host, ignore }, in_pod) => {
-                let ignore =
-                    pods::ignore_setting(ignore).map(|it| format!("# add to {file}: {it}"));
-                let claims = self.0.claims.get(&order.node).filter(|it| !it.is_empty());
+                let ignore = pods::ignore_setting(ignore)
+                    .map(|setting| format!("# add to {file}: {setting}"));
+                let claims = self.0.claims.get(&order.node).filter(|claims| !claims.is_empty());
                 if let Some(((kubectl, namespace, _), claims)) = in_pod.as_ref().zip(claims) {
                     let empty = pods::emptying(
                         kubectl,
@@ -277,9 +282,11 @@ impl Commands {
             let condition = format!("--for=condition=Ready={is_ready}");
             format!("{kubectl} wait -n {namespace} {condition} pod/{pod} --timeout=24h")
         };
+
         if !self.0.config_maps.contains_key(target.node) {
             return vec![format!("{kubectl} delete pod -n {namespace} {pod}"), wait(true)];
         }
+
         // scylla-operator's StatefulSet would not recreate a pod while an earlier one is lost.
         let stop = shell_word(&pods::restart_script(has_leader, &target.nodetool("drain")));
         vec![target.inside("", &format!("bash -c {stop}")), wait(false), wait(true)]

@@ -26,6 +26,7 @@ pub(super) fn command(options: &CqlOptions, target: &Target<'_>, statements: &[S
                  $!"
         );
     }
+
     let user = options.role.as_ref().map(|role| match role {
         Role::Named(name) | Role::InCqlshrc(name) => user_option(name),
         Role::InSecret(name) => {
@@ -33,10 +34,12 @@ pub(super) fn command(options: &CqlOptions, target: &Target<'_>, statements: &[S
             format!(" --username=\"$({read} -o jsonpath={{.data.username}} | base64 -d)\"")
         }
     });
+
     // Within the pod, the connection does not leave the network namespace.
     let (env, tls) = if options.has_tls { ("env SSL_VALIDATE=false ", " --ssl") } else { ("", "") };
     let terminal = if user.is_some() { " -it" } else { "" };
     let user = user.unwrap_or_default();
+
     // ScyllaDB's image binds CQL to the address of this name, and not to the loopback address.
     let cqlsh = r#"bash -c 'exec cqlsh "$HOSTNAME" "$@"' cqlsh"#;
     target.inside(terminal, &format!("{env}{cqlsh} {port}{user}{tls} -e {script}"))
@@ -49,10 +52,12 @@ fn here(options: &CqlOptions, host: &str, port: u16, script: &str) -> String {
     if let Some(Role::Named(name)) = role {
         line += &user_option(name);
     }
+
     line += if options.has_tls { " --ssl" } else { "" };
     if let Some(ca) = ca {
         line = format!("SSL_CERTFILE={} {line}", path_word(ca));
     }
+
     match (identity, cqlshrc) {
         // cqlsh takes a client's certificate only from a file of settings.
         (Some((cert, key)), _) => {
@@ -65,6 +70,7 @@ fn here(options: &CqlOptions, host: &str, port: u16, script: &str) -> String {
         (_, Some(path)) => drop(write!(line, " --cqlshrc {}", path_word(path))),
         _ => {}
     }
+
     format!("{line} -e {script}")
 }
 

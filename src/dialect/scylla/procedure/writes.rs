@@ -56,7 +56,8 @@ impl Write {
                 vec![format!("UPDATE system.scylla_local SET value = 'recovery' {STATE}{seen}")]
             }
             Self::ForgetGroup => {
-                let exists = |it: &(&str, &str)| it.0 != "topology" || !facts.is_raft_optional();
+                let exists =
+                    |(table, _): &(&str, &str)| *table != "topology" || !facts.is_raft_optional();
                 PARTITIONS
                     .into_iter()
                     .filter(exists)
@@ -93,11 +94,13 @@ impl Write {
             let has_joined = facts.group.is_some_and(|own| own != group);
             return (!has_joined).then(|| "the node is not in the new group 0".into());
         }
+
         if let Some(other) = facts.group.filter(|other| *other != group) {
             return Some(format!("the node's group 0 is {other}, but the plan is for {group}"));
         }
+
         let is_in_recovery_mode = is_in_recovery_mode(facts);
-        let is_stalled = facts.is_schema_moving() && facts.members.iter().any(|it| !it.up);
+        let is_stalled = facts.is_schema_moving() && facts.members.iter().any(|member| !member.up);
         let objection = match self {
             Self::OrderRecovery if facts.group.is_none() && !is_stalled => {
                 "the node has no group 0"
@@ -116,6 +119,7 @@ impl Write {
             }
             _ => return None,
         };
+
         Some(objection.into())
     }
 }

@@ -62,7 +62,7 @@ impl Ranges<'_> {
         let Some(activity) = &survey.activity else { return tables };
 
         let goes_forward =
-            survey.vitals.values().any(|it| it.transition.as_deref() == Some(FORWARD));
+            survey.vitals.values().any(|vitals| vitals.transition.as_deref() == Some(FORWARD));
         if activity.moves.is_empty() && activity.changes.is_empty() && !goes_forward {
             return tables;
         }
@@ -75,7 +75,7 @@ impl Ranges<'_> {
         for spread in self.spreads() {
             let keyspace = spread.keyspaces[0];
             let changes: Vec<_> =
-                activity.changes.iter().filter(|it| it.keyspace == keyspace).collect();
+                activity.changes.iter().filter(|change| change.keyspace == keyspace).collect();
             let own =
                 spread.tables.iter().find_map(|table| moves.get(&*format!("{keyspace}.{table}")));
             let transitions = Transitions::new(own.map_or(&[], Vec::as_slice), &spread.ranges);
@@ -153,7 +153,9 @@ impl Ranges<'_> {
 
             match change.places.get(place) {
                 Some(Replicas::Count(wanted)) => *count <= *wanted,
-                Some(Replicas::Racks(racks)) => rack.as_ref().is_some_and(|it| racks.contains(it)),
+                Some(Replicas::Racks(racks)) => {
+                    rack.as_ref().is_some_and(|rack| racks.contains(rack))
+                }
                 None => true,
             }
         });

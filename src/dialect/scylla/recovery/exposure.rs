@@ -25,17 +25,19 @@ pub(super) fn of(
     lost: &BTreeSet<Uuid>,
 ) -> Vec<TableLoss> {
     let all = placement
-        .spreads(members, |it| it == AUDIT || placement.is_of_users(it))
+        .spreads(members, |name| name == AUDIT || placement.is_of_users(name))
         .map(|spread| loss(&spread, members, lost));
     let mut all: Vec<_> = all.filter(|loss| !loss.ranges.is_empty()).collect();
+
     for loss in &mut all {
         let is_hit = |view: &&String| {
             loss.tables
                 .iter()
-                .any(|it| it == *view || it.strip_suffix(".*") == Some(keyspace_of(view)))
+                .any(|table| table == *view || table.strip_suffix(".*") == Some(keyspace_of(view)))
         };
         loss.views = placement.views.iter().filter(is_hit).cloned().collect();
     }
+
     all.sort_by_cached_key(|loss| (loss.ranges[0].exposure, loss.tables.clone()));
     all
 }
@@ -52,11 +54,15 @@ fn loss(
             *shares.entry(*exposure).or_default() += share;
         }
         let Some(&exposure) = exposures.first() else { continue };
-        match ranges.last_mut().filter(|it| (it.last, it.exposure) == (after, exposure)) {
+        match ranges
+            .last_mut()
+            .filter(|previous| (previous.last, previous.exposure) == (after, exposure))
+        {
             Some(previous) => previous.last = range.last,
             None => ranges.push(LostRange { after, last: range.last, exposure }),
         }
     }
+
     ranges.sort_by_key(|range| range.exposure);
     let tables = spread.keyspaces.iter().flat_map(|keyspace| {
         let names = if spread.tables.is_empty() { &["*"] } else { &spread.tables[..] };
@@ -68,7 +74,9 @@ fn loss(
         reason = "at most a billion"
     )]
     let billionths = |share: f64| (share * BILLION).round().clamp(1.0, BILLION) as u32;
-    let billionths = shares.into_iter().map(|(it, share)| (it, billionths(share))).collect();
+
+    let billionths =
+        shares.into_iter().map(|(exposure, share)| (exposure, billionths(share))).collect();
     TableLoss { tables: tables.collect(), billionths, ranges, views: Vec::new() }
 }
 
@@ -91,6 +99,7 @@ fn exposures(
     } else if all.up == all.voters {
         return vec![Exposure::Lost];
     }
+
     let is_local = replicas.iter().any(|own| gone(&|host| place(host) == place(own)).is_majority());
     let levels = [
         (Exposure::Quorum, all.is_majority()),
@@ -112,15 +121,20 @@ pub(super) fn merged(mut earlier: Vec<TableLoss>, now: Vec<TableLoss>) -> Vec<Ta
     let covers = |outer: &TableLoss, inner: &TableLoss| {
         outer.tables == inner.tables
             && !inner.ranges.is_empty()
-            && inner.ranges.iter().all(|range| outer.ranges.iter().any(|it| contains(it, range)))
+            && inner
+                .ranges
+                .iter()
+                .all(|range| outer.ranges.iter().any(|other| contains(other, range)))
     };
+
     for loss in now {
-        if !earlier.iter().any(|it| covers(it, &loss)) {
-            earlier.retain(|it| !covers(&loss, it));
+        if !earlier.iter().any(|former| covers(former, &loss)) {
+            earlier.retain(|former| !covers(&loss, former));
             earlier.push(loss);
         }
     }
-    earlier.sort_by_key(|it| it.billionths.keys().next().copied());
+
+    earlier.sort_by_key(|loss| loss.billionths.keys().next().copied());
     earlier
 }
 
@@ -136,20 +150,22 @@ pub(crate) fn bounded(loss: &[TableLoss]) -> Vec<TableLoss> {
         left -= ranges.len();
         TableLoss { ranges, ..loss.clone() }
     };
+
     let rest = loss
         .iter()
         .skip(KEPT_TABLES)
-        .filter(|it| it.billionths.contains_key(&Exposure::Lost))
+        .filter(|loss| loss.billionths.contains_key(&Exposure::Lost))
         .cloned();
     let rest = rest.reduce(|mut all, mut more| {
         all.tables.append(&mut more.tables);
         all.views.append(&mut more.views);
         all
     });
+
     loss.iter()
         .take(KEPT_TABLES)
         .map(keep)
-        .chain(rest.map(|it| TableLoss { ranges: Vec::new(), ..it }))
+        .chain(rest.map(|loss| TableLoss { ranges: Vec::new(), ..loss }))
         .collect()
 }
 
@@ -157,18 +173,22 @@ pub(crate) fn bounded(loss: &[TableLoss]) -> Vec<TableLoss> {
 pub(super) fn lines(all: &[TableLoss]) -> Vec<String> {
     let mut lines: Vec<_> = all.iter().take(TABLES_MAX).flat_map(line).collect();
     let (certain, possible): (Vec<_>, Vec<_>) =
-        all.iter().skip(TABLES_MAX).partition(|it| it.billionths.contains_key(&Exposure::Lost));
-    lines
-        .extend(named("Rows are also certainly lost in", certain.iter().flat_map(|it| &it.tables)));
+        all.iter().skip(TABLES_MAX).partition(|loss| loss.billionths.contains_key(&Exposure::Lost));
+    lines.extend(named(
+        "Rows are also certainly lost in",
+        certain.iter().flat_map(|loss| &loss.tables),
+    ));
+
     lines.extend(named(
         "Acknowledged writes may also be missing in",
-        possible.iter().flat_map(|it| &it.tables),
+        possible.iter().flat_map(|loss| &loss.tables),
     ));
     lines.push(
         "Outside of what is certainly lost, every write that was acknowledged at ALL is on a \
          survivor. Another write is missing only if it never reached a surviving replica."
             .into(),
     );
+
     lines
 }
 
@@ -177,11 +197,12 @@ fn in_lines<'a>(names: impl IntoIterator<Item = &'a String>) -> Vec<String> {
     const LIST_BYTES_MAX: usize = 240;
     let mut lines = Vec::<String>::new();
     for name in names {
-        match lines.last_mut().filter(|it| it.len() + name.len() < LIST_BYTES_MAX) {
+        match lines.last_mut().filter(|line| line.len() + name.len() < LIST_BYTES_MAX) {
             Some(line) => line.extend([", ", name]),
             None => lines.push(name.clone()),
         }
     }
+
     lines
 }
 
@@ -202,9 +223,11 @@ fn line(loss: &TableLoss) -> impl Iterator<Item = String> {
         (Exposure::LocalQuorum, "LOCAL_QUORUM"),
         (Exposure::One, "ONE"),
     ];
-    let doubts =
-        levels.iter().filter_map(|(it, name)| Some(format!("at {name} in {}", share(loss, *it)?)));
+    let doubts = levels
+        .iter()
+        .filter_map(|(exposure, name)| Some(format!("at {name} in {}", share(loss, *exposure)?)));
     let doubts = doubts.collect::<Vec<_>>().join(", ");
+
     let certain = share(loss, Exposure::Lost)
         .map(|share| format!("{share} of the tokens are certainly lost"));
     let doubts = (!doubts.is_empty())
@@ -216,15 +239,20 @@ fn line(loss: &TableLoss) -> impl Iterator<Item = String> {
 /// Names every table that must be restored, the first ones with their ranges, and every view to recreate.
 pub(crate) fn to_restore(all: &[TableLoss]) -> Vec<String> {
     fn tables(loss: &TableLoss) -> impl Iterator<Item = &String> {
-        loss.tables.iter().filter(|it| !loss.views.contains(it))
+        loss.tables.iter().filter(|table| !loss.views.contains(table))
     }
-    let lost = || all.iter().filter_map(|it| Some((it, share(it, Exposure::Lost)?)));
+    let lost = || all.iter().filter_map(|loss| Some((loss, share(loss, Exposure::Lost)?)));
     let mut lines = Vec::new();
+
     for (loss, share) in lost().take(TABLES_MAX) {
         let ranges = loss.ranges.iter().filter(|range| range.exposure == Exposure::Lost);
         let mut ranges: Vec<_> = ranges
-            .map(|it| {
-                format!("({}, {}]", if it.after == i64::MAX { i64::MIN } else { it.after }, it.last)
+            .map(|range| {
+                format!(
+                    "({}, {}]",
+                    if range.after == i64::MAX { i64::MIN } else { range.after },
+                    range.last
+                )
             })
             .collect();
         if ranges.len() > RANGES_MAX {
@@ -232,21 +260,24 @@ pub(crate) fn to_restore(all: &[TableLoss]) -> Vec<String> {
         }
         let effect = format!("{share} of the tokens come back empty: {}", ranges.join(" "));
         lines.extend(
-            in_lines(tables(loss)).iter().map(|it| format!("Restore {it} from a backup. {effect}")),
+            in_lines(tables(loss))
+                .iter()
+                .map(|tables| format!("Restore {tables} from a backup. {effect}")),
         );
     }
-    lines.extend(named("Also restore", lost().skip(TABLES_MAX).flat_map(|it| tables(it.0))));
+
+    lines.extend(named("Also restore", lost().skip(TABLES_MAX).flat_map(|(loss, _)| tables(loss))));
     lines.extend(named(
         "After the restore, drop and recreate the views and indexes",
-        lost().flat_map(|it| &it.0.views),
+        lost().flat_map(|(loss, _)| &loss.views),
     ));
     lines
 }
 
 /// Returns the loss in one sentence.
 pub(super) fn summary(all: &[TableLoss]) -> String {
-    let lost = all.iter().filter(|it| it.billionths.contains_key(&Exposure::Lost));
-    let tables = Vec::from_iter(lost.flat_map(|it| &it.tables).collect::<BTreeSet<_>>());
+    let lost = all.iter().filter(|loss| loss.billionths.contains_key(&Exposure::Lost));
+    let tables = Vec::from_iter(lost.flat_map(|loss| &loss.tables).collect::<BTreeSet<_>>());
     if tables.is_empty() {
         "Only writes that no survivor has received are lost.".into()
     } else {

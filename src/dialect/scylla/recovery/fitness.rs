@@ -2,9 +2,9 @@
 //! joins or leaves, and of a survivor that would not start again.
 
 use super::{
-    refusal::{Refusal, SafetyChecks},
+    refusal::{Objection, SafetyChecks, WayOn},
     snapshot::{NEW_CLUSTER, SAVE_ROWS},
-    survivors::{RecoveryStage, Survivor},
+    survivors::{RecoveryStage, Survivor, names},
 };
 use crate::{
     dialect::scylla::cluster::{
@@ -40,12 +40,13 @@ impl SafetyChecks<'_> {
         let mut all = Vec::new();
 
         for node in self.situation.nodes.iter().filter(|node| node.answer.is_err()) {
-            let Some(Probe::Runs { mode, host, .. }) = self.survey.probes.get(&node.name) else {
+            let Some(Probe::Runs { mode, host, .. }) = self.situation.survey.probes.get(&node.name)
+            else {
                 continue;
             };
 
             // A young container has such a sign, too, although no server has answered.
-            let host = host.or(node.host_id.filter(|_| !self.situation.is_in_pods));
+            let host = host.or(node.host_id.filter(|_| !self.situation.policy.keeps_places));
             let member = host.filter(|host| self.members.contains_key(host));
             all.extend(member.map(|host| Process { node: &node.name, host, mode }));
         }
@@ -54,7 +55,7 @@ impl SafetyChecks<'_> {
     }
 
     /// Refuses a recovery while members run in maintenance mode. A restart brings them back.
-    pub(super) fn in_maintenance(&self) -> Option<Refusal> {
+    pub(super) fn in_maintenance(&self) -> Option<Objection> {
         let mut paused = self.processes();
         paused.retain(|process| Mode::read(process.mode) == Mode::Maintenance);
         if paused.is_empty() || !self.is_untouched() {
@@ -68,25 +69,23 @@ impl SafetyChecks<'_> {
         let has_majority =
             self.survivors.iter().any(|node| quorum::count(node.facts, returns).is_majority());
 
-        let (code, outcome) = if has_majority {
-            (RefusalCode::NotNeeded, "Group 0 then has its majority again.".to_owned())
+        let (code, outcome, way_on) = if has_majority {
+            (RefusalCode::NotNeeded, "Group 0 then has its majority again.".to_owned(), None)
         } else {
             let outcome = format!("It then counts as a survivor. If it cannot return, {SAVE_ROWS}");
-            (RefusalCode::SurvivorUnreadable, outcome)
+            (RefusalCode::SurvivorUnreadable, outcome, Some(WayOn::SaveRows))
         };
         let message = format!(
             "The node runs in maintenance mode, and has its data. Do not declare it lost. Take \
              maintenance_mode out of its settings, and restart it. {outcome}"
         );
-        Some(Refusal::new(
-            code,
-            paused.iter().map(|process| process.node.clone()).collect(),
-            message,
-        ))
+
+        let nodes = paused.iter().map(|process| process.node.clone()).collect();
+        Some(Objection { code, nodes, message, way_on })
     }
 
     /// Refuses to give up a host whose process still answers.
-    pub(super) fn running(&self) -> Vec<Refusal> {
+    pub(super) fn running(&self) -> Vec<Objection> {
         let mut modes = BTreeMap::<_, Vec<_>>::new();
         for process in self.processes().into_iter().filter(|_| self.is_untouched()) {
             if self.situation.lost.contains(&process.host) {
@@ -99,16 +98,17 @@ impl SafetyChecks<'_> {
                 "The node is declared lost, but its server runs, in the mode {mode}. So its disk \
                  may have rows that no survivor has. Let it start if it can. Otherwise {SAVE_ROWS}"
             );
-            Refusal::new(RefusalCode::LostNodeAlive, nodes, message)
+            Objection::new(RefusalCode::LostNodeAlive, nodes, message).leading_to(WayOn::SaveRows)
         };
         modes.into_iter().map(refusal).collect()
     }
 
     /// Refuses survivors that start, join or leave. `is_led` says that the new group 0 keeps the
     /// topology, and so rolls an early decommission back.
-    pub(super) fn unsteady(&self, is_led: bool) -> Vec<Refusal> {
+    pub(super) fn unsteady(&self, is_led: bool) -> Vec<Objection> {
         let standing = |node: &Survivor<'_>| {
-            let own = node.facts.members.iter().find(|it| it.host_id == Some(node.facts.host_id));
+            let own =
+                node.facts.members.iter().find(|member| member.host_id == Some(node.facts.host_id));
             own.map_or(Standing::Normal, Member::standing)
         };
         let mode = |node: &Survivor<'_>| node.mode.map_or(Mode::Normal, Mode::read);
@@ -116,7 +116,7 @@ impl SafetyChecks<'_> {
             standing(node) == Standing::Leaving || node.mode == Some("LEAVING")
         };
 
-        let is_early = self.survey.furthest().is_some_and(|(_, vitals)| {
+        let is_early = self.situation.survey.furthest().is_some_and(|(_, vitals)| {
             vitals.transition.as_deref().is_none_or(|step| BEFORE_LEAVING.contains(&step))
         });
         let leaving = format!(
@@ -132,14 +132,16 @@ impl SafetyChecks<'_> {
         let must_leave = |node: &Survivor<'_>| is_leaving(node) && !(is_led && is_early);
         let is_joining =
             |node: &Survivor<'_>| standing(node) != Standing::Normal && !is_leaving(node);
+        let saving_rows = |objection: Objection| objection.leading_to(WayOn::SaveRows);
+
         [
             self.if_any(
                 RefusalCode::SurvivorStarting,
                 is_starting,
                 "The node is starting. Try again when it has started.",
             ),
-            self.if_any(RefusalCode::SurvivorUnstable, must_leave, &leaving),
-            self.if_any(RefusalCode::SurvivorUnstable, is_joining, &joining),
+            self.if_any(RefusalCode::SurvivorUnstable, must_leave, &leaving).map(saving_rows),
+            self.if_any(RefusalCode::SurvivorUnstable, is_joining, &joining).map(saving_rows),
         ]
         .into_iter()
         .flatten()
@@ -147,8 +149,8 @@ impl SafetyChecks<'_> {
     }
 
     /// Refuses the first write if a survivor would not return from its restart.
-    pub(super) fn without_return(&self) -> Vec<Refusal> {
-        let Some(view) = View::of(self.survey).filter(|_| self.is_untouched()) else {
+    pub(super) fn without_return(&self) -> Vec<Objection> {
+        let Some(view) = View::of(self.situation.survey).filter(|_| self.is_untouched()) else {
             return Vec::new();
         };
         let survives = |name: &String| self.survivors.iter().any(|node| node.name == name);
@@ -163,31 +165,31 @@ impl SafetyChecks<'_> {
         let release = self.jump.map(|target| format!(" with {target}")).unwrap_or_default();
         let mut refusals = Vec::new();
         for (violation, nodes) in violations {
-            let (nodes, remedy) = if violation.needs_majority {
+            let (nodes, remedy, way_on) = if violation.needs_majority {
                 let remedy = format!(
                     "Only a majority can change that. Do not restart the node, and bring a lost \
                      voter back if you can. Otherwise {NEW_CLUSTER}"
                 );
-                (super::names(self.survivors), remedy)
+                (names(self.survivors), remedy, Some(WayOn::NewCluster))
             } else {
-                (nodes, violation.remedy)
+                (nodes, violation.remedy, None)
             };
 
             let message = format!(
                 "A recovery restarts each survivor, and the node would not start{release}: {}. {remedy}",
                 violation.cause
             );
-            refusals.push(Refusal::new(RefusalCode::WouldNotStart, nodes, message));
+            refusals.push(Objection { code: RefusalCode::WouldNotStart, nodes, message, way_on });
         }
 
         for (name, fault) in
-            storage::faults(self.survey).into_iter().filter(|(name, _)| survives(name))
+            storage::faults(self.situation.survey).into_iter().filter(|(name, _)| survives(name))
         {
             let message = format!(
                 "A recovery recreates this pod, which would lose its data. {} {}",
                 fault.cause, fault.remedy
             );
-            refusals.push(Refusal::new(RefusalCode::WouldNotStart, vec![name.clone()], message));
+            refusals.push(Objection::new(RefusalCode::WouldNotStart, vec![name.clone()], message));
         }
 
         refusals
@@ -195,7 +197,7 @@ impl SafetyChecks<'_> {
 
     /// Says why a survivor would refuse the release of a jump, whatever its settings.
     pub(super) fn forbids_jump(&self) -> Option<String> {
-        let view = View::of(self.survey)?;
+        let view = View::of(self.situation.survey)?;
         let target = super::jump::needed(self.situation)?;
 
         let mut all =

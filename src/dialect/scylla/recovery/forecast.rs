@@ -2,7 +2,7 @@
 //! ScyllaDB's own keyspaces lose. `docs/scylladb/recover-rows.md` lists all cases.
 
 use super::{
-    RecoveryInput, RecoveryPlan,
+    RecoveryPlan, Situation,
     dropped::{self, Ranges},
     leader, net,
     survivors::{self, RecoveryStage, Survivor},
@@ -13,7 +13,8 @@ use crate::{
         placement::{AUTH, CDC_CURE, CDC_LOG, Placement, Range, keyspace_of, percent},
     },
     model::{
-        outline::item,
+        journal::snapshot_tag,
+        outline::{Entry, Section},
         text::{counted, listed},
     },
 };
@@ -23,21 +24,18 @@ const DISTRIBUTED: &str = "system_distributed";
 /// The token of the one partition that lists the generations of CDC.
 const CDC_TOKEN: i64 = -6_823_264_545_042_778_445;
 
-/// Returns further lines for a plan that has not begun.
-pub(crate) fn lines(
-    situation: &RecoveryInput,
-    survey: &Survey,
-    plan: &RecoveryPlan,
-) -> Vec<String> {
-    let survivors = survivors::of(situation);
+/// Returns the remarks on a plan that has not begun.
+pub(crate) fn of(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Section> {
+    let survey = situation.survey;
+    let survivors = situation.survivors();
     let is_untouched = |node: &Survivor<'_>| {
         node.reached == RecoveryStage::Nothing && node.facts.group == plan.group
     };
     if plan.lost.is_empty() || !survivors.iter().all(is_untouched) {
-        return Vec::new();
+        return None;
     }
 
-    let tag = net::open(plan).next().map(|(_, tag)| tag);
+    let tag = plan.group.filter(|_| net::open(plan).next().is_some()).map(snapshot_tag);
     let mut items = Vec::new();
 
     let newest = leader::choose(&survivors).or(survivors.first());
@@ -64,8 +62,7 @@ pub(crate) fn lines(
         )
     }));
 
-    let heading = (!items.is_empty()).then(|| "Also know this:".to_owned());
-    heading.into_iter().chain(items.iter().map(item)).collect()
+    (!items.is_empty()).then(|| Section::new("Also know this:", items.into_iter().map(Entry::Item)))
 }
 
 fn of_tables(ranges: &Ranges<'_>, survey: &Survey, has_snapshots: bool) -> Vec<String> {
@@ -128,7 +125,8 @@ fn of_requests(survey: &Survey) -> Vec<String> {
         }));
     };
 
-    let open = activity.requests.iter().filter(|it| it.ended.is_none() && !it.is_abandoned);
+    let open =
+        activity.requests.iter().filter(|request| request.ended.is_none() && !request.is_abandoned);
     let kinds: BTreeSet<_> = open.map(|request| request.kind.as_str()).collect();
     let mut lines: Vec<_> = kinds
         .into_iter()

@@ -2,9 +2,10 @@
 //! [`crate::dialect::scylla::cluster::way`] explains that jump.
 
 use super::{
-    RecoveryInput, names,
-    refusal::Refusal,
-    survivors::{self, Survivor},
+    Situation,
+    policy::Policy,
+    refusal::Objection,
+    survivors::{Survivor, names},
 };
 use crate::{
     dialect::scylla::cluster::{
@@ -13,7 +14,11 @@ use crate::{
         release::{Behavior, Release},
         way::{self, Way},
     },
-    model::{finding::RefusalCode, outline::item, text::listed},
+    model::{
+        finding::RefusalCode,
+        outline::{Entry, Section},
+        text::listed,
+    },
 };
 
 /// Whether this node still needs the release.
@@ -21,27 +26,30 @@ pub(crate) fn lacks(facts: &Facts, target: Target) -> bool {
     !facts.version.parse().is_ok_and(|release| target.is(release))
 }
 
-/// Returns the release with which the survivors rejoin, unless each keeps its own. Once one of them
-/// may have forgotten its group, the approved release stays.
-pub(crate) fn target(situation: &RecoveryInput, wanted: Option<Target>) -> Option<Target> {
-    let survivors = survivors::of(situation);
-
-    if let Some(begun) = &situation.begun {
-        let has_left = |node: &Survivor<'_>| node.facts.group != Some(begun.group.0);
-        let is_final = begun.is_irreversible
-            || !begun.without_group.is_empty()
-            || survivors.iter().any(has_left);
-        if is_final && begun.jump().is_some() {
-            return begun.jump();
-        }
+impl Situation<'_> {
+    /// Returns the release with which the survivors rejoin, unless each keeps its own.
+    pub fn jump(&self) -> Option<Target> {
+        let is_due =
+            |target: &Target| self.survivors().iter().any(|node| lacks(node.facts, *target));
+        self.final_jump().or_else(|| self.wishes.release.filter(is_due))
     }
 
-    wanted.filter(|target| survivors.iter().any(|node| lacks(node.facts, *target)))
+    /// Returns the approved release, once a survivor may have forgotten its group.
+    pub(super) fn final_jump(&self) -> Option<Target> {
+        let begun = self.begun.as_ref()?;
+        let target = begun.jump?;
+
+        let has_left = |node: &Survivor<'_>| node.facts.group != Some(begun.group.0);
+        let is_final = begun.is_irreversible()
+            || !begun.without_group.is_empty()
+            || self.survivors().iter().any(has_left);
+        is_final.then_some(target)
+    }
 }
 
 /// Returns the release of the jump, if nothing else recovers these survivors in place.
-pub(super) fn needed(situation: &RecoveryInput) -> Option<Target> {
-    let survivors = survivors::of(situation);
+pub(super) fn needed(situation: &Situation<'_>) -> Option<Target> {
+    let survivors = situation.survivors();
     let nodes: Vec<_> = survivors.iter().map(|node| node.facts).collect();
     let has_tablets = survivors.iter().any(|node| node.details.has_tablets);
 
@@ -51,20 +59,8 @@ pub(super) fn needed(situation: &RecoveryInput) -> Option<Target> {
     }
 }
 
-/// Says how a person asks for a jump.
-pub(super) fn request(target: Target, is_in_pods: bool) -> String {
-    if is_in_pods {
-        format!(
-            "commit the image of {target} to each StatefulSet, with the updateStrategy OnDelete, \
-             and delete no pod. Then run `kubectl group0 recover --to {target}`"
-        )
-    } else {
-        format!("run `recover` with --to {target} and --install")
-    }
-}
-
 /// Refuses a release with which these survivors cannot rejoin.
-pub(super) fn refusal(target: Target, survivors: &[Survivor<'_>]) -> Option<Refusal> {
+pub(super) fn refusal(target: Target, survivors: &[Survivor<'_>]) -> Option<Objection> {
     let nodes: Vec<_> = survivors.iter().map(|node| node.facts).collect();
     let objection = way::objection(target, &nodes)?;
 
@@ -74,11 +70,11 @@ pub(super) fn refusal(target: Target, survivors: &[Survivor<'_>]) -> Option<Refu
         }
         _ => "Leave --to out, and remove spec.recovery.toRelease.".into(),
     };
-    Some(Refusal::new(RefusalCode::UnknownRelease, vec![], format!("{objection} {remedy}")))
+    Some(Objection::new(RefusalCode::UnknownRelease, vec![], format!("{objection} {remedy}")))
 }
 
 /// Refuses to go on without a jump, if a survivor would restart on a release that knows no leader.
-pub(super) fn forgotten(survivors: &[Survivor<'_>], is_in_pods: bool) -> Option<Refusal> {
+pub(super) fn forgotten(survivors: &[Survivor<'_>], policy: &Policy) -> Option<Objection> {
     let behind = names(survivors.iter().filter(|node| !node.facts.has(Behavior::RecoveryLeader)));
     let nodes: Vec<_> = survivors.iter().map(|node| node.facts).collect();
     let target = way::nearest_target(&nodes).filter(|_| !behind.is_empty())?;
@@ -86,9 +82,9 @@ pub(super) fn forgotten(survivors: &[Survivor<'_>], is_in_pods: bool) -> Option<
     let message = format!(
         "A recovery with a newer release is under way, and this survivor still needs that \
          release. To go on, {}.",
-        request(target, is_in_pods)
+        (policy.wording.jump)(target)
     );
-    Some(Refusal::new(RefusalCode::AlreadyBegun, behind, message))
+    Some(Objection::new(RefusalCode::AlreadyBegun, behind, message))
 }
 
 /// Returns the release of the replacements, unless all survivors run it already. The oldest one has
@@ -101,28 +97,30 @@ pub(super) fn of_replacements(survivors: &[Survivor<'_>], jump: Option<Target>) 
     jump.or(oldest.map(Target::from))
 }
 
-/// Returns the lines of a plan that a person must read before the consent.
-pub(super) fn warning(situation: &RecoveryInput, target: Target) -> Vec<String> {
-    let survivors = survivors::of(situation);
-    let behind = names(survivors.iter().filter(|node| lacks(node.facts, target)));
+/// Returns the part of a plan that a person must read before the consent.
+pub(super) fn warning(situation: &Situation<'_>) -> Option<Section> {
+    let target = situation.jump()?;
+    let behind = names(situation.survivors().iter().filter(|node| lacks(node.facts, target)));
     if behind.is_empty() {
-        return Vec::new();
+        return None;
     }
 
-    let schema = if situation.is_in_pods {
-        "Save the output of DESCRIBE SCHEMA WITH INTERNALS yourself."
-    } else {
+    let schema = if situation.policy.saves_schema {
         "The schema is saved beside the journal."
+    } else {
+        "Save the output of DESCRIBE SCHEMA WITH INTERNALS yourself."
     };
-    vec![
-        format!("This plan installs {target}. ScyllaDB does NOT document this way:"),
-        item(format!("These survivors get {target} in their restart: {}.", listed(&behind))),
-        item(format!(
+    let items = [
+        format!("These survivors get {target} in their restart: {}.", listed(&behind)),
+        format!(
             "Each replacement must run {target}, too. After the last one, the cluster enables the \
              new features, and no node starts the former release again."
-        )),
-        item(format!(
+        ),
+        format!(
             "The snapshots of the survivors can fill a new cluster if this way fails. {schema}"
-        )),
-    ]
+        ),
+    ];
+
+    let title = format!("This plan installs {target}. ScyllaDB does NOT document this way:");
+    Some(Section::new(title, items.map(Entry::Item)))
 }

@@ -65,12 +65,13 @@ pub fn of(
             by_replication.entry(key).or_default().push(keyspace.clone());
         }
     }
+
     let mut losses: Vec<_> = by_replication
         .into_iter()
         .map(|((place, replicas, racks), keyspaces)| {
             let place = Some(place).filter(|place| *place != WHOLE_CLUSTER);
             let is_used = |at: &Location| {
-                racks.zip(at.rack.as_ref()).is_none_or(|(all, it)| all.contains(it))
+                racks.zip(at.rack.as_ref()).is_none_or(|(all, rack)| all.contains(rack))
             };
             let used = members.iter().filter(|(_, at)| is_used(at));
             let used = used.map(|(host, at)| (*host, at.clone())).collect();
@@ -85,6 +86,7 @@ pub fn of(
             }
         })
         .collect();
+
     losses.sort_by_key(|loss| (loss.now, loss.data_center.clone()));
     losses
 }
@@ -109,10 +111,12 @@ fn at_worst(
     });
     let mut racks = BTreeMap::<Option<&str>, usize>::new();
     let mut count = 0;
+
     for (host, location) in nodes {
         count += 1;
         *racks.entry(location.rack.as_deref()).or_default() += usize::from(lost.contains(host));
     }
+
     let dead: usize = racks.values().sum();
     let replicas = replicas.min(count);
     let hit = racks.values().filter(|dead| **dead > 0).count();

@@ -2,7 +2,7 @@
 //! whatever the new group 0 does with them.
 
 use super::{
-    RecoveryInput, RecoveryPlan,
+    RecoveryPlan, Situation,
     steps::{NodeRequest, RecoveryStep, Request, StepKind},
     survivors::{RecoveryStage, Survivor},
 };
@@ -12,8 +12,8 @@ use crate::{
         procedure::commands::Commands,
     },
     model::{
-        journal::DatabaseRecovery,
-        outline::command,
+        journal::{RecoveryState, snapshot_tag},
+        outline::{Entry, Section},
         table_name::TableName,
         text::{listed, shell_word},
     },
@@ -22,66 +22,79 @@ use uuid::Uuid;
 
 pub(super) const DESCRIBE: &str = "DESCRIBE SCHEMA WITH INTERNALS";
 
-const TITLE: &str = "Take a snapshot on every survivor";
-const TAKE: &str = "snapshot -t group0-";
-
 /// The most bytes of table names in one command, which must fit into a line of the status.
 const NAMES_MAX: usize = 100;
 
 /// Returns the arguments of `nodetool` that take the snapshot with this tag.
 pub(crate) fn arguments(tag: &str) -> String {
-    format!("{TAKE}{tag}")
+    format!("snapshot -t group0-{tag}")
 }
 
-/// Returns the tag, if this request takes a snapshot.
-pub(crate) fn tag_of(request: &Request) -> Option<&str> {
-    let Request::Nodetool(arguments) = request else { return None };
-    arguments.strip_prefix(TAKE)
+/// Returns the request for the snapshot before the recovery of this group.
+pub(super) fn request(former: Uuid) -> Request {
+    Request::Nodetool(arguments(&snapshot_tag(former)))
 }
 
-/// Returns the name of the file with the schema, which lies beside the journal.
-pub(super) fn schema_file(recovery: &DatabaseRecovery) -> String {
-    format!("schema-{}.cql", DatabaseRecovery::snapshot_tag(recovery.group.0))
+pub(super) fn schema_request() -> Request {
+    Request::Cql(vec![DESCRIBE.into()])
 }
 
-/// Returns the step, unless no survivor stores rows. Only a journal or the first write shows its end.
+/// Returns the end of the name of the file with the schema, which lies beside the journal.
+pub(super) fn schema_file(recovery: &RecoveryState) -> String {
+    format!("schema-{}.cql", recovery.snapshot_tag())
+}
+
+/// Returns the step, unless no survivor stores rows, or the user does without it. Only a journal or
+/// the first write shows its end.
 pub(super) fn step<'s>(
-    input: &RecoveryInput,
+    situation: &Situation<'_>,
     survivors: impl Iterator<Item = &'s Survivor<'s>>,
     (kind, former): (StepKind, Uuid),
     is_past: bool,
 ) -> Option<RecoveryStep> {
-    let begun = input.begun.as_ref().filter(|begun| begun.group.0 == former);
-    let request = Request::Nodetool(arguments(&DatabaseRecovery::snapshot_tag(former)));
+    // A jump has no way back without its snapshots.
+    if situation.wishes.skips_snapshots && situation.jump().is_none() {
+        return None;
+    }
 
+    let begun = situation.begun.as_ref().filter(|begun| begun.group.0 == former);
     let order = |node: &Survivor<'_>| NodeRequest {
         done: is_past || begun.is_some_and(|begun| begun.has_snapshot(node.name)),
-        ..NodeRequest::new(node.name, request.clone())
+        ..NodeRequest::new(node.name, request(former))
     };
     let orders: Vec<_> = survivors.filter(|node| !node.facts.is_group0_node()).map(order).collect();
+    if orders.is_empty() {
+        return None;
+    }
 
     let note = "It keeps each row that the survivors have now. It takes no room at first, and \
                 grows to the size of the node's data until you delete it.";
-    (!orders.is_empty()).then(|| RecoveryStep::new(kind, TITLE, note, orders))
+    Some(RecoveryStep::new(kind, "Take a snapshot on every survivor", note, orders))
 }
 
 /// Whether the procedure with the state `recovery` is past the time for its snapshots.
-pub(super) fn is_past_in_recovery_mode(input: &RecoveryInput, survivors: &[Survivor<'_>]) -> bool {
-    let limit = if input.is_carried_out { RecoveryStage::Forgot } else { RecoveryStage::Ordered };
+pub(super) fn is_past_in_recovery_mode(
+    situation: &Situation<'_>,
+    survivors: &[Survivor<'_>],
+) -> bool {
+    let limit = if situation.wishes.is_carried_out {
+        RecoveryStage::Forgot
+    } else {
+        RecoveryStage::Ordered
+    };
 
     survivors.iter().any(|node| node.reached >= limit)
-        || input.begun.as_ref().is_some_and(|begun| begun.is_irreversible)
+        || situation.begun.as_ref().is_some_and(RecoveryState::is_irreversible)
 }
 
-/// Takes the step out of a plan, for a user who has accepted that risk.
-pub(crate) fn remove(plan: &mut RecoveryPlan) {
-    plan.steps.retain(|step| step.title != TITLE);
-}
+/// Returns the nodes that still get a snapshot.
+pub(crate) fn open(plan: &RecoveryPlan) -> impl Iterator<Item = &String> {
+    let snapshot = plan.group.map(request);
+    let orders = plan.steps.iter().flat_map(|step| &step.orders);
 
-/// Returns the nodes that still get a snapshot, with its tag.
-pub(crate) fn open(plan: &RecoveryPlan) -> impl Iterator<Item = (&String, &str)> {
-    let orders = plan.steps.iter().flat_map(|step| &step.orders).filter(|order| !order.done);
-    orders.filter_map(|order| Some((&order.node, tag_of(&order.request)?)))
+    orders
+        .filter(move |order| !order.done && Some(&order.request) == snapshot.as_ref())
+        .map(|order| &order.node)
 }
 
 /// Returns the folder with the keyspaces of this node.
@@ -92,14 +105,14 @@ pub(super) fn data_folder<'a>(survey: &'a Survey, name: &str) -> &'a str {
     told.unwrap_or(USUAL_FOLDER)
 }
 
-/// Returns the lines of an ending about the rows that only a snapshot has.
+/// Returns the part of an ending about the rows that only a snapshot has.
 pub(crate) fn to_load(
-    recovery: &DatabaseRecovery,
+    recovery: &RecoveryState,
     survey: &Survey,
     commands: &Commands,
-) -> Vec<String> {
+) -> Vec<Section> {
     let snapshots = recovery.snapshots();
-    let mut lines = Vec::new();
+    let mut sections = Vec::new();
 
     for (tag, tables) in recovery.dropped_tables() {
         let loss = format!(
@@ -110,52 +123,59 @@ pub(crate) fn to_load(
         // A former release has given its snapshots another tag.
         let Some((tag, nodes)) = snapshots.get_key_value(tag).or(snapshots.first_key_value())
         else {
-            lines
-                .push(format!("{loss} No survivor has a snapshot, so restore them from a backup."));
+            sections.push(Section::text(format!(
+                "{loss} No survivor has a snapshot, so restore them from a backup."
+            )));
             continue;
         };
 
-        lines.push(format!(
+        let mut section = Section::text(format!(
             "{loss} The snapshot has these rows. Load them now, one command after the other:"
         ));
         for node in nodes {
             let loads = in_words(&tables).into_iter();
-            lines.extend(loads.map(|names| command(load(node, tag, &names, survey, commands))));
+            section.entries.extend(
+                loads.map(|names| Entry::Command(load(node, tag, &names, survey, commands))),
+            );
         }
+        sections.push(section);
     }
 
-    lines
+    sections
 }
 
-/// Returns the lines of an ending that say how each snapshot is loaded, and how it is deleted.
+/// Returns the part of an ending that says how each snapshot is loaded, and how it is deleted.
 pub(crate) fn to_delete(
-    recovery: &DatabaseRecovery,
+    recovery: &RecoveryState,
     survey: &Survey,
     commands: &Commands,
-) -> Vec<String> {
+) -> Vec<Section> {
     let truncated: Vec<_> = recovery.truncated_tables().collect();
-    let mut lines = Vec::new();
+    let mut sections = Vec::new();
 
     for (tag, nodes) in recovery.snapshots() {
-        lines.push(format!(
+        let title = format!(
             "The snapshot group0-{tag} on {} has the rows from before the recovery. If a table \
              lacks rows, set TABLE to its KEYSPACE/NAME, and run this for each of these nodes. Rows \
              that were deleted or truncated since can return:",
             listed(&nodes)
-        ));
-        lines.push(command(load(nodes[0], &tag, r#""${TABLE:?}""#, survey, commands)));
+        );
+        let example = load(nodes[0], &tag, r#""${TABLE:?}""#, survey, commands);
+        sections.push(Section::new(title, [Entry::Command(example)]));
 
         if !truncated.is_empty() {
-            lines
-                .push(format!("Do not load {}, which a TRUNCATE has emptied.", listed(&truncated)));
+            sections.push(Section::text(format!(
+                "Do not load {}, which a TRUNCATE has emptied.",
+                listed(&truncated)
+            )));
         }
-        lines.push(format!(
+        sections.push(Section::text(format!(
             "Once you trust the cluster, free the disks of these nodes with `nodetool \
              clearsnapshot -t group0-{tag}`."
-        ));
+        )));
     }
 
-    lines
+    sections
 }
 
 /// Returns the tables as words of a shell, as many in each line as fit.

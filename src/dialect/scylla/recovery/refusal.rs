@@ -2,10 +2,9 @@
 //! module refuses in case of doubt.
 
 use super::{
-    Procedure, RecoveryInput,
+    Procedure, Situation,
     losses::Location,
-    names, reasons,
-    survivors::{RecoveryStage, Survivor},
+    survivors::{self, RecoveryStage, Survivor, names},
 };
 use crate::{
     dialect::scylla::{
@@ -24,7 +23,10 @@ use crate::{
     model::{finding::RefusalCode, quorum::Quorum},
 };
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Debug,
+};
 use uuid::Uuid;
 
 /// One reason why there is no plan.
@@ -44,6 +46,55 @@ impl Refusal {
     pub fn new(code: RefusalCode, nodes: Vec<String>, message: impl Into<String>) -> Self {
         Self { code, nodes, message: message.into() }
     }
+}
+
+/// A refusal, as the planner has it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Objection {
+    pub code: RefusalCode,
+    pub nodes: Vec<String>,
+    pub message: String,
+    /// The steps to which its message refers.
+    pub way_on: Option<WayOn>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum WayOn {
+    /// The snapshots of the nodes fill a new cluster.
+    NewCluster,
+    /// The rows of the nodes are saved before these are given up.
+    SaveRows,
+}
+
+impl Objection {
+    pub fn new(code: RefusalCode, nodes: Vec<String>, message: impl Into<String>) -> Self {
+        Self { code, nodes, message: message.into(), way_on: None }
+    }
+
+    pub(super) fn leading_to(self, way_on: WayOn) -> Self {
+        Self { way_on: Some(way_on), ..self }
+    }
+
+    pub(super) fn of(obstacle: &Refusal) -> Self {
+        Self::new(obstacle.code, obstacle.nodes.clone(), &obstacle.message)
+    }
+}
+
+pub(crate) fn released(objections: Vec<Objection>) -> Vec<Refusal> {
+    let refusal = |Objection { code, nodes, message, .. }| Refusal { code, nodes, message };
+    objections.into_iter().map(refusal).collect()
+}
+
+/// Returns the distinct reasons why nodes cannot be read. An unreadable node is not necessarily
+/// down: after the loss of a majority, a login may fail even on a running node.
+pub(super) fn reasons<'a>(nodes: impl Iterator<Item = &'a Node>) -> String {
+    let reason = |node: &Node| match &node.answer {
+        Ok(facts) => facts.unread.values().next().cloned(),
+        Err(failure) => Some(failure.to_string()),
+    };
+
+    let distinct: BTreeSet<_> = nodes.filter_map(reason).collect();
+    Vec::from_iter(distinct).join("; ")
 }
 
 /// A pod that a recovery may have to recreate.
@@ -72,6 +123,7 @@ pub(crate) fn against_restarts(pods: &[RestartedPod], kubectl: &str) -> Vec<Refu
         let outdated = own().filter(|pod| pod.is_outdated).map(name).collect();
         of_set(outdated, own().filter(|pod| is_blocked(pod)).map(name).collect(), kubectl, set)
     };
+
     pods.iter()
         .map(|pod| &pod.place.0)
         .collect::<BTreeSet<_>>()
@@ -93,6 +145,7 @@ fn of_set(outdated: Vec<String>, blocked: Vec<String>, kubectl: &str, set: &str)
          scylla.yaml have changed, delete these pods one after the other, once no other refusal is left. Otherwise undo that change: \
          {kubectl} rollout undo statefulset/{set}"
     );
+
     let blocked_message = format!(
         "The recovery must restart this pod, but Kubernetes would not recreate it. A pod with a \
          lower ordinal is lost, and the StatefulSet has podManagementPolicy OrderedReady. For the \
@@ -101,6 +154,7 @@ fn of_set(outdated: Vec<String>, blocked: Vec<String>, kubectl: &str, set: &str)
          recreate the StatefulSet, which keeps its pods and PVCs: {}",
         super::pods::parallel_start(kubectl, set)
     );
+
     [
         (RefusalCode::TemplatePending, outdated, outdated_message),
         (RefusalCode::OrderedPods, blocked, blocked_message),
@@ -118,6 +172,7 @@ pub(crate) fn replaced(remedies: impl IntoIterator<Item = (String, String)>) -> 
     for (set, remedy) in remedies {
         sets.entry(remedy).or_default().push(set);
     }
+
     let refusal = |(remedy, sets)| {
         let message = format!("scylla-operator may replace lost nodes by itself: {remedy}");
         Refusal::new(RefusalCode::NodesReplaced, sets, message)
@@ -126,12 +181,12 @@ pub(crate) fn replaced(remedies: impl IntoIterator<Item = (String, String)>) -> 
 }
 
 /// Returns the refusal for nodes of which nobody knows whether they live.
-pub(crate) fn no_view(nodes: Vec<String>) -> Refusal {
+pub(super) fn no_view(nodes: Vec<String>) -> Objection {
     let message = "No survivor says whether it sees these nodes up. They may work behind a \
                    firewall, and a recovery would then split the cluster. Add --ssh, or give \
                    `recover` the option --nodetool. If neither can work, run `nodetool status` on \
                    each survivor. Only if all of them show these nodes down, add --assume-down.";
-    Refusal::new(RefusalCode::NoView, nodes, message)
+    Objection::new(RefusalCode::NoView, nodes, message)
 }
 
 /// How nodes return from recovery mode to their group 0.
@@ -144,25 +199,28 @@ const WAY_BACK: &str = "These nodes are in recovery mode, or will enter it at th
 
 /// Returns the procedure that fits, or all reasons against a recovery.
 pub(super) fn procedure(
-    situation: &RecoveryInput,
+    situation: &Situation<'_>,
     survivors: &[Survivor<'_>],
     members: &BTreeMap<Uuid, Location>,
-    (jump, survey): (Option<Target>, &Survey),
-) -> Result<Procedure, Vec<Refusal>> {
+) -> Result<Procedure, Vec<Objection>> {
     // A node that lacks some other table still is a witness.
-    let is_witness =
-        |node: &&Node| node.answer.as_ref().is_ok_and(|it| !situation.lost.contains(&it.host_id));
+    let is_witness = |node: &&Node| {
+        node.answer.as_ref().is_ok_and(|facts| !situation.lost.contains(&facts.host_id))
+    };
     let witnesses = Survey::of(situation.nodes.iter().filter(is_witness).cloned().collect());
     let view = View::of(&witnesses).ok_or_else(Vec::new)?;
-    let judge = SafetyChecks { situation, survivors, members, jump, survey, view };
-    if survivors.iter().all(|it| it.facts.is_before_raft()) {
+    let judge = SafetyChecks { situation, survivors, members, jump: situation.jump(), view };
+
+    if survivors.iter().all(|node| node.facts.is_before_raft()) {
         let message = "The cluster has no group 0 yet. Start the nodes that are down. Replace or \
                        remove lost nodes in the usual way.";
-        return Err(vec![Refusal::new(RefusalCode::NotNeeded, vec![], message)]);
+        return Err(vec![Objection::new(RefusalCode::NotNeeded, vec![], message)]);
     }
+
     if let Some(refusal) = judge.in_maintenance() {
         return Err(vec![refusal]);
     }
+
     let mut refusals = judge.silent();
     if let Some(needless) = judge.majority(refusals.is_empty()) {
         return Err(vec![needless]);
@@ -170,28 +228,34 @@ pub(super) fn procedure(
     if situation.lost.is_empty() && refusals.is_empty() {
         return judge.without_loss();
     }
+
     refusals.extend(judge.unknown());
     refusals.extend(judge.alive());
     refusals.extend(judge.running());
     refusals.extend(judge.unwitnessed());
+
     let procedure = judge.by_topology();
     refusals.extend(judge.survivors_in_order(procedure == Ok(Procedure::RecoveryLeader)));
     refusals.extend(judge.left_too_early());
-    refusals.extend(situation.obstacles.iter().cloned());
+    refusals.extend(situation.obstacles.iter().map(Objection::of));
     if procedure.is_ok() {
         refusals.extend(judge.without_return());
     }
+
     // The checks above have the more exact advice, but none sees a survivor that would not start.
     let has_others = !refusals.is_empty() || procedure.is_err();
     let of_findings = judge.forbidding().into_iter();
-    refusals.extend(of_findings.filter(|it| !has_others || it.code == RefusalCode::WouldNotStart));
+    refusals.extend(
+        of_findings.filter(|found| !has_others || found.code == RefusalCode::WouldNotStart),
+    );
+
     match procedure {
         Ok(procedure) if refusals.is_empty() => Ok(procedure),
         Ok(_) => Err(refusals),
         // With wrong host ids, the survivors seem to be in a new group already.
-        Err(it)
-            if it.code == RefusalCode::TopologyDiffers
-                && refusals.iter().any(|it| it.code == RefusalCode::NotDeclaredLost) =>
+        Err(refusal)
+            if refusal.code == RefusalCode::TopologyDiffers
+                && refusals.iter().any(|other| other.code == RefusalCode::NotDeclaredLost) =>
         {
             Err(refusals)
         }
@@ -203,13 +267,11 @@ pub(super) fn procedure(
 }
 
 pub(super) struct SafetyChecks<'a> {
-    pub situation: &'a RecoveryInput,
+    pub situation: &'a Situation<'a>,
     pub survivors: &'a [Survivor<'a>],
     pub members: &'a BTreeMap<Uuid, Location>,
     /// The release with which the survivors rejoin.
     pub jump: Option<Target>,
-    /// The whole reading. It is empty if a caller has only the answers.
-    pub survey: &'a Survey,
     view: View<'a>,
 }
 
@@ -223,29 +285,32 @@ impl SafetyChecks<'_> {
         code: RefusalCode,
         holds: impl Fn(&Survivor<'_>) -> bool,
         message: &str,
-    ) -> Option<Refusal> {
+    ) -> Option<Objection> {
         let nodes = self.those(holds);
-        (!nodes.is_empty()).then(|| Refusal::new(code, nodes, message))
+        (!nodes.is_empty()).then(|| Objection::new(code, nodes, message))
     }
 
     /// Returns the findings that forbid a recovery to begin. Its own steps cause such findings later.
-    fn forbidding(&self) -> Vec<Refusal> {
-        if self.survivors.iter().any(|it| it.reached != RecoveryStage::Nothing) {
+    fn forbidding(&self) -> Vec<Objection> {
+        if self.survivors.iter().any(|node| node.reached != RecoveryStage::Nothing) {
             return Vec::new();
         }
+
         let all = findings::of(&self.view, STUCK_AFTER)
             .into_iter()
-            .filter(|it| matches!(it.grade, Grade::Certain | Grade::Doubt));
+            .filter(|finding| matches!(finding.grade, Grade::Certain | Grade::Doubt));
+
         // The choice of the procedure has judged the releases.
         let is_judged = |code: &RefusalCode| {
             *code == RefusalCode::MixedReleases
                 || (*code == RefusalCode::Tablets && self.jump.is_some())
         };
-        all.filter_map(|it| {
-            Some(Refusal::new(
-                policy(it.code).recovery.filter(|code| !is_judged(code))?,
-                it.nodes.clone(),
-                format!("A recovery restarts each survivor. {}", it.text()),
+
+        all.filter_map(|finding| {
+            Some(Objection::new(
+                policy(finding.code).recovery.filter(|code| !is_judged(code))?,
+                finding.nodes.clone(),
+                format!("A recovery restarts each survivor. {}", finding.text()),
             ))
         })
         .collect()
@@ -258,7 +323,7 @@ impl SafetyChecks<'_> {
     /// Refuses a recovery if some members did not answer and nobody has declared them lost. Such a
     /// member may be alive behind a broken network. A member that shows a sign of life is never
     /// offered as lost.
-    fn silent(&self) -> Vec<Refusal> {
+    fn silent(&self) -> Vec<Objection> {
         let answered: BTreeSet<_> = self.survivors.iter().map(|node| node.facts.host_id).collect();
         let voters = self.survivors.iter().flat_map(|node| &node.facts.voters);
         let known: BTreeSet<_> = self.members.keys().chain(voters).copied().collect();
@@ -266,19 +331,22 @@ impl SafetyChecks<'_> {
             |host: &&Uuid| !answered.contains(*host) && !self.situation.lost.contains(*host);
         let (living, silent): (Vec<_>, Vec<_>) =
             known.iter().filter(is_silent).partition(|host| self.is_unreadable(**host));
+
         let without_rights: Vec<_> = self
             .situation
             .nodes
             .iter()
             .filter(|node| matches!(node.answer, Err(ReadFailure::NoRights(_))))
             .collect();
+
         let mut refusals = Vec::new();
         if let Some(Node { answer: Err(why), .. }) = without_rights.first() {
             let nodes = without_rights.iter().map(|node| node.name.clone()).collect();
             let message = format!("The node cannot be read: {why}");
-            refusals.push(Refusal::new(RefusalCode::MissingRights, nodes, message));
+            refusals.push(Objection::new(RefusalCode::MissingRights, nodes, message));
             return refusals;
         }
+
         let name = |host: &&Uuid| {
             let at = self.members.get(*host).map(|member| format!(" ({})", member.address));
             format!("{host}{}", at.unwrap_or_default())
@@ -298,8 +366,9 @@ impl SafetyChecks<'_> {
                  majority was lost. It never opens CQL: stop it, and then declare it lost."
             );
             let nodes = living.iter().map(name).collect();
-            refusals.push(Refusal::new(RefusalCode::SurvivorUnreadable, nodes, message));
+            refusals.push(Objection::new(RefusalCode::SurvivorUnreadable, nodes, message));
         }
+
         let (unknown, silent): (Vec<_>, Vec<_>) =
             silent.into_iter().partition(|host| self.is_in_doubt(**host));
         refusals.extend(self.without_view(unknown.into_iter()));
@@ -315,8 +384,9 @@ impl SafetyChecks<'_> {
                 ids.join(",")
             );
             let nodes = silent.iter().map(name).collect();
-            refusals.push(Refusal::new(RefusalCode::NotDeclaredLost, nodes, message));
+            refusals.push(Objection::new(RefusalCode::NotDeclaredLost, nodes, message));
         }
+
         refusals
     }
 
@@ -325,17 +395,15 @@ impl SafetyChecks<'_> {
     }
 
     /// Names these hosts by their addresses, so that nobody copies their ids to `--lost`.
-    fn without_view<'h>(&self, hosts: impl Iterator<Item = &'h Uuid>) -> Option<Refusal> {
-        let name =
-            |host| self.members.get(host).map_or_else(|| host.to_string(), |it| it.address.clone());
-        let nodes: Vec<_> = hosts.map(name).collect();
+    fn without_view<'h>(&self, hosts: impl Iterator<Item = &'h Uuid>) -> Option<Objection> {
+        let nodes: Vec<_> = hosts.map(|host| survivors::address(self.members, *host)).collect();
         (!nodes.is_empty()).then(|| no_view(nodes))
     }
 
     /// Refuses a recovery while a declared host could take part again, and nothing shows it down.
-    fn unwitnessed(&self) -> Option<Refusal> {
+    fn unwitnessed(&self) -> Option<Objection> {
         let is_open = |host: &&Uuid| {
-            self.is_in_doubt(**host) && self.survivors.iter().any(|it| it.facts.admits(**host))
+            self.is_in_doubt(**host) && self.survivors.iter().any(|node| node.facts.admits(**host))
         };
         self.without_view(self.situation.lost.iter().filter(is_open))
     }
@@ -364,26 +432,27 @@ impl SafetyChecks<'_> {
     }
 
     /// Refuses to call a recovery unnecessary while group 0 visibly does not work.
-    fn leaderless(&self) -> Option<Refusal> {
+    fn leaderless(&self) -> Option<Objection> {
         let message = "Enough voters are left for a majority, but no node knows a leader of group \
                        0. Start the voters that are down, and try again in a minute. If nothing \
                        has changed by then, check the network between the voters, and their logs.";
-        self.view.is_leaderless().then(|| Refusal::new(RefusalCode::NoLeader, vec![], message))
+        self.view.is_leaderless().then(|| Objection::new(RefusalCode::NoLeader, vec![], message))
     }
 
     /// Decides for a cluster in which every member answers.
-    fn without_loss(&self) -> Result<Procedure, Vec<Refusal>> {
-        let refuse = |code, nodes, message: &str| Err(vec![Refusal::new(code, nodes, message)]);
+    fn without_loss(&self) -> Result<Procedure, Vec<Objection>> {
+        let refuse = |code, nodes, message: &str| Err(vec![Objection::new(code, nodes, message)]);
         let begun = self.those(|node| node.reached != RecoveryStage::Nothing);
         if begun.is_empty() {
             let message = "Every member answers, so there is nothing to recover. If schema \
                            changes fail, run `group0-operator check`.";
-            return Err(vec![self.leaderless().unwrap_or(Refusal::new(
+            return Err(vec![self.leaderless().unwrap_or(Objection::new(
                 RefusalCode::NotNeeded,
                 vec![],
                 message,
             ))]);
         }
+
         let groups: BTreeSet<_> = self.survivors.iter().map(|node| node.facts.group).collect();
         let has_one_group = groups.len() == 1 && !groups.contains(&None) && !self.has_forgotten();
         if self.situation.none_lost
@@ -391,6 +460,7 @@ impl SafetyChecks<'_> {
         {
             return Ok(Procedure::LeaveRecovery);
         }
+
         let message = "Every member answers, but this node is in recovery mode, is about to enter \
                        it, or has just left it. If a recovery is under way, repeat this command \
                        with the --lost value that you used to start it. If no node was lost, and \
@@ -399,7 +469,7 @@ impl SafetyChecks<'_> {
         refuse(RefusalCode::AlreadyBegun, begun, message)
     }
 
-    fn unknown(&self) -> Option<Refusal> {
+    fn unknown(&self) -> Option<Objection> {
         let removed: BTreeSet<_> =
             self.survivors.iter().flat_map(|node| &node.facts.removed).collect();
         let voters: BTreeSet<_> =
@@ -407,6 +477,7 @@ impl SafetyChecks<'_> {
         let is_unknown = |host: &&Uuid| {
             !self.members.contains_key(host) && !removed.contains(host) && !voters.contains(host)
         };
+
         // A survivor that has restarted no longer lists the hosts that were removed before.
         let unknown: Vec<_> = self.situation.lost.iter().filter(is_unknown).collect();
         let has_begun = self.survivors.iter().any(|node| node.reached > RecoveryStage::Ordered);
@@ -422,15 +493,16 @@ impl SafetyChecks<'_> {
                 members.join(", ")
             );
             let nodes = unknown.into_iter().map(ToString::to_string).collect();
-            Refusal::new(RefusalCode::UnknownHost, nodes, message)
+            Objection::new(RefusalCode::UnknownHost, nodes, message)
         })
     }
 
     /// Refuses a recovery if a host is declared lost but shows a sign of life. After the first lost
     /// host has been removed, the recovery cannot be undone, so the other lost hosts must stay off.
-    fn alive(&self) -> Option<Refusal> {
+    fn alive(&self) -> Option<Objection> {
         let lost = &self.situation.lost;
         let is_removed = |host: &Uuid| !self.members.contains_key(host);
+
         // Before the recovery begins, a declared host that is no member is only a mistake.
         let has_begun = self.survivors.iter().any(|node| node.reached >= RecoveryStage::InRecovery);
         let is_final = self.has_forgotten() || (has_begun && lost.iter().any(is_removed));
@@ -445,7 +517,8 @@ impl SafetyChecks<'_> {
              from --lost. In a Group0Upgrade, remove its host id from spec.recovery.confirmDead, \
              and delete spec.recovery.approvedPlanHash."
         };
-        (!alive.is_empty()).then(|| Refusal::new(RefusalCode::LostNodeAlive, alive, message))
+
+        (!alive.is_empty()).then(|| Objection::new(RefusalCode::LostNodeAlive, alive, message))
     }
 
     /// Refuses a recovery if group 0 still has a majority of its voters. Normally, every voter that
@@ -455,7 +528,7 @@ impl SafetyChecks<'_> {
     ///
     /// As an exception, a recovery is allowed despite a majority while the schema or the topology
     /// is moving to Raft. A lost member blocks such a move, and only a recovery can unblock it.
-    fn majority(&self, is_known: bool) -> Option<Refusal> {
+    fn majority(&self, is_known: bool) -> Option<Objection> {
         let lost = &self.situation.lost;
         let entered = self.those(|node| {
             matches!(node.reached, RecoveryStage::Ordered | RecoveryStage::InRecovery)
@@ -466,25 +539,30 @@ impl SafetyChecks<'_> {
                 || (is_moving(&node.facts.schema) && !node.facts.has_interrupted_join())
                 || node.has_unfinished_move()
         };
+
         if self.survivors.iter().any(is_stuck) || (lost.is_empty() && is_known) {
             return None;
         }
+
         let have_joined = self.survivors.iter().all(|node| node.reached == RecoveryStage::Joined);
         let reports = |node: &&Survivor<'_>| have_joined || node.reached <= RecoveryStage::Ordered;
         let reporting = self.survivors.iter().filter(reports).map(|node| node.facts);
-        let Some(furthest) =
-            reporting.filter(|it| !it.voters.is_empty()).max_by_key(|it| self.view.survey.rank(it))
+        let Some(furthest) = reporting
+            .filter(|facts| !facts.voters.is_empty())
+            .max_by_key(|facts| self.view.survey.rank(facts))
         else {
             return self.entered_with_majority();
         };
+
         let answered: BTreeSet<_> = self.survivors.iter().map(|node| node.facts.host_id).collect();
         let counts = |host| if is_known { !lost.contains(&host) } else { answered.contains(&host) };
         let left = Some(quorum::count(furthest, counts)).filter(|left| left.is_majority())?;
         if !entered.is_empty() {
             let message =
                 format!("A majority of the voters is left, so no recovery is needed. {WAY_BACK}");
-            return Some(Refusal::new(RefusalCode::AlreadyBegun, entered, message));
+            return Some(Objection::new(RefusalCode::AlreadyBegun, entered, message));
         }
+
         let advice = match self.living().as_slice() {
             [] if have_joined => String::new(),
             [] => " Start the nodes that are down. Replace or remove lost nodes in the usual way."
@@ -495,23 +573,24 @@ impl SafetyChecks<'_> {
                 living.join(", ")
             ),
         };
+
         let Quorum { up, voters } = left;
         let message = format!(
             "{up} of {voters} voters of group 0 are left, which is a majority: group 0 works \
              whenever these voters are up.{advice}"
         );
-        self.leaderless().or(Some(Refusal::new(RefusalCode::NotNeeded, vec![], message)))
+        self.leaderless().or(Some(Objection::new(RefusalCode::NotNeeded, vec![], message)))
     }
 
     /// Refuses to continue if all survivors are in recovery mode although only a minority is lost.
     /// A node in recovery mode does not report the voters, so every member is counted as a voter
     /// here.
-    fn entered_with_majority(&self) -> Option<Refusal> {
+    fn entered_with_majority(&self) -> Option<Objection> {
         let is_majority = self.survivors.len() > self.situation.lost.len();
         (is_majority && !self.has_forgotten()).then(|| {
             let message =
                 format!("The survivors form a majority, so no recovery is needed. {WAY_BACK}");
-            Refusal::new(RefusalCode::AlreadyBegun, names(self.survivors), message)
+            Objection::new(RefusalCode::AlreadyBegun, names(self.survivors), message)
         })
     }
 
@@ -519,13 +598,14 @@ impl SafetyChecks<'_> {
     /// as a member. The lost host can be removed only after that survivor is back in recovery mode.
     /// A person has to put it back, by storing the `recovery` state and restarting the node. The
     /// operator cannot, because the node's answers do not show whether it has restarted.
-    fn left_too_early(&self) -> Option<Refusal> {
+    fn left_too_early(&self) -> Option<Objection> {
         let is_lost = |member: &Member| {
             member.host_id.is_some_and(|host| self.situation.lost.contains(&host))
         };
         let has_left = |node: &Survivor<'_>| {
             node.reached == RecoveryStage::Left && node.facts.members.iter().any(is_lost)
         };
+
         let message = "A lost host is still a member, but this node's stored state `recovery` was \
                        already deleted. To store it again, run this statement on the node: UPDATE \
                        system.scylla_local SET value = 'recovery' WHERE key = \
@@ -534,16 +614,20 @@ impl SafetyChecks<'_> {
         self.if_any(RefusalCode::AlreadyBegun, has_left, message)
     }
 
-    fn survivors_in_order(&self, is_led: bool) -> Vec<Refusal> {
+    fn survivors_in_order(&self, is_led: bool) -> Vec<Objection> {
         let apart = "At least one survivor does not see this node up. Try again in half a minute. \
                      If nothing has changed by then, repair the network between the survivors.";
         let is_apart = |node: &Survivor<'_>| {
             let host = Some(node.facts.host_id);
             let mut witnesses = self.view.facts().filter(|facts| !facts.lacks_gossip);
             witnesses.any(|facts| {
-                let is_in_ring =
-                    |it: &Member| matches!(it.standing(), Standing::Normal | Standing::Leaving);
-                !facts.members.iter().any(|it| it.host_id == host && it.up && is_in_ring(it))
+                let is_in_ring = |member: &Member| {
+                    matches!(member.standing(), Standing::Normal | Standing::Leaving)
+                };
+                !facts
+                    .members
+                    .iter()
+                    .any(|member| member.host_id == host && member.up && is_in_ring(member))
             })
         };
 
@@ -557,7 +641,7 @@ impl SafetyChecks<'_> {
             let message = "The survivors are not all in the same group 0. Perhaps one survivor \
                            was removed from the cluster in the past, or went through an earlier \
                            recovery. Ask ScyllaDB's support which survivor has the right data.";
-            found.push(Refusal::new(RefusalCode::GroupsDiffer, vec![], message));
+            found.push(Objection::new(RefusalCode::GroupsDiffer, vec![], message));
         }
         found
     }

@@ -22,6 +22,7 @@ impl Rehearsal {
             let release = &facts.version;
             return Some(format!("this program has no recovery procedure for release {release}"));
         }
+
         if has_tablets && !facts.has(Behavior::RecoveryLeader) {
             return Some(
                 "some tables use tablets, and releases before 2025.2 cannot recover a cluster \
@@ -29,6 +30,7 @@ impl Rehearsal {
                     .into(),
             );
         }
+
         let is_local = facts.topology == Migration::Raft;
         match &self.role {
             Some(name) if !is_local && name == DEFAULT_SUPERUSER => Some(format!(
@@ -58,10 +60,12 @@ fn copies(facts: &Facts) -> Option<String> {
             peers.count() + usize::from(facts.data_center == place)
         }
     };
+
     let short = facts
         .auth_copies
         .iter()
         .find(|(place, copies)| **copies < in_place(place.as_str()).min(lost + 1))?;
+
     Some(format!(
         "logins may fail after a quorum loss, because system_auth has {} replicas ({}), which is \
          too few. Increase its replication factor to {} with ALTER KEYSPACE system_auth. Then \

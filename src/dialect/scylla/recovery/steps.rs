@@ -11,6 +11,7 @@
 use super::{
     Procedure,
     completion::FIRST_NODE,
+    policy::Policy,
     survivors::{RecoveryStage, Survivor},
 };
 use crate::{
@@ -25,7 +26,10 @@ use crate::{
     },
 };
 use serde::Serialize;
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Debug,
+};
 use uuid::Uuid;
 
 pub use crate::dialect::scylla::procedure::request::{NodeRequest, Request};
@@ -60,8 +64,31 @@ pub enum StepKind {
 }
 
 impl StepKind {
-    pub(crate) fn name(self) -> String {
-        format!("{self:?}")
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::Isolate => "Isolate",
+            Self::OrderRecovery => "OrderRecovery",
+            Self::RestartInRecovery => "RestartInRecovery",
+            Self::RemoveHosts => "RemoveHosts",
+            Self::ForgetGroup => "ForgetGroup",
+            Self::CompareSchemas => "CompareSchemas",
+            Self::EndRecovery => "EndRecovery",
+            Self::Rejoin => "Rejoin",
+            Self::ConfirmLeader => "ConfirmLeader",
+            Self::NameLeader => "NameLeader",
+            Self::RestartLeader => "RestartLeader",
+            Self::ExcludeHosts => "ExcludeHosts",
+            Self::ClearLeader => "ClearLeader",
+            Self::ReplaceHosts => "ReplaceHosts",
+            Self::Repair => "Repair",
+            Self::DeleteLog => "DeleteLog",
+            Self::Verify => "Verify",
+            Self::Refused => "Refused",
+            Self::AwaitSurvivors => "AwaitSurvivors",
+            Self::Done => "Done",
+            Self::MoveTopology => "MoveTopology",
+            Self::AddNodes => "AddNodes",
+        }
     }
 }
 
@@ -143,7 +170,7 @@ fn restart(
 
 pub(super) fn isolate(
     lost: &[String],
-    is_in_pods: bool,
+    policy: &Policy,
     has_begun: bool,
     survivors: &[Survivor<'_>],
 ) -> RecoveryStep {
@@ -153,12 +180,9 @@ pub(super) fn isolate(
                     isolate each lost node. Leave its disk as it is, so that no new node starts \
                     in its place yet."
         .to_owned();
-    if is_in_pods {
-        note += " If you isolate a pod with a NetworkPolicy, check that no other policy allows \
-                 traffic to or from that pod. A NetworkPolicy cannot block traffic that another \
-                 policy allows. It has no effect on a pod with hostNetwork: switch its machine off.";
-    }
-    let joiners = survivors.iter().flat_map(|node| &node.facts.joiners).filter(|it| it.up);
+    note += policy.wording.isolation;
+
+    let joiners = survivors.iter().flat_map(|node| &node.facts.joiners).filter(|joiner| joiner.up);
     let joiners: BTreeSet<_> = joiners.map(|joiner| joiner.peer.to_string()).collect();
     if !joiners.is_empty() {
         note += " Stop the nodes that try to join: ";
@@ -188,12 +212,14 @@ fn remove(survivors: &[Survivor<'_>], lost: &BTreeMap<Uuid, String>) -> Vec<Node
         .filter_map(|member| member.host_id)
         .collect();
     let mut left: Vec<_> = lost.keys().filter(|host| members.contains(host)).collect();
+
     let mut orders = Vec::new();
     while !left.is_empty() {
         let host = left.remove(0);
         let ignore: Vec<_> = left.iter().map(|host| **host).collect();
         orders.push(NodeRequest::new(first.name, Request::Remove { host: *host, ignore }));
     }
+
     orders
 }
 
@@ -208,7 +234,7 @@ pub(super) fn recovery_state(
     survivors: &[Survivor<'_>],
     lost: &BTreeMap<Uuid, String>,
     names: &[String],
-    is_in_pods: bool,
+    policy: &Policy,
 ) -> Vec<RecoveryStep> {
     let versions: BTreeSet<_> =
         survivors.iter().filter_map(|node| node.facts.schema_version).collect();
@@ -216,14 +242,16 @@ pub(super) fn recovery_state(
         |_: &Survivor<'_>| Request::Cql(vec!["SELECT schema_version FROM system.local".to_owned()]);
     let has_left = survivors.iter().any(|node| node.reached >= RecoveryStage::Left);
     let has_cleared = survivors.iter().all(|node| node.reached >= RecoveryStage::Forgot);
+
     let mut comparison = each(survivors, RecoveryStage::Left, compare);
     for order in &mut comparison {
         order.done = has_left || (has_cleared && versions.len() == 1);
     }
+
     vec![
         isolate(
             names,
-            is_in_pods,
+            policy,
             survivors.iter().any(|node| node.reached != RecoveryStage::Nothing),
             survivors,
         ),
@@ -312,7 +340,11 @@ pub(super) fn leave_recovery(survivors: &[Survivor<'_>]) -> Vec<RecoveryStep> {
             StepKind::Rejoin,
             "Restart these nodes, one after the other",
             "",
-            survivors.iter().filter(runs_in_mode).map(|it| order(it, Request::Restart)).collect(),
+            survivors
+                .iter()
+                .filter(runs_in_mode)
+                .map(|node| order(node, Request::Restart))
+                .collect(),
         ),
     ]
 }
@@ -327,6 +359,7 @@ pub(super) fn afterwards(
     if procedure == Procedure::LeaveRecovery {
         return vec!["Run `group0-operator check`.".into()];
     }
+
     let has_tablets =
         |node: &Survivor<'_>| node.details.has_tablets && node.facts.has(Behavior::ClusterRepair);
     let tablets = if survivors.iter().any(has_tablets) {
@@ -334,6 +367,7 @@ pub(super) fn afterwards(
     } else {
         ""
     };
+
     let mut left =
         vec!["Run `group0-operator check`. It must find a quorum among the survivors.".to_owned()];
     left.push(if covered.adds_nodes() {
@@ -345,6 +379,7 @@ pub(super) fn afterwards(
              its own. {FIRST_NODE} Do not start a lost node with its old disk."
         )
     });
+
     left.extend(covered.repair_error.iter().map(|why| {
         format!("The data is NOT repaired, so reads can miss rows. The repair has failed: {why}")
     }));
@@ -358,8 +393,9 @@ pub(super) fn afterwards(
             "If you add nodes, repair once more (`nodetool repair -pr` on every node).".into(),
         );
     }
+
     if procedure == Procedure::RecoveryState {
-        if !covered.moves_topology && !survivors.iter().any(|it| it.facts.is_raft_optional()) {
+        if !covered.moves_topology && !survivors.iter().any(|node| node.facts.is_raft_optional()) {
             left.insert(
                 1,
                 "The topology is not on Raft any more. Once all nodes are up, `group0-operator \
@@ -380,5 +416,6 @@ pub(super) fn afterwards(
             );
         }
     }
+
     left
 }

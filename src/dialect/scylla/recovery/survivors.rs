@@ -2,10 +2,16 @@
 
 use super::{RecoveryInput, losses::Location};
 use crate::dialect::scylla::{
-    cluster::facts::{Facts, Migration},
+    cluster::{
+        answer::Node,
+        facts::{Facts, Migration},
+    },
     placement::Placement,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Debug,
+};
 use uuid::Uuid;
 
 pub use crate::dialect::scylla::cluster::details::{Details, QUESTIONS, suggest_recovery, tablets};
@@ -54,28 +60,43 @@ impl Survivor<'_> {
 
 /// Returns the survivors that have returned all their tables, in the order of their names.
 pub fn of(situation: &RecoveryInput) -> Vec<Survivor<'_>> {
-    let survivor = |node: &'_ crate::dialect::scylla::cluster::answer::Node| -> Option<Uuid> {
-        let facts = node.answer.as_ref().ok()?;
-        (facts.unread.is_empty() && !situation.lost.contains(&facts.host_id))
-            .then_some(facts.host_id)
-    };
-    let mut survivors: Vec<_> = situation
-        .nodes
-        .iter()
-        .filter_map(|node| {
-            let host = survivor(node)?;
-            let facts = node.answer.as_ref().ok()?;
-            Some(Survivor {
+    among(&situation.nodes, &situation.details, &situation.lost)
+}
+
+pub(super) fn among<'a>(
+    nodes: &'a [Node],
+    details: &'a BTreeMap<Uuid, Details>,
+    lost: &BTreeSet<Uuid>,
+) -> Vec<Survivor<'a>> {
+    let mut survivors = Vec::new();
+
+    for node in nodes {
+        let Ok(facts) = &node.answer else { continue };
+        let Some(details) = details.get(&facts.host_id) else { continue };
+
+        if facts.unread.is_empty() && !lost.contains(&facts.host_id) {
+            let mode = node.api.mode.as_deref();
+            survivors.push(Survivor {
                 name: &node.name,
                 facts,
-                details: situation.details.get(&host)?,
-                mode: node.api.mode.as_deref(),
-                reached: reached(facts, &situation.lost),
-            })
-        })
-        .collect();
+                details,
+                mode,
+                reached: reached(facts, lost),
+            });
+        }
+    }
+
     survivors.sort_by_key(|node| node.name);
     survivors
+}
+
+pub(super) fn names<'a>(survivors: impl IntoIterator<Item = &'a Survivor<'a>>) -> Vec<String> {
+    survivors.into_iter().map(|node| node.name.to_owned()).collect()
+}
+
+/// Returns the address under which the survivors know this host, or else its id.
+pub(super) fn address(members: &BTreeMap<Uuid, Location>, host: Uuid) -> String {
+    members.get(&host).map_or_else(|| host.to_string(), |member| member.address.clone())
 }
 
 /// Returns how far this node has come in the recovery. If its group 0 has a lost host, voter or not,
@@ -84,10 +105,12 @@ pub fn of(situation: &RecoveryInput) -> Vec<Survivor<'_>> {
 fn reached(facts: &Facts, lost: &BTreeSet<Uuid>) -> RecoveryStage {
     let is_new = !facts.voters.is_empty()
         && !lost.is_empty()
-        && facts.in_group().all(|it| !lost.contains(it));
+        && facts.in_group().all(|host| !lost.contains(host));
+
     // A host that was lost early in the schema's move is in no group 0, and may have kept the others from forming one.
     let lists_lost =
-        facts.has_raft_only_for_schema() && facts.member_ids().any(|it| lost.contains(&it));
+        facts.has_raft_only_for_schema() && facts.member_ids().any(|host| lost.contains(&host));
+
     match (&facts.schema, facts.group) {
         _ if facts.is_before_raft() => RecoveryStage::Nothing,
         (Migration::NotYet | Migration::Moving(_), _) if lists_lost => RecoveryStage::Nothing,
@@ -120,6 +143,7 @@ pub fn members(survivors: &[Survivor<'_>]) -> BTreeMap<Uuid, Location> {
             known.entry(host).or_insert(location);
         }
     }
+
     for Survivor { facts, .. } in survivors {
         for peer in &facts.peers {
             let Some(location) = peer.host_id.and_then(|host| known.get_mut(&host)) else {
@@ -133,6 +157,7 @@ pub fn members(survivors: &[Survivor<'_>]) -> BTreeMap<Uuid, Location> {
             location.rack.clone_from(&facts.rack);
         }
     }
+
     known
 }
 
@@ -145,6 +170,6 @@ pub(super) fn placement<'a>(
     of.details
         .placement
         .as_deref()
-        .filter(|it| it.history == of.details.history)
-        .or_else(|| all.find(|it| it.history == of.details.history))
+        .filter(|placement| placement.history == of.details.history)
+        .or_else(|| all.find(|placement| placement.history == of.details.history))
 }

@@ -1,16 +1,26 @@
 //! Tests the plans on recorded states of real clusters that were recovered in this way.
 
-use super::{losses::Replication, *};
+use super::{
+    Procedure, RecoveryInput, RecoveryPlan,
+    losses::Replication,
+    refusal::Refusal,
+    remaining::{Kubectl, Remaining},
+    survivors::Details,
+    text, *,
+};
 use crate::{
     dialect::scylla::{
         cluster::{
+            answer::{Node, ReadFailure},
             facts::{Facts, Migration},
             recorded::recorded,
         },
         procedure::{commands::Commands, request::Request},
     },
-    model::crd::ClusterRef,
+    model::{crd::ClusterRef, finding::RefusalCode, journal::Completion, outline::Section},
 };
+use std::collections::BTreeMap;
+use uuid::Uuid;
 
 /// The hosts that were lost in the recorded recoveries. A survivor forgets the ids of removed
 /// hosts.
@@ -44,6 +54,10 @@ fn situation(state: &str) -> RecoveryInput {
 fn with(mut situation: RecoveryInput, change: impl Fn(&mut Facts)) -> RecoveryInput {
     situation.nodes.iter_mut().filter_map(|node| node.answer.as_mut().ok()).for_each(change);
     situation
+}
+
+fn written(sections: &[Section]) -> String {
+    Section::lines(sections).join("\n")
 }
 
 fn codes(situation: &RecoveryInput) -> Vec<RefusalCode> {
@@ -244,11 +258,8 @@ fn the_approver_sees_every_keyspace_and_the_isolation_of_every_pod() {
         let replication = details.keyspaces["app"].clone();
         details.keyspaces.extend((10..30).map(|n| (format!("app{n}"), replication.clone())));
     }
-    let text = text::status_lines(
-        &plan(&lost).unwrap(),
-        &Commands::in_pods("prod", "scylla", &ClusterRef::new(Vec::new())),
-    )
-    .join("\n");
+    let commands = Commands::in_pods("prod", "scylla", &ClusterRef::new(Vec::new()));
+    let text = written(&text::open(&plan(&lost).unwrap(), &[], &commands));
     assert!((10..30).all(|n| text.contains(&format!("app{n}"))), "{text}");
     assert_eq!(text.matches("kubectl apply -n prod").count(), 2, "{text}");
     assert!(!text.contains("pvc/") && !text.contains("TRUNCATE"), "{text}");
@@ -256,10 +267,10 @@ fn the_approver_sees_every_keyspace_and_the_isolation_of_every_pod() {
 
 #[test]
 fn one_lost_pod_is_replaced_while_every_member_answers() {
-    let left = |it: &_| {
-        format!(
-            "{:?}",
-            remaining(it, Some(("kubectl".into(), "prod".into())), &Completion::default())
+    let kubectl = Kubectl { program: "kubectl".into(), namespace: "prod".into() };
+    let left = |input: &RecoveryInput| {
+        written(
+            &Remaining::of(&input.situation(), Some(&kubectl), &Completion::default()).sections(),
         )
     };
     let mut over = RecoveryInput { lost: LOST.into(), ..situation("five-4-recovered") };
@@ -287,11 +298,11 @@ fn one_lost_pod_is_replaced_while_every_member_answers() {
 
 #[test]
 fn plan_and_ending_say_that_quorum_fails_without_new_nodes() {
-    let before = text::brief(&plan(&situation("r0-majority-lost")).unwrap(), false);
+    let before = text::brief(&plan(&situation("r0-majority-lost")).unwrap(), &[], false);
     let over = RecoveryInput { lost: LOST.into(), ..situation("r5-recovered") };
-    for text in
-        [before, remaining(&over, None, &Completion::default()).0].map(|lines| lines.join("\n"))
-    {
+    let after = Remaining::of(&over.situation(), None, &Completion::default()).sections();
+
+    for text in [written(&before), written(&after)] {
         assert!(
             text.contains("fail at ALL, QUORUM") && text.contains("'datacenter1': 1};"),
             "{text}"

@@ -1,10 +1,11 @@
 //! Writes a plan for people. `recovery-plan`, `recover` and `status.recovery.plan` show the same text and
-//! the same commands. [`crate::model::outline`] defines their form.
+//! the same commands.
 
 use super::{
     Procedure, RecoveryPlan, exposure,
     losses::{Level, ReplicaLoss},
-    steps::StepKind,
+    pods,
+    steps::{RecoveryStep, StepKind},
 };
 use crate::{
     dialect::scylla::procedure::{
@@ -12,25 +13,122 @@ use crate::{
         request::{NodeRequest, Request},
     },
     model::{
+        journal::Fate,
         observe::HostId,
-        outline::{command, item},
+        outline::{Entry, Section},
         text::listed,
     },
 };
-use uuid::Uuid;
+
+/// Begins the ending of a recovery after which the cluster is not whole.
+pub(crate) const INCOMPLETE: &str = "Group 0 works again, but the recovery is NOT complete.";
 
 /// The number of keyspaces in one line. A line of the status has room for so many names of the
 /// maximum length.
 const NAMED_MAX: usize = 6;
 
-/// Returns the text of a plan. `order` writes the lines for one request. A step that is done has only
-/// its title.
-pub(crate) fn lines(
+/// Returns the whole plan. `commands` writes the lines for one request. A step that is done has only
+/// its title. The `remarks` stand before the summary.
+pub(crate) fn whole(
     plan: &RecoveryPlan,
-    order: impl Fn(&NodeRequest) -> Vec<String>,
-) -> Vec<String> {
-    let heading = str::to_owned;
-    let mut lines = vec![heading(match plan.procedure {
+    remarks: &[Section],
+    commands: impl Fn(&NodeRequest) -> Vec<String>,
+) -> Vec<Section> {
+    let mut sections = vec![Section::text(introduction(plan.procedure))];
+    sections.extend(lost(plan));
+
+    if let Some(group) = plan.group.filter(|group| !group.is_nil()) {
+        sections.push(Section::text(format!(
+            "This plan is valid only for the former group 0 {group}."
+        )));
+    }
+    if let Some(led) = &plan.led {
+        sections.push(Section::text(format!("The leader is host {}.", led.leader)));
+    }
+    sections.push(Section::text(
+        "Save this plan, because the first replacement or removal erases the evidence of the \
+         loss. Read it anew after each step: it marks the completed steps, and detects changes in \
+         the cluster.",
+    ));
+
+    let no_return = point_of_no_return(plan);
+    for (index, step) in plan.steps.iter().enumerate() {
+        if Some(index) == no_return {
+            sections.push(Section::text(
+                "--- From here on there is no rollback: the lost nodes can never return. ---",
+            ));
+        }
+        sections.push(of_step(step, &commands).numbered(index + 1));
+    }
+    sections.extend(later_steps(plan).map(Section::text));
+
+    sections.push(Section::new("Afterwards:", plan.afterwards.iter().map(Entry::item)));
+    sections.extend_from_slice(remarks);
+    if no_return.is_some() {
+        sections.push(summary(plan));
+    }
+
+    sections
+}
+
+/// Returns the plan with the commands that are still to run, for `recover` and `status.recovery.plan`.
+pub(crate) fn open(plan: &RecoveryPlan, remarks: &[Section], commands: &Commands) -> Vec<Section> {
+    // A fence that is due ends with the claims. The plain one would keep the new node out.
+    let is_fenced = plan.completion.as_ref().is_some_and(|work| !work.pods.is_empty());
+
+    whole(plan, remarks, |order| {
+        if order.done {
+            return Vec::new();
+        }
+
+        let is_led = plan.led.is_some() || (is_fenced && order.request == Request::Isolate);
+        let placed = |line: String| {
+            if line.starts_with("kubectl") { line } else { format!("{line}  # on {}", order.node) }
+        };
+        commands.of(order, is_led).into_iter().map(placed).collect()
+    })
+}
+
+/// Returns the plan for a person who lets the program run its commands. Only the first step is that person's.
+pub(super) fn brief(plan: &RecoveryPlan, remarks: &[Section], is_jump: bool) -> Vec<Section> {
+    let leader = plan.led.as_ref().map(|led| format!(" The leader is host {}.", led.leader));
+    let mut steps = Section::text(format!(
+        "The survivors form a new group 0 in these steps.{} --show-commands lists the \
+         commands for each node.",
+        leader.unwrap_or_default()
+    ));
+
+    let no_return = point_of_no_return(plan);
+    for (index, step) in plan.steps.iter().enumerate() {
+        let remark = match step.kind {
+            _ if step.is_done() => " [done]".into(),
+            StepKind::Isolate => format!(". This step is yours. {}", step.note),
+            _ if Some(index) == no_return => " (the point of no return)".into(),
+            StepKind::ForgetGroup if plan.led.is_some() && !is_jump => {
+                ". From now on, a crash of the leader takes the next step".into()
+            }
+            _ => String::new(),
+        };
+        steps.entries.push(Entry::Item(format!("{}. {}{remark}", index + 1, step.title)));
+    }
+    steps.entries.extend(later_steps(plan).map(Entry::Item));
+
+    let mut sections = lost(plan);
+    sections.push(steps);
+    if plan.procedure == Procedure::RecoveryState {
+        sections.push(Section::new(
+            "Afterwards, this is left to you:",
+            plan.afterwards.iter().map(Entry::item),
+        ));
+    }
+    sections.extend_from_slice(remarks);
+    sections.push(summary(plan));
+
+    sections
+}
+
+const fn introduction(procedure: Procedure) -> &'static str {
+    match procedure {
         Procedure::RecoveryState => {
             "Group 0 needs hosts that are lost. The survivors can form a new group 0: they enter \
              recovery mode, forget the former group, and leave recovery mode again."
@@ -43,44 +141,21 @@ pub(crate) fn lines(
             "Every member answers, but some are in recovery mode. The steps below return them to \
              normal mode."
         }
-    })];
-    lines.extend(lost(plan));
-    let former = plan.group.filter(|group| !group.is_nil());
-    lines.extend(
-        former.map(|group| format!("This plan is valid only for the former group 0 {group}.")),
-    );
-    lines.extend(plan.led.as_ref().map(|led| format!("The leader is host {}.", led.leader)));
-    lines.push(heading(
-        "Save this plan, because the first replacement or removal erases the evidence of the \
-         loss. Read it anew after each step: it marks the completed steps, and detects changes in \
-         the cluster.",
-    ));
-    let no_return = point_of_no_return(plan);
-    for (index, step) in plan.steps.iter().enumerate() {
-        if Some(index) == no_return {
-            let text =
-                "--- From here on there is no rollback: the lost nodes can never return. ---";
-            lines.push(heading(text));
-        }
-        let done = if step.is_done() { "  [done]" } else { "" };
-        lines.push(format!("{}. {}{done}", index + 1, step.title));
-        if !step.is_done() {
-            lines.extend((!step.note.is_empty()).then(|| item(&step.note)));
-            lines.extend(step.orders.iter().flat_map(&order));
-        }
     }
-    lines.extend(later_steps(plan));
-    lines.push(heading("Afterwards:"));
-    lines.extend(plan.afterwards.iter().map(item));
-    lines.extend(no_return.map(|_| summary(plan)));
-    lines
 }
 
-/// Puts further lines before the summary, which ends a plan.
-pub(crate) fn warned(mut lines: Vec<String>, warnings: &[String]) -> Vec<String> {
-    let at = lines.len().saturating_sub(1);
-    lines.splice(at..at, warnings.iter().cloned());
-    lines
+fn of_step(step: &RecoveryStep, commands: impl Fn(&NodeRequest) -> Vec<String>) -> Section {
+    if step.is_done() {
+        return Section::text(format!("{}  [done]", step.title));
+    }
+
+    let mut section = Section::text(&step.title);
+    if !step.note.is_empty() {
+        section.entries.push(Entry::item(&step.note));
+    }
+    section.entries.extend(step.orders.iter().flat_map(commands).map(Entry::Command));
+
+    section
 }
 
 /// A leader that has only forgotten its group can get it back, so its next start decides.
@@ -91,59 +166,78 @@ fn point_of_no_return(plan: &RecoveryPlan) -> Option<usize> {
 }
 
 fn later_steps(plan: &RecoveryPlan) -> impl Iterator<Item = String> {
-    plan.later_steps
-        .iter()
-        .zip(plan.steps.len() + 1..)
-        .map(|(title, number)| format!("{number}. {title}"))
+    let numbers = plan.steps.len() + 1..;
+    plan.later_steps.iter().zip(numbers).map(|(title, number)| format!("{number}. {title}"))
 }
 
 /// Describes the lost hosts, and their data.
-fn lost(plan: &RecoveryPlan) -> Vec<String> {
-    let (mut lines, heading) = (Vec::new(), str::to_owned);
-    if !plan.lost.is_empty() {
-        lines.push(heading("These hosts are declared lost, and must never return:"));
-        let fate =
-            |host: &Uuid| match plan.led.as_ref().and_then(|led| led.fates.get(&HostId(*host))) {
-                Some(fate) if fate.is_replaced => {
-                    let claims = fate
-                        .claims
-                        .iter()
-                        .map(|claim| format!(", and loses the PVC {}", claim.name));
-                    let pod = if super::pods::is_pod(&fate.node) {
-                        format!(" in {}", fate.node)
-                    } else {
-                        String::new()
-                    };
-                    format!("  is replaced{pod}{}", claims.collect::<String>())
-                }
-                Some(_) => "  is removed".into(),
-                None => String::new(),
-            };
-        lines
-            .extend(plan.lost.iter().map(|(host, at)| item(format!("{host}  {at}{}", fate(host)))));
-        if let Some(data) = &plan.data {
-            lines.push(heading("The data that lay on them:"));
-            lines.extend(exposure::lines(data).iter().map(item));
-        } else if !plan.losses.is_empty() {
-            lines.push(heading(
-                "The replicas that are lost at worst, and the strongest consistency level that \
-                 works for all data:",
-            ));
-            for it in &plan.losses {
-                lines.extend(
-                    it.keyspaces.chunks(NAMED_MAX).map(|names| loss(it, &names.join(", "))),
-                );
-            }
-        }
+fn lost(plan: &RecoveryPlan) -> Vec<Section> {
+    if plan.lost.is_empty() {
+        return Vec::new();
     }
-    lines
+
+    let hosts = plan.lost.iter().map(|(host, address)| {
+        let fate = plan.led.as_ref().and_then(|led| led.fates.get(&HostId(*host)));
+        Entry::Item(format!("{host}  {address}{}", fate.map(of_fate).unwrap_or_default()))
+    });
+    let mut sections =
+        vec![Section::new("These hosts are declared lost, and must never return:", hosts)];
+
+    if let Some(data) = &plan.data {
+        sections.push(Section::new(
+            "The data that lay on them:",
+            exposure::lines(data).into_iter().map(Entry::Item),
+        ));
+    } else if !plan.losses.is_empty() {
+        let title = "The replicas that are lost at worst, and the strongest consistency level that \
+                     works for all data:";
+        let entries = plan.losses.iter().flat_map(|loss| {
+            loss.keyspaces.chunks(NAMED_MAX).map(|names| of_loss(loss, &names.join(", ")))
+        });
+        sections.push(Section::new(title, entries));
+    }
+
+    sections
 }
 
-fn summary(plan: &RecoveryPlan) -> String {
-    let loss = plan
-        .data
-        .as_deref()
-        .map_or_else(|| "Rows that only the lost nodes had are lost.".into(), exposure::summary);
+fn of_fate(fate: &Fate) -> String {
+    if !fate.is_replaced {
+        return "  is removed".into();
+    }
+
+    let mut text = "  is replaced".to_owned();
+    if pods::is_pod(&fate.node) {
+        text.extend([" in ", &fate.node]);
+    }
+    for claim in &fate.claims {
+        text.extend([", and loses the PVC ", &claim.name]);
+    }
+
+    text
+}
+
+fn of_loss(loss: &ReplicaLoss, names: &str) -> Entry {
+    let place = loss.data_center.as_ref().map(|name| format!(" in {name}")).unwrap_or_default();
+    let works = |level: Level| match level {
+        Level::None => "no consistency level works".to_owned(),
+        level => format!("consistency level {} works", level.name(loss.data_center.is_some())),
+    };
+    let effect = match loss.now {
+        Level::None => "some rows are lost, so restore them from a backup".to_owned(),
+        now => format!("{}; while a node restarts, {}", works(now), works(loss.during_restart)),
+    };
+
+    let ReplicaLoss { lost, replicas, .. } = loss;
+    Entry::Item(format!(
+        "data of {names}{place}: at worst {lost} of {replicas} replicas are lost; {effect}"
+    ))
+}
+
+fn summary(plan: &RecoveryPlan) -> Section {
+    let loss = match &plan.data {
+        Some(data) => exposure::summary(data),
+        None => "Rows that only the lost nodes had are lost.".into(),
+    };
     let strangers = if plan.strangers.is_empty() {
         String::new()
     } else {
@@ -152,75 +246,8 @@ fn summary(plan: &RecoveryPlan) -> String {
             listed(&plan.strangers)
         )
     };
-    format!(
+
+    Section::text(format!(
         "In short: {loss} The lost nodes can never return, and that cannot be undone.{strangers}"
-    )
-}
-
-/// Returns the plan for a person who lets the program run its commands. Only the first step is that person's.
-pub(crate) fn brief(plan: &RecoveryPlan, is_jump: bool) -> Vec<String> {
-    let (mut lines, no_return) = (lost(plan), point_of_no_return(plan));
-    let leader = plan
-        .led
-        .as_ref()
-        .map(|it| format!(" The leader is host {}.", it.leader))
-        .unwrap_or_default();
-    lines.push(format!(
-        "The survivors form a new group 0 in these steps.{leader} --show-commands lists the \
-         commands for each node."
-    ));
-    for (index, step) in plan.steps.iter().enumerate() {
-        let remark = match step.kind {
-            _ if step.is_done() => " [done]".into(),
-            StepKind::Isolate => format!(". This step is yours. {}", step.note),
-            _ if Some(index) == no_return => " (the point of no return)".into(),
-            StepKind::ForgetGroup if plan.led.is_some() && !is_jump => {
-                ". From now on, a crash of the leader takes the next step".into()
-            }
-            _ => String::new(),
-        };
-        lines.push(item(format!("{}. {}{remark}", index + 1, step.title)));
-    }
-    if plan.procedure == Procedure::RecoveryState {
-        lines.extend(later_steps(plan).map(item));
-        lines.push("Afterwards, this is left to you:".into());
-        lines.extend(plan.afterwards.iter().map(item));
-    }
-    lines.push(summary(plan));
-    lines
-}
-
-/// Returns the plan in few lines, for `recover` and `status.recovery.plan`.
-pub(crate) fn status_lines(plan: &RecoveryPlan, commands: &Commands) -> Vec<String> {
-    // A fence that is due ends with the claims. The plain one would keep the new node out.
-    let is_fenced = plan.completion.as_ref().is_some_and(|it| !it.pods.is_empty());
-    lines(plan, |order| {
-        let all = if order.done {
-            Vec::new()
-        } else {
-            commands
-                .of(order, plan.led.is_some() || (is_fenced && order.request == Request::Isolate))
-        };
-        let placed = |line: String| {
-            if line.starts_with("kubectl") { line } else { format!("{line}  # on {}", order.node) }
-        };
-        all.into_iter().map(placed).map(command).collect()
-    })
-}
-
-fn loss(loss: &ReplicaLoss, names: &str) -> String {
-    let place = loss.data_center.as_ref().map_or_else(String::new, |name| format!(" in {name}"));
-    let is_local = loss.data_center.is_some();
-    let works = |level: Level| match level {
-        Level::None => "no consistency level works".to_owned(),
-        level => format!("consistency level {} works", level.name(is_local)),
-    };
-    let works = match loss.now {
-        Level::None => "some rows are lost, so restore them from a backup".to_owned(),
-        now => format!("{}; while a node restarts, {}", works(now), works(loss.during_restart)),
-    };
-    let ReplicaLoss { lost, replicas, .. } = loss;
-    item(format!(
-        "data of {names}{place}: at worst {lost} of {replicas} replicas are lost; {works}"
     ))
 }

@@ -25,7 +25,7 @@ use crate::model::{
     crd::{NodeRaft, Protection, Run},
     finding::{Code, Severity},
     guidance::RolloutPod,
-    journal::{DatabaseRecovery, Turn, TurnStage},
+    journal::{RecoveryOutcome, RecoveryState, Turn, TurnStage},
     observe::{NodeFacts, Part, PodName},
     plan::Plan,
     quorum::Quorum,
@@ -174,8 +174,7 @@ fn answer(node: &ScyllaNode) -> NodeAnswer {
 }
 
 fn recovery(plan: &Plan) -> Option<RecoveryReport> {
-    let stored = plan.journal.database_recovery.as_ref();
-    let ended = stored.and_then(|recovery| ended(&plan.journal.run_id, recovery));
+    let ended = plan.journal.recovery_state().and_then(|last| ended(&plan.journal.run_id, &last));
     if let Some(it) = plan.report.database_recovery.clone() {
         return Some(RecoveryReport {
             step: it.step,
@@ -196,16 +195,24 @@ fn recovery(plan: &Plan) -> Option<RecoveryReport> {
         None => ended.as_ref().map(|_| StepKind::Done)?,
     };
     let started_at = active.map(|recovery| recovery.began_at);
-    Some(RecoveryReport { step: step.name(), started_at, ended, ..RecoveryReport::default() })
+    Some(RecoveryReport {
+        step: step.name().into(),
+        started_at,
+        ended,
+        ..RecoveryReport::default()
+    })
 }
 
 /// A recovery that has ended, for the history.
-fn ended(run_id: &str, recovery: &DatabaseRecovery) -> Option<Run> {
+fn ended(run_id: &str, recovery: &RecoveryState) -> Option<Run> {
     Some(Run {
         run_id: recovery_id(run_id, recovery.plan_hash.get(..PLAN_NAME_CHARS).unwrap_or_default()),
         started_at: Time(recovery.began_at),
-        ended_at: Time(recovery.ended_at?),
-        result: if recovery.is_incomplete() { "Incomplete" } else { "Recovered" }.into(),
+        ended_at: Time(recovery.ended_at()?),
+        result: match recovery.outcome()? {
+            RecoveryOutcome::Complete => "Recovered".into(),
+            RecoveryOutcome::Incomplete => "Incomplete".into(),
+        },
         unwatched: None,
         approved_by: String::new(),
         overridden: Vec::new(),

@@ -19,7 +19,13 @@ mod reason;
 mod steps;
 mod wording;
 
-pub(super) use context::migration::REQUEST_EVERY;
-pub(super) use drivers::{decide, recovery::approved_move, rollout::owner::other_owner};
+pub(super) use checks::inspections::reread;
+pub(super) use context::{migration::REQUEST_EVERY, uncontested};
+pub(super) use drivers::{
+    decide,
+    recovery::{approved_move, recovering},
+    rollout::owner::other_owner,
+};
 pub(super) use policy::scylla_operator::admit;
-pub(super) use steps::topology::SETTLING;
+pub(super) use reason::wait::Wait;
+pub(super) use steps::{step::Step, topology::SETTLING};

@@ -380,8 +380,15 @@ impl Platform for KubernetesPlatform {
             Action::Maintain { node, task: MaintenanceTask::Admit { uid } } => {
                 requests::admit(&pods, &node.name, uid).await
             }
-            Action::Maintain { node, task: MaintenanceTask::Prepare(work) } => {
-                self.scylla.prepare(node, action, (**work).clone(), order.run_id.clone()).await
+            Action::Maintain { node, task: task @ MaintenanceTask::Prepare(work) } => {
+                let status = self.object.as_ref().and_then(|object| object.status.as_ref());
+                let recovery =
+                    status.and_then(|status| status.journal.as_ref()?.active_recovery_state());
+                let is_of_recovery = recovery.is_some_and(|recovery| recovery.owns(task));
+
+                self.scylla
+                    .prepare(node, action, (**work).clone(), order.run_id.clone(), is_of_recovery)
+                    .await
             }
             Action::Backup { node } => self.back_up(node, &order.run_id).await,
             Action::Replace { node, uid } => self.replace(node, uid).await,

@@ -1,6 +1,7 @@
-//! The machines of `recover` and `move-topology`. [`tasks`] chooses the route of each task, which [`preflight`]
-//! tries first. The [`views`] of the survivors guard each task that a living host would make harmful.
+//! The machines of `recover` and `move-topology`. [`actions`] carries each task out, on the route that [`tasks`] chooses
+//! and [`preflight`] has tried. The [`views`] of the survivors guard each task that a living host would make harmful.
 
+mod actions;
 pub(crate) mod jump;
 pub(crate) mod preflight;
 mod snapshot;
@@ -8,7 +9,7 @@ pub(crate) mod tasks;
 pub(crate) mod views;
 
 use super::{
-    host::{Host, Successor, hooks::Hooks},
+    host::{Host, hooks::Hooks},
     inspections::{self, Inspections},
     record::{copies::Copies, keeper::Keeper, store::Store},
     site::{Halt, Replacements, Site},
@@ -28,9 +29,8 @@ use crate::{
                 route::Route,
                 ssh::Ssh,
             },
-            cluster::{addresses::addresses, release::Release},
-            procedure::commands::{self, Commands},
-            recovery::jump::lacks,
+            cluster::addresses::addresses,
+            procedure::commands::Commands,
         },
     },
     engine::act::Platform,
@@ -38,8 +38,8 @@ use crate::{
         act::{Event, Failure, Order, Stored},
         crd::{Group0Upgrade, Group0UpgradeStatus},
         guidance::Needs,
-        journal::{Action, DatabaseTask, MaintenanceTask},
-        observe::{Home, HostId, Hosting, Part, PodName, Service},
+        journal::{Action, RecoveryState},
+        observe::{Home, HostId, Hosting, Part, PodName},
         progress::Events,
     },
 };
@@ -51,16 +51,12 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-use tasks::{TaskKind, Way};
 use tokio::time::timeout;
 use uuid::Uuid;
 use views::{Witness, Witnesses};
 
 /// Every eight nodes add this time to the pause between two polls. That pause delays each step of a recovery.
 const POLL_EVERY: Duration = Duration::from_millis(200);
-
-/// While one task goes on, or tables are repaired, the record gets the progress only so often.
-const RECORD_EVERY: Duration = Duration::from_mins(1);
 
 struct Machine {
     route: Route,
@@ -118,6 +114,7 @@ impl Machines {
             quiet: Arc::default(),
         };
         shared.focus.update(&object, std::iter::empty());
+
         let every = POLL_EVERY * u32::try_from(nodes.len().div_ceil(8)).unwrap_or(1).clamp(1, 10);
         let (all, job) = (BTreeMap::new(), Job::default());
         let mut platform = Self {
@@ -143,9 +140,11 @@ impl Machines {
             inspections: Inspections::default(),
             uncovered: BTreeSet::new(),
         };
+
         for (name, route, host) in nodes {
             platform.follow(&name, route, host);
         }
+
         platform
     }
 
@@ -159,23 +158,28 @@ impl Machines {
     }
 
     async fn first_answers(&self) {
-        let first = join_all(self.all.values().map(|it| it.follow.first_answer()));
+        let first = join_all(self.all.values().map(|machine| machine.follow.first_answer()));
         drop(timeout(self.shared.access.limit, first).await);
     }
 
+    fn recovery(&self) -> Option<RecoveryState> {
+        self.object.status.as_ref()?.journal.as_ref()?.active_recovery_state()
+    }
+
     async fn inspect(&mut self, nodes: &BTreeSet<PodName>) {
-        let wanted: Vec<_> = self
-            .all
-            .iter()
-            .filter(|it| nodes.contains(it.0))
-            .map(|(name, it)| async { (name.clone(), self.host(&it.route).inspect(None).await) })
+        let wanted = self.all.iter().filter(|(name, _)| nodes.contains(name));
+        let readings: Vec<_> = wanted
+            .map(|(name, machine)| async {
+                (name.clone(), self.host(&machine.route).inspect(None).await)
+            })
             .collect();
-        let mut seen: Vec<_> = stream::iter(wanted).buffered(inspections::AT_ONCE).collect().await;
+        let mut seen: Vec<_> =
+            stream::iter(readings).buffered(inspections::AT_ONCE).collect().await;
+
         // Only the procedure with a leader changes the file. The others demand no access to it.
-        let journal = self.object.status.as_ref().and_then(|it| it.journal.as_ref());
-        if journal.and_then(|it| it.active_database_recovery()).is_none_or(|it| it.led.is_none()) {
-            for (node, it) in &mut seen {
-                if let Some(Err(why)) = it.configuration.take_if(|it| it.is_err())
+        if !seen.is_empty() && self.recovery().is_none_or(|state| state.led.is_none()) {
+            for (node, inspection) in &mut seen {
+                if let Some(Err(why)) = inspection.configuration.take_if(|file| file.is_err())
                     && self.uncovered.insert(node.clone())
                 {
                     self.events.say(format!(
@@ -184,32 +188,55 @@ impl Machines {
                 }
             }
         }
+
         self.inspections.renew(seen, Timestamp::now());
     }
 
     /// Follows the members that have joined, and forgets the silent ones that have left.
     fn update(&mut self) {
-        let answers: Vec<_> = self.all.values().map(|it| it.follow.last()).collect();
+        let answers: Vec<_> = self.all.values().map(|machine| machine.follow.last()).collect();
         for (machine, answer) in self.all.values_mut().zip(&answers) {
             machine.host = answer.known().map(|node| node.facts.host_id).or(machine.host);
         }
-        let listed = answers.iter().filter_map(Part::known).flat_map(|node| addresses(&node.facts));
-        let listed: BTreeMap<_, _> = listed.collect();
-        self.all.retain(|_, it| {
-            listed.is_empty()
-                || it.host.is_none_or(|host| listed.contains_key(&host))
-                || it.follow.last().known().is_some()
-        });
-        let known: BTreeSet<_> = self.all.values().filter_map(|it| it.host).collect();
-        for (host, at) in listed.into_iter().filter(|(host, _)| !known.contains(host)) {
-            let name = at.first().map(ToString::to_string);
-            if let Some(name) = name.filter(|it| !self.all.contains_key(&PodName::of_machine(it))) {
-                let port = self.all.values().find_map(|it| it.route.cql_port());
-                let is_common =
-                    |port: &u16| self.all.values().all(|it| it.route.cql_port() == Some(*port));
-                let port = port.filter(is_common).unwrap_or(self.shared.access.cql_port);
-                self.follow(&name, Route::to_machine(&name, port, self.ssh.as_ref()), Some(host));
+
+        let members: BTreeMap<_, _> = answers
+            .iter()
+            .filter_map(Part::known)
+            .flat_map(|node| addresses(&node.facts))
+            .collect();
+        if !members.is_empty() {
+            self.all.retain(|_, machine| {
+                machine.host.is_none_or(|host| members.contains_key(&host))
+                    || machine.follow.last().known().is_some()
+            });
+        }
+
+        let followed = self.hosts();
+        for (host, addresses) in members {
+            let Some(name) = addresses.first().map(ToString::to_string) else { continue };
+
+            if !followed.contains(&host) && !self.all.contains_key(&PodName::of_machine(&name)) {
+                self.follow(
+                    &name,
+                    Route::to_machine(&name, self.usual_port(), self.ssh.as_ref()),
+                    Some(host),
+                );
             }
+        }
+    }
+
+    fn hosts(&self) -> BTreeSet<Uuid> {
+        self.all.values().filter_map(|machine| machine.host).collect()
+    }
+
+    /// Returns the CQL port that all machines share, or else that of the options.
+    fn usual_port(&self) -> u16 {
+        let ports: BTreeSet<_> =
+            self.all.values().map(|machine| machine.route.cql_port()).collect();
+
+        match ports.first() {
+            Some(Some(port)) if ports.len() == 1 => *port,
+            _ => self.shared.access.cql_port,
         }
     }
 
@@ -220,160 +247,28 @@ impl Machines {
     /// Returns the nodes that answer, and are not declared lost.
     fn survivors(&self) -> Vec<Witness> {
         let lost = self.lost();
-        let answering = self.all.values().filter_map(|it| {
-            Some(Witness {
-                route: it.route.clone(),
-                facts: it.follow.last().known()?.facts.clone(),
-            })
-        });
-        answering.filter(|it| !lost.contains(&it.facts.host_id)).collect()
-    }
+        let mut survivors = Vec::new();
 
-    async fn confirm(&mut self, is_routine: bool) -> Result<(), Failure> {
-        if is_routine && self.confirmed_at.is_some_and(|at| at.elapsed() < RECORD_EVERY) {
-            return self.keeper.confirm_lock().await;
+        for machine in self.all.values() {
+            if let Some(node) = machine.follow.last().known()
+                && !lost.contains(&node.facts.host_id)
+            {
+                survivors.push(Witness { route: machine.route.clone(), facts: node.facts.clone() });
+            }
         }
-        self.keeper.confirm().await.inspect(|()| self.confirmed_at = Some(Instant::now()))
+
+        survivors
     }
 
-    /// Records that a replacement was begun. A command that runs twice could wipe the new node, so the
-    /// record comes first, and stays after a failure.
-    async fn mark(&mut self, node: &PodName, task: &DatabaseTask) -> Result<(), Failure> {
-        let journal = self.object.status.as_mut().and_then(|status| status.journal.as_mut());
-        if let Some(recovery) = journal.and_then(|journal| journal.database_recovery.as_mut()) {
-            recovery.complete(&node.name, task);
+    fn home(&self, name: &PodName, machine: &Machine, lost: &BTreeSet<Uuid>) -> Home {
+        Home {
+            host: machine.host.map(HostId),
+            is_assumed_down: self.is_assumed_down
+                && machine.host.is_some_and(|host| lost.contains(&host)),
+            wants_replacement: machine.host.is_some_and(|host| self.to_replace.contains(&host)),
+            inspection: self.inspections.of(name, self.now()),
+            ..Home::default()
         }
-        self.keeper.write(&self.object).await?;
-        self.keeper.confirm().await
-    }
-
-    /// Carries out a task on the node's machine.
-    async fn operate(
-        &mut self,
-        node: &PodName,
-        route: &Route,
-        task: &DatabaseTask,
-    ) -> Result<(), Failure> {
-        match task {
-            DatabaseTask::Configure { key, value } => {
-                self.host(route).configure(&[(key.clone(), value.clone())].into(), None).await
-            }
-            DatabaseTask::Replace { host, .. } => {
-                self.mark(node, task).await?;
-                let outcome = self.host(route).replace(&self.successor(host.0)).await;
-                self.failed_hook = outcome.err().map(|why| why.reason().to_owned());
-                Ok(())
-            }
-            DatabaseTask::RestartPod { .. } => {
-                let service = self.inspections.of(node, self.now()).and_then(|it| it.service);
-                let precondition = if let Some(Service::Runs(it)) = &service { it } else { "" };
-                // The planner takes the silence after a restart for normal, so it would not show this.
-                let order = super::host::Restart {
-                    precondition: precondition.into(),
-                    install: self.install(node, route)?,
-                    is_down: matches!(service, Some(Service::Ended(_))),
-                    ..Default::default()
-                };
-                let first_line = |why| match why {
-                    Failure::Refused(it) => Failure::Refused(it.lines().take(1).collect()),
-                    other => other,
-                };
-                self.host(route)
-                    .restart(&order, &self.events)
-                    .await
-                    .map_err(first_line)
-                    .inspect_err(|why| {
-                        self.events.say(format!(
-                        "the restart of {node}: {why}. The recovery goes on when the node answers"
-                    ));
-                    })
-            }
-            DatabaseTask::RemoveExcluded { host } => {
-                let ignore = self.successor(host.0).ignored.into_iter().map(HostId).collect();
-                let removal = DatabaseTask::RemoveHost { host: *host, ignore };
-                let arguments = commands::nodetool(&removal).unwrap_or_default();
-                self.host(route).nodetool(&arguments).await.map(drop)
-            }
-            _ => self
-                .host(route)
-                .nodetool(&commands::nodetool(task).unwrap_or_default())
-                .await
-                .map(drop),
-        }
-    }
-
-    /// Returns the install for the restart of a survivor, unless it is known to have the release.
-    fn install(&self, node: &PodName, route: &Route) -> Result<Option<String>, Failure> {
-        let journal = self.object.status.as_ref().and_then(|status| status.journal.as_ref());
-        let Some(target) = journal.and_then(|it| it.active_database_recovery()?.jump()) else {
-            return Ok(None);
-        };
-
-        let answer = self.all.get(node).map(|machine| machine.follow.last());
-        if answer.as_ref().and_then(Part::known).is_some_and(|it| !lacks(&it.facts, target)) {
-            return Ok(None);
-        }
-        self.installer.command(self.host(route), target).map(Some)
-    }
-
-    /// Carries out a task of the step with the snapshots. Returns `None` for any other.
-    async fn safeguard(
-        &self,
-        (route, has_rest): (&Route, bool),
-        task: &MaintenanceTask,
-        is_told: bool,
-    ) -> Option<Result<(), Failure>> {
-        Some(match task {
-            MaintenanceTask::SaveSchema { file } => {
-                let outcome = self.installer.save_schema(&self.shared.access, route, file).await;
-                outcome.inspect_err(|why| {
-                    self.events.say(format!("The schema is not saved: {}.", why.reason()));
-                })
-            }
-            MaintenanceTask::Prepare(work) => {
-                if let Some(release) = &work.release
-                    && let Err(failure) = self.installer.download(self.host(route), release).await
-                {
-                    return Some(Err(failure));
-                }
-
-                let person = (!is_told).then_some((&self.events, &self.commands));
-                snapshot::take(self.host(route), work, has_rest, person).await
-            }
-            _ => return None,
-        })
-    }
-
-    /// Returns what the new node for this lost host must know.
-    fn successor(&self, lost: Uuid) -> Successor {
-        let survivors = self.survivors();
-        let releases = survivors.iter().filter_map(|it| it.facts.version.parse::<Release>().ok());
-
-        let is_arbiter = self.all.values().any(|machine| {
-            let answer = machine.follow.last();
-            let details = answer.known().and_then(|node| node.details.as_ref());
-            details.is_some_and(|details| details.without_tokens.contains(&lost))
-        });
-
-        Successor {
-            lost,
-            is_arbiter,
-            seeds: self.seeds(),
-            release: releases.min().map(|release| release.to_string()).unwrap_or_default(),
-            ignored: survivors.first().map(|it| it.facts.to_ignore(lost)).unwrap_or_default(),
-        }
-    }
-
-    /// Returns the addresses of the living nodes, with commas.
-    fn seeds(&self) -> String {
-        let own = |it: &Witness| {
-            it.facts
-                .members
-                .iter()
-                .find(|own| own.host_id == Some(it.facts.host_id))
-                .map(|own| own.peer.to_string())
-        };
-        self.survivors().iter().filter_map(own).collect::<Vec<_>>().join(",")
     }
 }
 
@@ -384,7 +279,7 @@ impl Site for Machines {
 
     async fn lock(&mut self) -> Result<(), Halt> {
         self.first_answers().await;
-        let copies = Copies::of(self.survivors().iter().map(|it| (&it.facts, &it.route)));
+        let copies = Copies::of(self.survivors().iter().map(|node| (&node.facts, &node.route)));
         self.keeper.hold(copies).await.map_err(Halt::Locked)
     }
 
@@ -402,21 +297,21 @@ impl Site for Machines {
     /// Returns the routes on which a failure of ssh matters: no REST API answers there, although a node
     /// should run. A replacement may have the address of a lost host.
     fn failing_routes(&self) -> Vec<&Route> {
+        let members: BTreeSet<_> =
+            self.survivors().iter().flat_map(|node| node.facts.member_ids()).collect();
+        let has_new_member = !members.is_subset(&self.hosts());
+
         let lost = self.lost();
-        let survivors = self.survivors();
-        let known: BTreeSet<_> = self.all.values().filter_map(|it| it.host).collect();
-        let has_new_member =
-            survivors.iter().any(|it| it.facts.member_ids().any(|id| !known.contains(&id)));
-        let is_lost = move |host| {
-            lost.contains(&host)
-                && (!has_new_member
-                    || survivors.iter().any(|it| it.facts.member_ids().any(|id| id == host)))
+        let is_off = |host| lost.contains(&host) && (!has_new_member || members.contains(&host));
+        let lacks_rest = |machine: &Machine| {
+            machine.follow.last().known().is_none_or(|node| node.api.mode.is_none())
         };
-        let machines = self.all.values().filter(move |it| !it.host.is_some_and(&is_lost));
-        machines
-            .filter(|it| it.follow.last().known().is_none_or(|it| it.api.mode.is_none()))
-            .map(|it| &it.route)
-            .collect()
+
+        let failing = self
+            .all
+            .values()
+            .filter(|machine| !machine.host.is_some_and(is_off) && lacks_rest(machine));
+        failing.map(|machine| &machine.route).collect()
     }
 }
 
@@ -427,10 +322,11 @@ impl Replacements for Machines {
 
     fn awaits_successor(&self, host: HostId) -> bool {
         let (lost, survivors) = (self.lost(), self.survivors());
-        let is_known = |id| lost.contains(&id) || survivors.iter().any(|it| it.facts.host_id == id);
+        let is_known =
+            |id| lost.contains(&id) || survivors.iter().any(|node| node.facts.host_id == id);
         !survivors.is_empty()
-            && survivors.iter().all(|it| {
-                it.facts.in_topology.contains(&host.0) && it.facts.member_ids().all(is_known)
+            && survivors.iter().all(|node| {
+                node.facts.in_topology.contains(&host.0) && node.facts.member_ids().all(is_known)
             })
     }
 
@@ -465,106 +361,46 @@ impl Platform for Machines {
         self.first_answers().await;
         let lost = self.lost();
         self.witnesses.refresh(&self.shared.access, &self.hooks, &self.survivors(), &lost).await;
-        let routes = self.all.iter().map(|(name, it)| (name, &it.route));
-        let way = (&*self.shared.access, self.metrics_port);
-        let copied = Box::pin(self.copying.observe(&self.object, way, routes)).await;
-        let view = |(name, machine): (&PodName, &Machine)| {
+
+        let routes = self.all.iter().map(|(name, machine)| (name, &machine.route));
+        let metrics = (&*self.shared.access, self.metrics_port);
+        let copied = Box::pin(self.copying.observe(&self.object, metrics, routes)).await;
+
+        let mut nodes = BTreeMap::new();
+        for (name, machine) in &self.all {
             let mut node = machine.follow.last();
             if let Part::Known { value, .. } = &mut node {
                 self.witnesses.complete(&mut value.facts);
             }
-            (name.clone(), node)
-        };
-        let nodes: BTreeMap<_, _> = self.all.iter().map(view).collect();
+            nodes.insert(name.clone(), node);
+        }
         self.shared.focus.update(&self.object, nodes.values().filter_map(Part::known));
-        let home = |(name, it): (&PodName, &Machine)| {
-            let is_assumed_down =
-                self.is_assumed_down && it.host.is_some_and(|it| lost.contains(&it));
-            (
-                name.clone(),
-                Home {
-                    host: it.host.map(HostId),
-                    is_assumed_down,
-                    wants_replacement: it.host.is_some_and(|it| self.to_replace.contains(&it)),
-                    inspection: self.inspections.of(name, self.now()),
-                    ..Home::default()
-                },
-            )
-        };
-        let refusing =
-            self.all.iter().filter(|(_, it)| it.refuses.get()).map(|(name, _)| name.clone());
+
         let hosting = Hosting {
             copied,
             inspects_on_demand: true,
             workplace: Some(self.commands.0.clone().into()),
-            homes: self.all.iter().map(home).collect(),
+            homes: self
+                .all
+                .iter()
+                .map(|(name, machine)| (name.clone(), self.home(name, machine, &lost)))
+                .collect(),
             ..Hosting::default()
         };
+        let refusing = self
+            .all
+            .iter()
+            .filter(|(_, machine)| machine.refuses.get())
+            .map(|(name, _)| name.clone());
         standin::observed(nodes, refusing.collect(), hosting)
     }
 
     async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {
-        // Only one process uses the journal, so no StatefulSet has to be claimed.
-        let Some(node) = action.pod() else { return Ok(()) };
-        if self.keeper.is_dry_run() {
-            return Err(Failure::Refused("this is a dry run".into()));
+        match action.pod() {
+            Some(node) => self.carry_out(node, action).await,
+            // Only one process uses the journal, so no StatefulSet has to be claimed.
+            None => Ok(()),
         }
-        let machine =
-            self.all.get(node).ok_or_else(|| Failure::Refused(format!("{node} is no member")))?;
-        let (route, answer) = (machine.route.clone(), machine.follow.last());
-        let is_told = self.told == Some(action.request());
-        let is_table = matches!(
-            action,
-            Action::RecoverDatabase { task: DatabaseTask::RepairTable { .. }, .. }
-        );
-        self.confirm(is_told || is_table).await?;
-        if let Action::RecoverDatabase { task, .. } = action
-            && views::guards(task)
-        {
-            let (survivors, lost) = (self.survivors(), self.lost());
-            let views = self.witnesses.read(&self.shared.access, &self.hooks, &survivors).await;
-            views::permit(&views, &survivors, &lost, self.is_assumed_down)?;
-            self.keeper.confirm_lock().await?;
-        }
-
-        self.told = Some(action.request());
-        // A line of progress stands for the tables of a repair.
-        if !is_told && !is_table {
-            self.events.say(action.to_string());
-        }
-        if let Action::Maintain { task: MaintenanceTask::CompareMetadata, .. } = action {
-            let routes = self.all.values().map(|it| it.route.clone()).collect();
-            return self.job.compare_metadata(self.shared.access.clone(), routes, action).await;
-        }
-        let has_rest = answer.known().is_some_and(|node| node.api.mode.is_some());
-        if let Action::Maintain { task, .. } = action
-            && let Some(outcome) = Box::pin(self.safeguard((&route, has_rest), task, is_told)).await
-        {
-            return outcome;
-        }
-        let task =
-            if let Action::RecoverDatabase { task, .. } = action { Some(task) } else { None };
-        match task
-            .and_then(|task| Some((task, TaskKind::of(task)?.way(self.host(&route), has_rest))))
-        {
-            // Only the REST API shows whether the repair of a table still runs, so that waits for it.
-            None
-            | Some(
-                (_, Way::Rest) | (DatabaseTask::RepairTable { .. }, Way::BuiltIn | Way::Person),
-            ) => {
-                self.job.perform(&self.shared.access, &route, action).await?;
-            }
-            Some((task, Way::Person)) => {
-                if !is_told {
-                    let successor = |host| self.successor(host);
-                    tasks::instruct(&self.events, &self.commands, &route, task, successor);
-                }
-                tasks::await_person(task).await?;
-            }
-            Some((task, _)) => self.operate(node, &route, task).await?,
-        }
-        self.inspections.outdate(action);
-        Ok(())
     }
 
     async fn event(&mut self, _: &Event) {}

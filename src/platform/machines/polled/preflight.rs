@@ -14,7 +14,7 @@ use crate::{
     },
     model::{
         observe::{GroupId, Service},
-        outline::item,
+        outline::{Entry, Section},
         text::listed,
     },
     platform::machines::host::{Host, READING_MAX, hooks::Hooks},
@@ -23,84 +23,107 @@ use futures::future::join_all;
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::time::timeout;
 
-/// Returns lines for the plan that say how each kind of step is carried out. The error has a line for
-/// each route that does not work.
+/// Says how each kind of step is carried out. The error lists each route that does not work.
 pub(crate) async fn try_routes(
     access: &Access,
     hooks: &Hooks,
     plan: &RecoveryPlan,
     nodes: &[(&Node, &Route)],
     jump: Option<(Target, &Installer)>,
-) -> Result<Vec<String>, Vec<String>> {
-    let of_node = async |&(node, route): &(&Node, &Route)| {
+) -> Result<Section, Section> {
+    // Only the procedure with a leader has tasks whose end no node shows.
+    let has_person = plan.led.is_none() || can_press_enter();
+    let trials = nodes.iter().map(async |&(node, route)| {
         let Ok(facts) = &node.answer else { return Vec::new() };
-        let orders = plan.steps.iter().flat_map(|step| &step.orders);
-        let open = orders.filter(|order| !order.done && order.node == node.name);
-        let group = GroupId(plan.group.unwrap_or_default());
-        let tasks = open.filter_map(|order| order.request.task(group, "", plan.led.as_ref()));
-        let kinds: BTreeSet<_> = tasks.filter_map(|task| TaskKind::of(&task)).collect();
-        // Only the procedure with a leader has tasks whose end no node shows.
-        let has_person = plan.led.is_none() || can_press_enter();
         let trial = Trial {
             host: Host { access, hooks, route },
             facts,
             has_rest: node.api.mode.is_some(),
             has_person,
         };
-        let mut results = Vec::new();
-        for kind in kinds {
-            let result = timeout(READING_MAX, trial.of(kind)).await;
-            let result = result.unwrap_or_else(|_| Err("its machine does not answer".into()));
-            results.push((result, node.name.clone()));
-        }
-        if let Some((target, installer)) = jump
-            && lacks(facts, target)
-        {
-            let result = trial.install(target, installer).await;
-            results.push((result, node.name.clone()));
-        }
-        results
-    };
+
+        trial.all(open_kinds(plan, &node.name), jump).await
+    });
+
     let mut by_result = BTreeMap::<_, BTreeSet<_>>::new();
-    for (result, node) in join_all(nodes.iter().map(of_node)).await.into_iter().flatten() {
-        by_result.entry(result).or_default().insert(node);
+    for ((node, _), results) in nodes.iter().zip(join_all(trials).await) {
+        for result in results {
+            by_result.entry(result).or_default().insert(&node.name);
+        }
     }
-    let (mut ways, mut failures) = (vec!["How the steps are carried out:".to_owned()], Vec::new());
-    for (result, nodes) in by_result {
-        let line = |text| item(format!("{}: {text}", listed(&Vec::from_iter(&nodes))));
+
+    let mut ways = Section::text("How the steps are carried out:");
+    let mut failures = Section::text(
+        "The plan needs these routes, which do not work. This run has changed nothing.",
+    );
+    for (result, names) in by_result {
+        let names = listed(&Vec::from_iter(names));
         match result {
-            Ok(way) => ways.push(line(way)),
-            Err(why) => failures.push(line(why)),
+            Ok(way) => ways.entries.push(Entry::Item(format!("{names}: {way}"))),
+            Err(why) => failures.entries.push(Entry::Item(format!("{names}: {why}"))),
         }
     }
-    if plan.led.iter().flat_map(|led| led.fates.values()).any(|fate| fate.is_replaced) {
-        let has_exclusion = plan.steps.iter().any(|step| step.kind == StepKind::ExcludeHosts);
-        if hooks.replace.is_some() && !has_exclusion && plan.lost.len() > 1 {
-            ways.push(item(format!(
-                "on this release, your --replace must also set {IGNORE_KEY}: $IGNORE"
-            )));
-        }
-        ways.push(item(match &hooks.replace {
-            Some(command) => format!("each replacement: your --replace: {command}"),
-            None => "each replacement: you start it when you are asked, or give --replace".into(),
-        }));
+    if !failures.entries.is_empty() {
+        return Err(failures);
     }
-    let has_ssh = nodes.iter().any(|it| it.1.ssh().is_some());
-    let gaps = [
-        (
-            plan.led.is_some()
-                && hooks.show_config.is_none()
-                && (hooks.configure.is_some() || !has_ssh),
+
+    let has_ssh = nodes.iter().any(|(_, route)| route.ssh().is_some());
+    ways.entries.extend(of_replacements(hooks, plan));
+    ways.entries.extend(gaps(hooks, plan, has_ssh));
+    Ok(ways)
+}
+
+/// Returns the kinds of tasks that this node still has.
+fn open_kinds(plan: &RecoveryPlan, node: &str) -> BTreeSet<TaskKind> {
+    let group = GroupId(plan.group.unwrap_or_default());
+    let orders = plan
+        .steps
+        .iter()
+        .flat_map(|step| &step.orders)
+        .filter(|order| !order.done && order.node == node);
+
+    let tasks = orders.filter_map(|order| order.request.task(group, "", plan.led.as_ref()));
+    tasks.filter_map(|task| TaskKind::of(&task)).collect()
+}
+
+fn of_replacements(hooks: &Hooks, plan: &RecoveryPlan) -> Vec<Entry> {
+    if !plan.led.iter().flat_map(|led| led.fates.values()).any(|fate| fate.is_replaced) {
+        return Vec::new();
+    }
+    let Some(command) = &hooks.replace else {
+        return vec![Entry::item(
+            "each replacement: you start it when you are asked, or give --replace",
+        )];
+    };
+
+    let mut entries = Vec::new();
+    if plan.lost.len() > 1 && plan.steps.iter().all(|step| step.kind != StepKind::ExcludeHosts) {
+        entries.push(Entry::Item(format!(
+            "on this release, your --replace must also set {IGNORE_KEY}: $IGNORE"
+        )));
+    }
+    entries.push(Entry::Item(format!("each replacement: your --replace: {command}")));
+
+    entries
+}
+
+fn gaps(hooks: &Hooks, plan: &RecoveryPlan, has_ssh: bool) -> Vec<Entry> {
+    let mut gaps = Vec::new();
+
+    let reads_file = hooks.show_config.is_some() || (has_ssh && hooks.configure.is_none());
+    if plan.led.is_some() && !reads_file {
+        gaps.push(Entry::item(
             "not covered: whether another writer takes recovery_leader out of scylla.yaml again. \
              Suspend such tools, or give --show-config",
-        ),
-        (
-            !has_ssh,
+        ));
+    }
+    if !has_ssh {
+        gaps.push(Entry::item(
             "not covered: a second run with another journal. The lock on the cluster needs --ssh",
-        ),
-    ];
-    ways.extend(gaps.into_iter().filter(|it| it.0).map(|it| item(it.1)));
-    if failures.is_empty() { Ok(ways) } else { Err(failures) }
+        ));
+    }
+
+    gaps
 }
 
 /// One survivor.
@@ -112,6 +135,26 @@ struct Trial<'a> {
 }
 
 impl Trial<'_> {
+    async fn all(
+        &self,
+        kinds: BTreeSet<TaskKind>,
+        jump: Option<(Target, &Installer)>,
+    ) -> Vec<Result<String, String>> {
+        let mut results = Vec::new();
+        for kind in kinds {
+            let result = timeout(READING_MAX, self.of(kind)).await;
+            results.push(result.unwrap_or_else(|_| Err("its machine does not answer".into())));
+        }
+
+        if let Some((target, installer)) = jump
+            && lacks(self.facts, target)
+        {
+            results.push(self.install(target, installer).await);
+        }
+
+        results
+    }
+
     /// Returns how a kind of task is done, or why it cannot be done.
     async fn of(&self, kind: TaskKind) -> Result<String, String> {
         let (what, option) = (kind.name(), kind.option());
@@ -159,7 +202,11 @@ impl Trial<'_> {
     }
 
     async fn built_in(&self, kind: TaskKind) -> Result<String, String> {
-        self.host.identify(self.facts.host_id).await.map_err(|it| it.reason().to_owned())?;
+        self.host
+            .identify(self.facts.host_id)
+            .await
+            .map_err(|failure| failure.reason().to_owned())?;
+
         Ok(match kind {
             TaskKind::Restart => {
                 let seen = self.host.inspect(None).await;
@@ -182,7 +229,10 @@ impl Trial<'_> {
                 file.changed(&[(LEADER_KEY.into(), Some("trial".into()))].into())?;
                 let mut dead: Vec<_> = file.seeds().collect();
                 dead.retain(|seed| {
-                    self.facts.members.iter().any(|it| !it.up && it.peer.to_string() == *seed)
+                    self.facts
+                        .members
+                        .iter()
+                        .any(|member| !member.up && member.peer.to_string() == *seed)
                 });
                 let seeds = if dead.is_empty() {
                     String::new()

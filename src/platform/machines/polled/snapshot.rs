@@ -26,8 +26,10 @@ pub(super) async fn take(
 
     match TaskKind::Request.way(host, has_rest) {
         Way::Rest => {
-            let accept = |risk: Risk| format!("add --accept {}", risk.name());
-            access.take_snapshot(route, work, accept).await
+            // A jump has no way without its snapshots.
+            let consent =
+                work.release.is_none().then(|| format!("add --accept {}", Risk::NoSnapshot.name()));
+            access.take_snapshot(route, work, consent).await
         }
         Way::Hook(_) | Way::BuiltIn => {
             // An interrupted snapshot would keep its tag, and lack tables.

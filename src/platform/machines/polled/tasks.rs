@@ -68,6 +68,7 @@ impl TaskKind {
             Self::Request => hooks.nodetool.clone(),
             Self::Replace => hooks.replace.clone(),
         };
+
         match (self, command, route.ssh()) {
             (Self::Request, None, _) | (Self::Request, _, None) if has_rest => Way::Rest,
             (_, Some(command), _) => Way::Hook(command),
@@ -116,6 +117,7 @@ pub(super) fn instruct(
         }
         _ => {}
     }
+
     let end = if is_visible(task) {
         "This program continues when it sees that done"
     } else {
@@ -134,7 +136,7 @@ pub(super) async fn await_person(task: &DatabaseTask) -> Result<(), Failure> {
 
 /// Whether a person or a program can answer: standard input is no device such as `/dev/null`.
 pub(super) fn can_press_enter() -> bool {
-    let kind = fstat(io::stdin()).map(|it| FileType::from_raw_mode(it.st_mode));
+    let kind = fstat(io::stdin()).map(|status| FileType::from_raw_mode(status.st_mode));
     io::stdin().is_terminal() || kind != Ok(FileType::CharacterDevice)
 }
 

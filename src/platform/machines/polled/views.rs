@@ -49,6 +49,7 @@ impl Witnesses {
         self.asked = Some((Instant::now(), survivors.len()));
         let mut views = Views::default();
         self.seen_up.iter().for_each(|(witness, up)| views.add(*witness, up));
+
         views
     }
 
@@ -60,8 +61,9 @@ impl Witnesses {
         survivors: &[Witness],
         lost: &BTreeSet<Uuid>,
     ) {
-        let is_needed =
-            |it: &Witness| it.facts.lacks_gossip && lost.iter().any(|host| it.facts.admits(*host));
+        let is_needed = |node: &Witness| {
+            node.facts.lacks_gossip && lost.iter().any(|host| node.facts.admits(*host))
+        };
         if !survivors.iter().any(is_needed) {
             *self = Self::default();
         } else if self
@@ -105,7 +107,7 @@ pub(super) fn permit(
             Err(Failure::Refused(format!("a survivor sees the lost host {host} up")))
         }
         Liveness::Unknown
-            if !is_assumed_down && survivors.iter().all(|it| it.facts.admits(*host)) =>
+            if !is_assumed_down && survivors.iter().all(|node| node.facts.admits(*host)) =>
         {
             Err(Failure::Refused(format!("no survivor says now whether it sees host {host} up")))
         }
@@ -124,6 +126,7 @@ pub(crate) async fn read(
     if facts.host_id != own {
         return Err(format!("another node answers, host {}", facts.host_id));
     }
+
     match facts.seen_up() {
         Some(up) => Ok(up),
         None => by_nodetool(Host { access, hooks, route }, facts.member_ids()).await,
@@ -154,6 +157,7 @@ fn seen_up(status: &str, members: impl Iterator<Item = Uuid>) -> Result<BTreeSet
         let host = words.find_map(|word| word.parse::<Uuid>().ok());
         if is_up == Some(true) { up.extend(host) } else { down.extend(host) }
     }
+
     match members.into_iter().find(|host| !up.contains(host) && !down.contains(host)) {
         Some(host) => Err(format!("the output of `nodetool status` has no state of host {host}")),
         None => Ok(up),
@@ -170,8 +174,10 @@ fn only_a_status_of_every_member_is_a_view() {
         );
         seen_up(&status, [a, b].into_iter())
     };
+
     for (state, up) in [("DN", 1), ("XN", 1), ("db1: DL", 1), ("UL", 2), ("XUN", 2)] {
         assert_eq!(read(state).unwrap().len(), up, "{state}");
     }
+
     assert!(read("?N").is_err() && seen_up("", [a].into_iter()).is_err());
 }

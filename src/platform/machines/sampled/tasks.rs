@@ -93,7 +93,7 @@ impl<R: Reader> Sampled<R> {
         let accept = |risk: Risk| format!("add --accept {}", risk.name());
         let slow_snapshot = "its snapshot takes longer than --return-within. Raise that, or add \
                              --accept no-snapshot to go on without snapshots";
-        timeout(limit, access.take_snapshot(route, work, accept))
+        timeout(limit, access.take_snapshot(route, work, Some(accept(Risk::NoSnapshot))))
             .await
             .map_err(|_| Failure::Refused(slow_snapshot.into()))??;
 

@@ -4,13 +4,16 @@
 use crate::{
     dialect::scylla::{
         cluster::answer::quoted,
-        placement::Replication,
+        placement::{AUTH, Replication},
         recovery::{
-            RecoveryInput, RecoveryPlan,
+            RecoveryPlan, Situation,
             survivors::{self, Survivor},
         },
     },
-    model::{outline::command, text::cql_string},
+    model::{
+        outline::{Entry, Section},
+        text::cql_string,
+    },
 };
 use std::collections::BTreeSet;
 use uuid::Uuid;
@@ -25,21 +28,24 @@ pub(super) fn lost_place(
     let place = members.get(&host)?.data_center.clone()?;
     members
         .iter()
-        .all(|(it, at)| lost.contains(it) || at.data_center.as_ref().is_some_and(|it| *it != place))
+        .all(|(host, member)| {
+            lost.contains(host) || member.data_center.as_ref().is_some_and(|other| *other != place)
+        })
         .then_some(place)
 }
 
 fn alter(name: &str, Replication(counts, racks): &Replication) -> String {
     let each = counts.iter().map(|(place, count)| {
-        let racks = racks
-            .get(place)
-            .map(|it| it.iter().take(*count).map(|it| cql_string(it)).collect::<Vec<_>>());
+        let racks = racks.get(place).map(|racks| {
+            racks.iter().take(*count).map(|rack| cql_string(rack)).collect::<Vec<_>>()
+        });
         format!(
             "{}: {}",
             cql_string(place),
-            racks.map_or_else(|| count.to_string(), |it| format!("[{}]", it.join(", ")))
+            racks.map_or_else(|| count.to_string(), |racks| format!("[{}]", racks.join(", ")))
         )
     });
+
     format!(
         "ALTER KEYSPACE {} WITH replication = {{'class': 'NetworkTopologyStrategy', {}}};",
         quoted(name),
@@ -56,39 +62,42 @@ fn statements(
     refuge: &str,
 ) -> Vec<String> {
     let mut all = Vec::new();
-    let mut used = replication.0.iter().filter(|it| *it.1 > 0).peekable();
-    if used.peek().is_some() && used.all(|it| places.contains(it.0)) {
+    let mut used = replication.0.iter().filter(|(_, count)| **count > 0).peekable();
+    if used.peek().is_some() && used.all(|(place, _)| places.contains(place)) {
         replication.0.insert(refuge.into(), 1);
         all.push(alter(name, &replication));
     }
+
     while let Some((_, count)) =
-        replication.0.iter_mut().find(|it| places.contains(it.0) && *it.1 > 0)
+        replication.0.iter_mut().find(|(place, count)| places.contains(*place) && **count > 0)
     {
         *count -= 1;
         all.push(alter(name, &replication));
     }
+
     all
 }
 
-/// Returns the lines that offer this, if the plan replaces a whole data centre only because keyspaces need it.
-pub(crate) fn offer(input: &RecoveryInput, plan: &RecoveryPlan) -> Vec<String> {
-    let survivors = survivors::of(input);
-    let replaced = plan
-        .led
-        .iter()
-        .flat_map(|it| &it.fates)
-        .filter(|it| it.1.is_replaced && !input.to_replace.contains(&it.0.0));
+/// Offers this, if the plan replaces a whole data centre only because keyspaces need it.
+pub(crate) fn offer(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Section> {
+    let survivors = &situation.survivors();
+    let newest = super::choose(survivors)?;
+
+    let fates = plan.led.iter().flat_map(|led| &led.fates);
+    let needed = fates
+        .filter(|(host, fate)| fate.is_replaced && !situation.wishes.to_replace.contains(&host.0));
     let places: BTreeSet<_> =
-        replaced.filter_map(|it| lost_place(&survivors, &input.lost, it.0.0)).collect();
-    let Some(newest) = super::choose(&survivors) else { return Vec::new() };
-    let keyspaces = newest.details.keyspaces.iter().filter(|it| it.0 != "system_auth");
-    let all = keyspaces
-        .flat_map(|(name, it)| statements(name, it.clone(), &places, &newest.facts.data_center));
-    let mut lines: Vec<_> = all.map(command).collect();
-    if !lines.is_empty() {
-        lines.insert(0, "To give the lost data centre up instead, run this in cqlsh once the recovery asks for the first new node. A keyspace that was only there gets one empty replica: add more before you restore it. The recovery then offers to remove the lost nodes:".into());
+        needed.filter_map(|(host, _)| lost_place(survivors, &situation.lost, host.0)).collect();
+
+    let mut commands = Vec::new();
+    for (name, replication) in newest.details.keyspaces.iter().filter(|(name, _)| *name != AUTH) {
+        commands.extend(statements(name, replication.clone(), &places, &newest.facts.data_center));
     }
-    lines
+
+    let title = "To give the lost data centre up instead, run this in cqlsh once the recovery asks for \
+                 the first new node. A keyspace that was only there gets one empty replica: add more \
+                 before you restore it. The recovery then offers to remove the lost nodes:";
+    (!commands.is_empty()).then(|| Section::new(title, commands.into_iter().map(Entry::Command)))
 }
 
 #[test]
@@ -102,6 +111,7 @@ fn replicas_go_one_at_a_time_and_named_racks_stay() {
         all.len() == 2 && all[0].ends_with("'eu': 1, 'us': ['a']};") && all[1].contains("'eu': 0"),
         "{all:?}"
     );
+
     let only_there = Replication([("eu".into(), 1)].into(), [].into());
     let all = statements("audit", only_there, &["eu".into()].into(), "us");
     assert!(all[0].ends_with("'eu': 1, 'us': 1};") && all[1].ends_with("'eu': 0, 'us': 1};"));

@@ -3,15 +3,15 @@
 use super::LeaderRecovery;
 use crate::{
     dialect::scylla::{
-        cluster::release::Behavior,
-        procedure::request::{NodeRequest, Request},
+        cluster::{facts::Facts, release::Behavior},
+        procedure::request::NodeRequest,
         recovery::{
             jump, net,
             steps::{RecoveryStep, StepKind},
             survivors::Survivor,
         },
     },
-    model::journal::{DatabaseRecovery, MaintenanceTask},
+    model::journal::{MaintenanceTask, Mark, RecoveryState},
 };
 use std::net::IpAddr;
 use uuid::Uuid;
@@ -19,7 +19,7 @@ use uuid::Uuid;
 /// Returns the task for a survivor that has stored only a former address of the leader, and cannot
 /// learn the present one: before 2025.2, it drops all gossip of another group 0.
 pub(in crate::dialect::scylla::recovery) fn address_correction(
-    node: &crate::dialect::scylla::cluster::facts::Facts,
+    node: &Facts,
     (leader, present): (Uuid, IpAddr),
 ) -> Option<MaintenanceTask> {
     let rows = || node.peers.iter().filter(|peer| peer.host_id == Some(leader));
@@ -57,20 +57,26 @@ impl LeaderRecovery<'_> {
     /// would need.
     pub(super) fn safeguard(&self, has_left: bool) -> Option<RecoveryStep> {
         let place = (StepKind::NameLeader, self.former);
-        let mut step = net::step(self.input, self.all(), place, has_left)?;
+        let mut step = net::step(self.situation, self.all(), place, has_left)?;
 
-        if !self.input.is_in_pods && (self.input.is_carried_out || self.jump.is_some()) {
-            let begun = self.input.begun.as_ref().filter(|begun| begun.group.0 == self.former);
+        if self.situation.policy.saves_schema
+            && (self.situation.wishes.is_carried_out || self.jump.is_some())
+        {
+            let begun = self.journal().filter(|begun| begun.group.0 == self.former);
+            let was_tried = |begun: &RecoveryState| {
+                begun.has(&Mark::SavedSchema) || begun.has(&Mark::UnsavedSchema)
+            };
+
             let describe = NodeRequest {
-                done: has_left || begun.is_some_and(DatabaseRecovery::has_tried_schema),
-                ..NodeRequest::new(self.leader.name, Request::Cql(vec![net::DESCRIBE.into()]))
+                done: has_left || begun.is_some_and(was_tried),
+                ..NodeRequest::new(self.leader.name, net::schema_request())
             };
             step.orders.insert(0, describe);
         }
 
         if let Some(target) = self.jump {
             // The step also fetches the packages, which an earlier plan has not done.
-            let is_new = self.input.begun.as_ref().is_none_or(|begun| begun.jump() != Some(target));
+            let is_new = self.journal().is_none_or(|begun| begun.jump != Some(target));
             for order in step.orders.iter_mut().filter(|_| is_new) {
                 order.done = has_left;
             }

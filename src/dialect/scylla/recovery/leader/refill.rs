@@ -1,10 +1,11 @@
 //! The steps that give the data its replicas back: replacements, removals and the repair. They take
 //! hours, so each has its progress, and a sign that it has failed.
 
-use super::{LeaderRecovery, stall};
+use super::{LeaderRecovery, Silent, stall};
 use crate::{
     dialect::scylla::{
         cluster::{
+            facts::Member,
             liveness::{Liveness, Views},
             release::Behavior,
             states::Standing,
@@ -33,8 +34,8 @@ impl LeaderRecovery<'_> {
 
     /// Whether a lost host has left the topology, and every tablet.
     pub(super) fn is_gone(&self, host: Uuid) -> bool {
-        let is_unnamed =
-            !self.leader.details.has_tablets || self.placement().is_some_and(|it| !it.names(host));
+        let is_unnamed = !self.leader.details.has_tablets
+            || self.placement().is_some_and(|placement| !placement.names(host));
         !self.leader.facts.in_topology.contains(&host) && is_unnamed
     }
 
@@ -42,79 +43,110 @@ impl LeaderRecovery<'_> {
         let mut hosts: Vec<_> = led.fates.iter().collect();
         // Pods may start only in the order of their ordinals.
         hosts.sort_by_key(|(_, fate)| (!fate.is_replaced, fate.node.len(), &fate.node));
+
         // Without the exclusion, each operation must be told of the lost hosts that are still members.
-        let mut left = &self.input.lost & &self.leader.facts.in_topology;
-        left.retain(|_| !self.leader_has(Behavior::ExcludeNode));
-        let (mut replacements, mut removals, mut in_pods) =
-            (Vec::new(), Vec::new(), BTreeSet::new());
-        for (&HostId(host), fate) in hosts {
-            left.remove(&host);
-            let (ignore, has_left) =
-                (left.iter().copied().collect(), !self.leader.facts.in_topology.contains(&host));
-            if !fate.is_replaced {
-                removals.push(self.order(
-                    self.leader.name,
-                    Request::Remove { host, ignore },
-                    self.is_gone(host),
-                    led,
-                ));
-                continue;
-            }
-            // Pods may share their settings, so the key names one lost host after the other.
-            if self.input.is_in_pods && pods::is_pod(&fate.node) {
-                replacements.extend(self.ignoring(&fate.node, &left, has_left, led));
-                let setting = Request::AddSetting(format!("{REPLACE_KEY}: {host}"));
-                let mut order = self.order(&fate.node, setting, has_left, led);
-                order.done &= has_left
-                    || self.file_has(&fate.node, REPLACE_KEY, Some(&host.to_string()))
-                        != Some(false);
-                replacements.push(order);
-                in_pods.insert(&fate.node);
-            }
-            replacements.push(self.order(
-                &fate.node,
-                Request::Replace { host, ignore },
-                has_left,
-                led,
-            ));
-            replacements.push(self.rebuilt(host, led));
-        }
-        replacements.extend(in_pods.iter().map(|pod| {
-            let mut order = self.order(pod, Request::RemoveSetting(REPLACE_KEY.into()), false, led);
-            order.done &= self.file_has(pod, REPLACE_KEY, None) != Some(false);
-            order
-        }));
-        replacements.splice(0..0, self.refills(led));
-        let left = |is_replaced| {
-            let hosts = led.fates.iter().filter(|it| it.1.is_replaced == is_replaced);
-            let placement = self.placement().filter(|_| self.leader.details.has_tablets)?;
-            let unit = format!(
-                "replicas of tablets are {}",
-                if is_replaced { "rebuilt" } else { "copied" }
-            );
-            Some((unit, hosts.map(|(host, _)| placement.tablets_on(host.0)).sum()))
+        let mut others = if self.leader_has(Behavior::ExcludeNode) {
+            BTreeSet::new()
+        } else {
+            &self.situation.lost & &self.leader.facts.in_topology
         };
+
+        let mut replacements = self.refills(led);
+        let mut removals = Vec::new();
+        for (&HostId(host), fate) in hosts {
+            others.remove(&host);
+
+            if fate.is_replaced {
+                replacements.extend(self.replacement(host, &fate.node, &others, led));
+            } else {
+                let request = Request::Remove { host, ignore: others.iter().copied().collect() };
+                removals.push(self.order(self.leader.name, request, self.is_gone(host), led));
+            }
+        }
+        replacements.extend(self.without_replace_key(led));
+
         let release = match jump::of_replacements(self.survivors, self.jump) {
             Some(target) => format!(" with nodes of {target}"),
             None => String::new(),
         };
-        let replace = RecoveryStep::new(
-            StepKind::ReplaceHosts,
-            &format!("Replace the lost nodes{release}, one after the other"),
-            &self.replacing(),
-            replacements,
-        );
-        let remove = RecoveryStep::new(
-            StepKind::RemoveHosts,
-            "Remove the lost nodes that the cluster can do without",
-            &self.removing(led),
-            removals,
-        );
-        [
-            RecoveryStep { left: left(true), setback: self.setback(), ..replace },
-            RecoveryStep { left: left(false), ..remove },
-            self.repair(led),
-        ]
+        let title = format!("Replace the lost nodes{release}, one after the other");
+        let replace = RecoveryStep {
+            left: self.tablets_left(led, true),
+            setback: self.setback(),
+            ..RecoveryStep::new(StepKind::ReplaceHosts, &title, &self.replacing(), replacements)
+        };
+
+        let title = "Remove the lost nodes that the cluster can do without";
+        let remove = RecoveryStep {
+            left: self.tablets_left(led, false),
+            ..RecoveryStep::new(StepKind::RemoveHosts, title, &self.removing(led), removals)
+        };
+
+        [replace, remove, self.repair(led)]
+    }
+
+    /// Whether a shared `scylla.yaml` tells this node which host it replaces.
+    fn gets_key_from_file(&self, node: &str) -> bool {
+        self.situation.policy.shares_settings && pods::is_pod(node)
+    }
+
+    /// Returns the orders that replace one host. The `others` are ignored meanwhile.
+    fn replacement(
+        &self,
+        host: Uuid,
+        node: &str,
+        others: &BTreeSet<Uuid>,
+        led: &LeaderPlan,
+    ) -> Vec<NodeRequest> {
+        let has_left = !self.leader.facts.in_topology.contains(&host);
+        let mut orders = Vec::new();
+
+        // The key names one lost host after the other.
+        if self.gets_key_from_file(node) {
+            orders.extend(self.ignoring(node, others, has_left, led));
+
+            let mut naming = self.order(
+                node,
+                Request::AddSetting(format!("{REPLACE_KEY}: {host}")),
+                has_left,
+                led,
+            );
+            naming.done &= has_left
+                || self.file_has(node, REPLACE_KEY, Some(&host.to_string())) != Some(false);
+            orders.push(naming);
+        }
+
+        let request = Request::Replace { host, ignore: others.iter().copied().collect() };
+        orders.push(self.order(node, request, has_left, led));
+        orders.push(self.rebuilt(host, led));
+        orders
+    }
+
+    /// Returns the orders that take that key out again.
+    fn without_replace_key(&self, led: &LeaderPlan) -> Vec<NodeRequest> {
+        let replaced = led.fates.values().filter(|fate| fate.is_replaced).map(|fate| &fate.node);
+        let pods: BTreeSet<_> = replaced.filter(|node| self.gets_key_from_file(node)).collect();
+
+        let removal = |pod: &String| {
+            let mut order = self.order(pod, Request::RemoveSetting(REPLACE_KEY.into()), false, led);
+            order.done &= self.file_has(pod, REPLACE_KEY, None) != Some(false);
+            order
+        };
+        pods.into_iter().map(removal).collect()
+    }
+
+    /// Counts the tablets that still name the replaced hosts, or the removed ones.
+    fn tablets_left(&self, led: &LeaderPlan, is_replaced: bool) -> Option<(String, usize)> {
+        if !self.leader.details.has_tablets {
+            return None;
+        }
+
+        let placement = self.placement()?;
+        let hosts = led.fates.iter().filter(|(_, fate)| fate.is_replaced == is_replaced);
+        let count = hosts.map(|(host, _)| placement.tablets_on(host.0)).sum();
+
+        let verb = if is_replaced { "rebuilt" } else { "copied" };
+        Some((format!("replicas of tablets are {verb}"), count))
     }
 
     /// Returns the order that tells a new pod which other hosts are lost. The last one needs none.
@@ -146,7 +178,7 @@ impl LeaderRecovery<'_> {
     fn rebuilt(&self, host: Uuid, led: &LeaderPlan) -> NodeRequest {
         let facts = self.leader.facts;
         let is_orphaned = !facts.in_topology.contains(&host)
-            && facts.in_group().any(|it| self.input.lost.contains(it));
+            && facts.in_group().any(|member| self.situation.lost.contains(member));
         let named = Request::Cql(vec![
             "SELECT keyspace_name, table_name, replicas FROM system.tablets".into(),
         ]);
@@ -157,7 +189,7 @@ impl LeaderRecovery<'_> {
     }
 
     fn stalled(&self) -> BTreeSet<Uuid> {
-        match (&self.input.begun, self.placement()) {
+        match (self.journal(), self.placement()) {
             (Some(begun), Some(placement)) => {
                 stall::awaiting_next_node(begun, self.leader.facts, placement)
             }
@@ -166,11 +198,11 @@ impl LeaderRecovery<'_> {
     }
 
     /// Returns the silent members for which the next replacement waits.
-    fn awaited(&self) -> Vec<(Uuid, String)> {
+    fn awaited(&self) -> Vec<Silent> {
         let mut silent = self.silent();
         if !silent.is_empty() {
             let stalled = self.stalled();
-            silent.retain(|(host, _)| !stalled.contains(host));
+            silent.retain(|member| !stalled.contains(&member.host));
         }
 
         silent
@@ -179,26 +211,34 @@ impl LeaderRecovery<'_> {
     /// Only the views of the survivors show that a new node has ended. ScyllaDB rolls one back by itself
     /// until it is normal, and one whose tablets are rebuilt can start again.
     fn setback(&self) -> Option<Setback> {
-        let (begun, facts) = (self.input.begun.as_ref()?, self.leader.facts);
+        let begun = self.journal()?;
+        let facts = self.leader.facts;
         let views = Views::of(self.survivors.iter().map(|node| node.facts));
-        let is_rebuilding = self.placement().is_some_and(|it| {
-            self.input.lost.difference(&facts.in_topology).any(|host| it.names(*host))
-        });
+        let awaited = self.awaited();
+
+        let mut replaced = self.situation.lost.difference(&facts.in_topology);
+        let is_rebuilding =
+            self.placement().is_some_and(|placement| replaced.any(|host| placement.names(*host)));
         let has_ended = |host: Uuid| {
-            let mut members = facts.members.iter();
-            !begun.served.is_empty()
-                && !begun.served.contains(&HostId(host))
-                && views.liveness(host) == Liveness::Dead
-                && members.any(|it| it.host_id == Some(host) && it.standing() != Standing::Joining)
+            let has_joined = |member: &Member| {
+                member.host_id == Some(host) && member.standing() != Standing::Joining
+            };
+            let is_new = !begun.served.is_empty() && !begun.served.contains(&HostId(host));
+
+            is_new && views.liveness(host) == Liveness::Dead && facts.members.iter().any(has_joined)
         };
-        let silent = self.awaited();
-        if let Some((host, node)) = silent.iter().find(|it| is_rebuilding && has_ended(it.0)) {
-            return Some(Setback::ReplacementEnded { host: HostId(*host), node: node.clone() });
+        if is_rebuilding
+            && let Some(Silent { host, name }) =
+                awaited.iter().find(|member| has_ended(member.host))
+        {
+            return Some(Setback::ReplacementEnded { host: HostId(*host), node: name.clone() });
         }
-        let (host, _) = begun
-            .replacing()
-            .filter(|it| silent.is_empty() && facts.in_topology.contains(&it.0.0))?;
-        Some(Setback::ReplacementFailed { host, error: self.input.rolled_back.clone()? })
+
+        let (host, _) = begun.replacing()?;
+        if !awaited.is_empty() || !facts.in_topology.contains(&host.0) {
+            return None;
+        }
+        Some(Setback::ReplacementFailed { host, error: self.situation.rolled_back.clone()? })
     }
 
     /// Whether a replacement can come up without the rows of a keyspace. With several nodes lost in its data
@@ -206,13 +246,15 @@ impl LeaderRecovery<'_> {
     fn can_come_up_empty(&self) -> bool {
         let Some(placement) = self.placement() else { return false };
         let members = survivors::members(self.survivors);
-        let places: BTreeSet<_> = members.values().flat_map(|it| &it.data_center).collect();
+        let places: BTreeSet<_> = members.values().flat_map(|member| &member.data_center).collect();
         let mut rings = placement.keyspaces.iter().filter(|(name, _)| {
             placement.is_of_users(name) && !placement.with_tablets.contains(*name)
         });
-        rings.any(|(_, it)| {
-            (1..places.len())
-                .contains(&places.iter().filter(|place| it.0.contains_key(**place)).count())
+
+        rings.any(|(_, replication)| {
+            (1..places.len()).contains(
+                &places.iter().filter(|place| replication.0.contains_key(**place)).count(),
+            )
         })
     }
 
@@ -222,23 +264,23 @@ impl LeaderRecovery<'_> {
             !node.details.committed.contains_key(&self.former)
                 && !node.details.without_tokens.contains(&node.facts.host_id)
         };
+
         // Only a journal shows that such a repair is done.
-        if self.input.begun.is_none()
+        if self.journal().is_none()
             || !self.leader.details.committed.contains_key(&self.former)
             || !self.can_come_up_empty()
         {
             return Vec::new();
         }
-        let lost = self
-            .leader
-            .facts
-            .members
-            .iter()
-            .filter(|it| it.host_id.is_some_and(|host| self.input.lost.contains(&host)));
-        let request = Request::Refill(lost.map(|it| it.peer).collect());
+
+        let lost = self.leader.facts.members.iter().filter(|member| {
+            member.host_id.is_some_and(|host| self.situation.lost.contains(&host))
+        });
+        let request = Request::Refill(lost.map(|member| member.peer).collect());
+
         self.all()
             .filter(is_new)
-            .filter(|it| it.mode.is_some())
+            .filter(|node| node.mode.is_some())
             .map(|node| self.order(node.name, request.clone(), false, led))
             .collect()
     }
@@ -252,21 +294,24 @@ impl LeaderRecovery<'_> {
             note += " It can come up without the rows of keyspaces that another data centre \
                      lacks, so it needs a repair at once. Until then, reads can miss rows.";
         }
-        if self.input.has_impatient_probes {
+
+        if self.situation.has_impatient_probes {
             note += " Its pod has a liveness or startup probe that may end it meanwhile: remove \
                      that probe first.";
         }
+
         let is_gone = |place: &Option<String>| {
-            self.survivors.iter().all(|it| Some(&it.facts.data_center) != place.as_ref())
+            self.survivors.iter().all(|node| Some(&node.facts.data_center) != place.as_ref())
         };
         if self.new_group().is_none()
-            && (self.input.is_in_pods || !self.input.is_carried_out)
-            && self.leader.facts.peers.iter().any(|it| is_gone(&it.data_center))
+            && (self.situation.policy.keeps_places || !self.situation.wishes.is_carried_out)
+            && self.leader.facts.peers.iter().any(|peer| is_gone(&peer.data_center))
         {
             note += " To give up the lost data centre instead, stop before this step. Lower each \
                      keyspace's replicas there to 0, one at a time, and remove its nodes with \
                      nodetool removenode.";
         }
+
         note
     }
 
@@ -275,26 +320,30 @@ impl LeaderRecovery<'_> {
         let mut members = survivors::members(self.survivors);
         members.retain(|host, _| !self.leader.details.without_tokens.contains(host));
         let is_removed =
-            |host: &Uuid| led.fates.get(&HostId(*host)).is_some_and(|it| !it.is_replaced);
+            |host: &Uuid| led.fates.get(&HostId(*host)).is_some_and(|fate| !fate.is_replaced);
         let mut growth = BTreeMap::<&str, usize>::new();
+
         for (_, own) in members.iter().filter(|(host, _)| is_removed(host)) {
             let mut takers: Vec<&Location> = members
                 .iter()
                 .filter(|(host, at)| !is_removed(host) && at.data_center == own.data_center)
-                .map(|it| it.1)
+                .map(|(_, place)| place)
                 .collect();
-            let racks: BTreeSet<_> = takers.iter().map(|it| &it.rack).collect();
+            let racks: BTreeSet<_> = takers.iter().map(|taker| &taker.rack).collect();
             let keeps_rack = self
                 .placement()
                 .zip(own.data_center.as_ref())
-                .is_none_or(|(it, place)| it.keeps_rack(place, racks.len()));
-            takers.retain(|it| !keeps_rack || !racks.contains(&own.rack) || it.rack == own.rack);
+                .is_none_or(|(placement, place)| placement.keeps_rack(place, racks.len()));
+            takers.retain(|taker| {
+                !keeps_rack || !racks.contains(&own.rack) || taker.rack == own.rack
+            });
             for taker in &takers {
                 *growth.entry(&taker.address).or_default() += 100_usize.div_ceil(takers.len());
             }
         }
+
         let mut growth = Vec::from_iter(growth);
-        growth.sort_by_key(|it| std::cmp::Reverse(it.1));
+        growth.sort_by_key(|(_, percent)| std::cmp::Reverse(*percent));
         let growth: Vec<_> =
             growth.iter().map(|(node, percent)| format!("{percent} % on {node}")).collect();
         let growth = if growth.is_empty() {
@@ -302,6 +351,7 @@ impl LeaderRecovery<'_> {
         } else {
             format!("The data grows by about {}. ", listed(&growth))
         };
+
         growth
             + "Disk space is unchecked, because ScyllaDB reports it only with a majority: check \
                it, or choose a replacement with --replace-host HOST_ID. A removal may take hours. \
@@ -313,25 +363,30 @@ impl LeaderRecovery<'_> {
     fn repair(&self, led: &LeaderPlan) -> RecoveryStep {
         let leader = self.leader;
         let is_over = !self.former.is_nil()
-            && self.survivors.iter().all(|it| !it.details.committed.contains_key(&self.former));
-        let with_tokens =
-            self.all().filter(|it| !leader.details.without_tokens.contains(&it.facts.host_id));
-        let all = leader
-            .details
-            .has_tablets
-            .then_some((leader, true))
-            .into_iter()
-            .chain(with_tokens.map(|it| (it, false)));
-        let (mut orders, mut left) = (Vec::new(), 0);
-        for (node, tablets) in all.filter(|_| !self.input.skips_repair) {
+            && self.survivors.iter().all(|node| !node.details.committed.contains_key(&self.former));
+
+        // One node repairs all tablets, and each node with tokens its own vnodes.
+        let mut repairs = Vec::new();
+        if !self.situation.wishes.skips_repair {
+            let owners = self
+                .all()
+                .filter(|node| !leader.details.without_tokens.contains(&node.facts.host_id));
+            repairs.extend(leader.details.has_tablets.then_some((leader, true)));
+            repairs.extend(owners.map(|node| (node, false)));
+        }
+
+        let mut orders = Vec::new();
+        let mut left = 0;
+        for (node, tablets) in repairs {
             let order = self.order(node.name, Request::Repair { tablets }, is_over, led);
-            if let Some((begun, placement)) =
-                self.input.begun.as_ref().zip(self.placement()).filter(|_| !order.done)
+            if !order.done
+                && let (Some(begun), Some(placement)) = (self.journal(), self.placement())
             {
                 left += begun.unrepaired(node.name, tablets, placement.to_repair(tablets)).len();
             }
             orders.push(order);
         }
+
         let note = "`repair -pr` skips tablets, which `cluster repair` repairs once. Run it on \
                     the new nodes, too.";
         RecoveryStep {

@@ -6,7 +6,7 @@
 
 use crate::{
     dialect::scylla::{cluster::facts::Facts, placement::Placement},
-    model::{journal::DatabaseRecovery, observe::HostId},
+    model::{journal::RecoveryState, observe::HostId},
 };
 use std::collections::BTreeSet;
 use uuid::Uuid;
@@ -14,7 +14,7 @@ use uuid::Uuid;
 /// Returns the new nodes that are up, and have a replica of each tablet that is still to be rebuilt.
 /// There are none unless a further replacement follows.
 pub(in crate::dialect::scylla::recovery) fn awaiting_next_node(
-    recovery: &DatabaseRecovery,
+    recovery: &RecoveryState,
     leader: &Facts,
     placement: &Placement,
 ) -> BTreeSet<Uuid> {

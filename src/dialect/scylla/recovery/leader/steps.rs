@@ -6,8 +6,8 @@
 //! - The setting is cleared before nodes are replaced, because a new node refuses to start with it.
 //! - It is cleared through CQL, too, because a reload of the file ignores a key that is gone.
 //!
-//! A container may get its `scylla.yaml` only once, and start a crashed server again with that file. So in
-//! pods, each change of the key is followed by a restart, and counts only when the server shows it.
+//! Where a server gets its settings only in a start, each change of the key is followed by a restart, and
+//! counts only when the server shows it.
 
 use super::LeaderRecovery;
 use crate::{
@@ -23,7 +23,7 @@ use crate::{
         },
     },
     model::{
-        journal::{LeaderPlan, Write},
+        journal::{LeaderPlan, Mark, Write},
         observe::{GroupId, HostId},
         text::listed,
     },
@@ -54,17 +54,18 @@ impl LeaderRecovery<'_> {
                 || node.facts.group != Some(self.former),
             ..NodeRequest::new(node.name, Request::Restart)
         };
+
         // A restart would give a pod the new release while it has its former group.
-        let note = if self.input.is_in_pods && self.jump.is_none() {
+        let policy = self.situation.policy;
+        let note = if policy.restarts_for_settings && self.jump.is_none() {
             "This is harmless as long as a node has its group id. Each restarts now, so \
              that it has the key after a later crash, too."
         } else {
             "This is harmless as long as a node has its group id."
         };
-        let mut before = vec![
-            isolate(&names, self.input.is_in_pods, has_left, self.survivors),
-            self.confirm(has_left),
-        ];
+
+        let mut before =
+            vec![isolate(&names, policy, has_left, self.survivors), self.confirm(has_left)];
         before.extend(self.safeguard(has_left));
         before.push(RecoveryStep::new(
             StepKind::NameLeader,
@@ -73,10 +74,13 @@ impl LeaderRecovery<'_> {
             self.all()
                 .map(name)
                 .chain(
-                    self.all().filter(|node| self.input.is_in_pods && !self.jumps(node)).map(load),
+                    self.all()
+                        .filter(|node| policy.restarts_for_settings && !self.jumps(node))
+                        .map(load),
                 )
                 .collect(),
         ));
+
         let after = self.regroup(led).into_iter().chain(self.refill(led)).chain(self.finish(led));
         let after = after.filter(|step| !step.orders.is_empty()).map(RecoveryStep::irreversible);
         before.into_iter().chain(after).collect()
@@ -97,15 +101,15 @@ impl LeaderRecovery<'_> {
         led: &LeaderPlan,
     ) -> NodeRequest {
         let task = request.task(GroupId(self.former), "", Some(led));
-        let is_marked = task.and_then(|task| task.mark(node)).is_some_and(|mark| {
-            self.input.begun.as_ref().is_some_and(|begun| begun.done.contains(&mark))
-        });
+        let mark = task.and_then(|task| Mark::of_task(node, &task));
+        let is_marked = self.journal().zip(mark).is_some_and(|(begun, mark)| begun.has(&mark));
+
         NodeRequest { done: is_seen || is_marked, ..NodeRequest::new(node, request) }
     }
 
     /// Returns `None` if the node's configuration is not known. Only then may the journal stand in for it.
     pub(super) fn file_has(&self, node: &str, key: &str, value: Option<&str>) -> Option<bool> {
-        Some(self.input.configurations.get(node)?.has(key, value))
+        Some(self.situation.configurations.get(node)?.has(key, value))
     }
 
     fn write(&self, node: &Survivor<'_>, write: Write, done: bool) -> NodeRequest {
@@ -132,6 +136,7 @@ impl LeaderRecovery<'_> {
         ];
         let done =
             self.has_joined(node) && node.facts.schema_version == self.leader.facts.schema_version;
+
         NodeRequest {
             done,
             ..NodeRequest::new(node.name, Request::Cql(statements.map(Into::into).into()))
@@ -148,6 +153,7 @@ impl LeaderRecovery<'_> {
             done: has_left || node.details.is_at_rest == Some(true),
             ..NodeRequest::new(node.name, position.clone())
         };
+
         let note = "The leader has the highest commit index and the newest history. Both must be \
                     at rest on every survivor: with the wrong leader the schema splits. If one \
                     keeps changing for minutes, restart that node.";
@@ -175,7 +181,7 @@ impl LeaderRecovery<'_> {
                     );
                 }
                 orders.push(NodeRequest::new(node.name, Request::Cql(vec![FINISH_JOIN.into()])));
-            } else if !self.input.begun.as_ref().is_some_and(|begun| begun.owes_restart(host)) {
+            } else if !self.journal().is_some_and(|begun| begun.owes_restart(host)) {
                 continue;
             }
 
@@ -197,10 +203,11 @@ impl LeaderRecovery<'_> {
     fn regroup(&self, led: &LeaderPlan) -> [RecoveryStep; 6] {
         let (leader, former) = (self.leader, self.former);
         let members: Vec<_> =
-            self.input.lost.intersection(&leader.facts.in_topology).copied().collect();
+            self.situation.lost.intersection(&leader.facts.in_topology).copied().collect();
         let is_excluded = members.iter().all(|host| leader.facts.excluded.contains(host));
         let exclude = self.order(leader.name, Request::Exclude(members), is_excluded, led);
         let join = |node| [self.forget(node), self.restart(node), self.compare(node)];
+
         let split = self.all().filter(|node| self.has_joined(node) && !self.compare(node).done);
         let split: Vec<_> = split.map(|node| node.name).collect();
         let joined = if split.is_empty() {
@@ -214,14 +221,16 @@ impl LeaderRecovery<'_> {
                 listed(&split)
             )
         };
+
         let clear = |node: &Survivor<'_>| {
             let is_clear = self.has_joined(node) && node.facts.recovery_leader.is_none();
             let remove =
                 self.order(node.name, Request::RemoveSetting(LEADER_KEY.into()), is_clear, led);
-            let in_file =
-                self.file_has(node.name, LEADER_KEY, None).map(|it| it && self.has_joined(node));
+            let in_file = self
+                .file_has(node.name, LEADER_KEY, None)
+                .map(|is_absent| is_absent && self.has_joined(node));
             let remove = NodeRequest { done: in_file.unwrap_or(remove.done), ..remove };
-            if self.input.is_in_pods {
+            if self.situation.policy.restarts_for_settings {
                 [
                     remove,
                     NodeRequest {
@@ -233,11 +242,13 @@ impl LeaderRecovery<'_> {
                 [remove, self.write(node, Write::ClearLeader, is_clear)]
             }
         };
+
         let after_crash = if self.jumps(leader) {
             "After a crash, its former release serves rows, and the recovery goes on."
         } else {
             "From now on any start of the leader creates the new group 0, also one after a crash."
         };
+
         [
             RecoveryStep::new(
                 StepKind::ForgetGroup,
@@ -285,7 +296,8 @@ impl LeaderRecovery<'_> {
             self.write(node, Write::DeleteLog, !node.details.committed.contains_key(&self.former))
         };
         let is_whole = self.silent().is_empty() && self.all().all(|node| self.compare(node).done);
-        let is_over = is_whole && self.input.lost.iter().all(|host| self.is_gone(*host));
+        let is_over = is_whole && self.situation.lost.iter().all(|host| self.is_gone(*host));
+
         [
             RecoveryStep::new(
                 StepKind::DeleteLog,

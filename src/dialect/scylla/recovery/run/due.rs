@@ -1,5 +1,6 @@
 //! Writes the commands that the operator leaves to a person in Kubernetes.
 
+use super::waits::{self, by_a_person, running};
 use crate::{
     dialect::scylla::{
         node::PlanInput,
@@ -8,11 +9,12 @@ use crate::{
             pods,
             request::{NodeRequest, Request},
         },
+        upgrade::Wait,
     },
     model::{
         blocker::Blocker,
         crd::{DueCommand, DueKind, PERSON},
-        observe::{Claim, Fence, Home},
+        observe::{Claim, Fence, Home, PodName},
         plan::Plan,
         setback::Setback,
         text::shell_word,
@@ -21,7 +23,29 @@ use crate::{
 use std::collections::BTreeSet;
 
 pub(super) fn home<'a>(input: &'a PlanInput<'_>, pod: &str) -> Option<&'a Home> {
-    input.observed.reach.hosting.homes.iter().find(|(name, _)| name.name == pod).map(|it| it.1)
+    input
+        .observed
+        .reach
+        .hosting
+        .homes
+        .iter()
+        .find(|(name, _)| name.name == pod)
+        .map(|(_, home)| home)
+}
+
+/// Fails until the claims of this pod are read.
+pub(super) fn known_home<'a>(input: &'a PlanInput<'_>, pod: &PodName) -> Result<&'a Home, Wait> {
+    home(input, &pod.name).ok_or_else(|| running(format!("read the PVCs of {pod}")))
+}
+
+/// Also fails while this lost pod cannot end, because its machine does not answer.
+pub(super) fn fenced_home<'a>(input: &'a PlanInput<'_>, pod: &PodName) -> Result<&'a Home, Wait> {
+    match fence(input, &pod.name) {
+        Some(command) if command.kind == DueKind::DeleteNode => {
+            Err(by_a_person(waits::ON_A_DEAD_MACHINE, Some(command)))
+        }
+        _ => known_home(input, pod),
+    }
 }
 
 pub(super) fn namespace(input: &PlanInput<'_>) -> String {
@@ -29,7 +53,7 @@ pub(super) fn namespace(input: &PlanInput<'_>) -> String {
 }
 
 /// Returns what is left to do to keep the lost node of this pod out.
-pub(super) fn fence(input: &PlanInput<'_>, pod: &str) -> Option<DueCommand> {
+fn fence(input: &PlanInput<'_>, pod: &str) -> Option<DueCommand> {
     let home = home(input, pod)?;
     let (kind, command) = match home.fence.as_ref()? {
         Fence::Machine(name) => {
@@ -40,6 +64,7 @@ pub(super) fn fence(input: &PlanInput<'_>, pod: &str) -> Option<DueCommand> {
             pods::isolation_by("kubectl", &namespace(input), pod, &home.claims),
         ),
     };
+
     Some(DueCommand { kind, pod: pod.into(), command })
 }
 
@@ -49,7 +74,9 @@ pub(super) fn fences<'a>(
     pods: impl Iterator<Item = &'a str>,
 ) -> Vec<DueCommand> {
     let mut seen = BTreeSet::new();
-    pods.filter_map(|pod| fence(input, pod)).filter(|it| seen.insert(it.command.clone())).collect()
+    pods.filter_map(|pod| fence(input, pod))
+        .filter(|due| seen.insert(due.command.clone()))
+        .collect()
 }
 
 /// With no other ready node, scylla-operator 1.21 takes the pod of a job for a seed, and the container fails at
@@ -66,6 +93,7 @@ pub(super) fn restart(input: &PlanInput<'_>, order: &NodeRequest) -> Option<DueC
         Request::RestartWithoutLeader => DueKind::RestartWithoutLeader,
         _ => DueKind::RestartWithLeader,
     };
+
     // The other lines only wait.
     let command = commands(input).of(order, true).into_iter().next()?;
     Some(DueCommand { kind, pod: order.node.clone(), command })
@@ -73,10 +101,17 @@ pub(super) fn restart(input: &PlanInput<'_>, order: &NodeRequest) -> Option<DueC
 
 /// The operator deletes the pod afterwards, which frees the claims.
 pub(super) fn deletion(input: &PlanInput<'_>, pod: &str, claims: &[Claim]) -> DueCommand {
-    let names = claims.iter().flat_map(|it| [" ".into(), shell_word(&format!("pvc/{}", it.name))]);
+    let names =
+        claims.iter().flat_map(|claim| [" ".into(), shell_word(&format!("pvc/{}", claim.name))]);
     let names: String = names.collect();
     let command = format!("kubectl delete -n {} --wait=false{names}", namespace(input));
     DueCommand { kind: DueKind::DeleteClaims, pod: pod.into(), command }
+}
+
+/// The same for a pod that the operator does not delete.
+pub(super) fn deletion_with_pod(input: &PlanInput<'_>, pod: &str, claims: &[Claim]) -> DueCommand {
+    let due = deletion(input, pod, claims);
+    DueCommand { command: format!("{} pod/{pod}", due.command), ..due }
 }
 
 /// Returns the way on after a step has failed.
@@ -88,7 +123,7 @@ pub(super) fn after(input: &PlanInput<'_>, setback: &Setback) -> Option<DueComma
             let name = shell_word(&commands(input).0.upgrade?);
             Some(DueCommand {
                 kind: DueKind::DeclareLost,
-                pod: input.journal.pod_of(*host).map_or(node, |it| &it.name).clone(),
+                pod: input.journal.pod_of(*host).map_or(node, |pod| &pod.name).clone(),
                 command: format!(
                     "kubectl patch -n {} g0u/{name} --field-manager {PERSON} --type json -p {}",
                     namespace(input),
@@ -97,13 +132,13 @@ pub(super) fn after(input: &PlanInput<'_>, setback: &Setback) -> Option<DueComma
             })
         }
         Setback::ReplacementFailed { .. } => {
-            let pod = &input.journal.active_database_recovery()?.replacing()?.1.node.name;
-            let due =
-                deletion(input, pod, &home(input, pod).filter(|it| !it.claims.is_empty())?.claims);
+            let state = input.journal.active_recovery_state()?;
+            let (_, last) = state.replacing()?;
+            let home = home(input, &last.node.name).filter(|home| !home.claims.is_empty())?;
+
             Some(DueCommand {
                 kind: DueKind::RetryReplacement,
-                command: format!("{} pod/{pod}", due.command),
-                ..due
+                ..deletion_with_pod(input, &last.node.name, &home.claims)
             })
         }
         Setback::NoRoom { .. } | Setback::SettingIgnored { .. } => None,
@@ -112,9 +147,10 @@ pub(super) fn after(input: &PlanInput<'_>, setback: &Setback) -> Option<DueComma
 
 /// No person has to act while `kubectl group0 recover` runs the command that is due.
 pub(in crate::dialect::scylla) fn leave_to_plugin(input: &PlanInput<'_>, plan: &mut Plan) {
-    let due = plan.report.database_recovery.as_ref().and_then(|it| it.due.first());
-    if let Some(due) =
-        due.filter(|it| it.kind.is_run_by_plugin() && input.observed.reach.hosting.is_attended)
+    if input.observed.reach.hosting.is_attended
+        && let Some(due) =
+            plan.report.database_recovery.as_ref().and_then(|report| report.due.first())
+        && due.kind.is_run_by_plugin()
         && let Some(why @ Blocker::RecoveryNeedsCommand { .. }) = plan.report.blockers.first_mut()
     {
         *why = Blocker::RecoveryStepRunning {

@@ -1,12 +1,13 @@
 //! Holds a recovery until a person has finished the join of a survivor that has crashed in it.
 //! [`crate::dialect::scylla::cluster::interrupted_join`] explains that state.
 
+use super::{context::Context, waits};
 use crate::{
     dialect::scylla::{node::PlanInput, observation, recovery::steps::RecoveryStep},
     model::{
         blocker::Blocker,
         finding::RefusalCode,
-        journal::DatabaseRecovery,
+        journal::RecoveryState,
         observe::{Inspection, NodeFacts as _, PodName, Service},
     },
 };
@@ -29,10 +30,7 @@ const TOO_EARLY: &str = "The survivor has got the new release while it had its f
                          fails to start. Keep its data, and start it on its former release again.";
 
 /// Records which processes must still restart.
-pub(super) fn note(input: &PlanInput<'_>, recovery: &mut DatabaseRecovery) {
-    if recovery.led.is_none() || recovery.ended_at.is_some() {
-        return;
-    }
+pub(super) fn note(input: &PlanInput<'_>, recovery: &mut RecoveryState) {
     for node in input.observed.answers() {
         // Without the time of its start, a node keeps the mark that it has.
         if let Some(started) = node.samples.vitals.as_ref().and_then(|vitals| vitals.started) {
@@ -57,18 +55,15 @@ pub(super) fn refusal(input: &PlanInput<'_>, step: &RecoveryStep, node: &str) ->
 }
 
 /// Returns the cure for a survivor whose start fails each time.
-pub(super) fn failed_start(
-    input: &PlanInput<'_>,
-    recovery: &DatabaseRecovery,
-    node: &PodName,
-) -> Option<Blocker> {
-    let error = start_error(input.observed.reach.hosting.inspection(node)?)?;
+pub(super) fn failed_start(context: Context<'_>, node: &PodName) -> Option<Blocker> {
+    let recovery = context.state;
+    let error = start_error(context.hosting().inspection(node)?)?;
 
     let why = if error.contains(STILL_UPGRADING) {
         format!("{ENDED_IN_JOIN} Keep its data and its group id. {}", in_maintenance_mode(FINISH))
     } else if error.contains(LOG_WITH_GAP) {
         let leader = recovery.led.as_ref()?.leader;
-        let group = input.observed.answers().find(|it| it.host() == leader)?.facts.group?;
+        let group = context.leader()?.facts.group?;
         let deletion = format!("DELETE FROM system.raft WHERE group_id = {group}");
         format!(
             "{ENDED_IN_JOIN} Its log of that group has a gap. {} While it starts, restart the \
@@ -76,14 +71,19 @@ pub(super) fn failed_start(
             in_maintenance_mode(&deletion)
         )
     } else if error.contains(NO_QUORUM) && error.contains(&recovery.group.to_string()) {
-        recovery.jump()?;
+        recovery.jump?;
         TOO_EARLY.into()
     } else {
         return None;
     };
 
-    let nodes = vec![node.to_string()];
-    Some(Blocker::RecoveryRefused { code: RefusalCode::WouldNotStart, nodes, why })
+    Some(waits::would_not_start(node, why))
+}
+
+/// Whether the last start of this survivor has found neither a group id nor `recovery_leader`.
+pub(super) fn has_lacked_key(context: Context<'_>, node: &PodName) -> bool {
+    let error = context.hosting().inspection(node).and_then(|seen| seen.last_error.as_ref());
+    error.is_some_and(|error| error.contains(NO_GROUP))
 }
 
 /// systemd starts a server that has aborted again, but not one that has refused to start.

@@ -1,20 +1,18 @@
 //! Brings back a survivor that has neither a group id nor `recovery_leader`. No check can prevent that: another
 //! writer may remove the key while the node stops. The same can happen to the key of a replacement.
 
-use super::{absent, interrupted, task};
+use super::{absent, context::Context, interrupted, pacing, report::Report, supervisor};
 use crate::{
     dialect::scylla::{
         node::PlanInput,
-        procedure::{
-            runner,
-            writes::{LEADER_KEY, REPLACE_KEY},
-        },
+        procedure::writes::{LEADER_KEY, REPLACE_KEY},
+        upgrade,
     },
     model::{
         blocker::Blocker,
-        crd::{Phase, RecoveryMode},
-        journal::{DatabaseRecovery, DatabaseTask, LastTask, change_key},
-        observe::{HostId, PodName, Service},
+        crd::RecoveryMode,
+        journal::{DatabaseTask, LastTask, Mark, Milestone, RecoveryState, change_key},
+        observe::{HostId, PodName},
         plan::Plan,
     },
 };
@@ -26,166 +24,170 @@ use uuid::Uuid;
 const RESTART_AGAIN_AFTER: SignedDuration = SignedDuration::from_mins(1);
 /// A server that has ended after so many starts has another problem, or a person keeps it off.
 const STARTS_MAX: u32 = 3;
-/// A container may keep the file of its start. It is restarted if its node is silent this long after the repair.
-const POD_PATIENCE: SignedDuration = SignedDuration::from_mins(1);
+/// For so long, the repair of the key explains the silence of a pod.
+const REPAIR_SHOWN_FOR: SignedDuration = SignedDuration::from_mins(5);
 /// A new node usually asks for its replacement within this time after it has got its disk.
 const ASKS_WITHIN: SignedDuration = SignedDuration::from_secs(45);
 
 /// Records which survivors have no group id, as long as they can say so.
-pub(super) fn note(input: &PlanInput<'_>, recovery: &mut DatabaseRecovery) {
-    for (name, view) in input
-        .observed
-        .nodes
-        .iter()
-        .filter(|_| recovery.led.is_some() && recovery.ended_at.is_none())
-    {
-        match view.node.known().filter(|it| it.facts.unread.is_empty()).map(|it| it.facts.group) {
-            Some(None) => drop(recovery.without_group.insert(name.clone())),
-            Some(Some(group)) if group != recovery.group.0 => {
-                recovery.without_group.retain(|it| it != name);
-            }
-            _ => {}
+pub(super) fn note(input: &PlanInput<'_>, state: &mut RecoveryState) {
+    for (name, view) in &input.observed.nodes {
+        let Some(node) = view.node.known().filter(|node| node.facts.unread.is_empty()) else {
+            continue;
+        };
+
+        if node.facts.group.is_none() {
+            state.without_group.insert(name.clone());
+        } else if node.facts.group != Some(state.group.0) {
+            state.without_group.remove(name);
         }
     }
 }
 
 /// Returns the plan that helps such a survivor, or else `waiting`.
-pub(super) fn plan(input: &PlanInput<'_>, declared: &BTreeSet<Uuid>, mut waiting: Plan) -> Plan {
-    let spec = &input.spec.recovery;
-    let may_act = |it: &&DatabaseRecovery| {
-        let is_ordered = spec.carry_out
-            && spec.mode != RecoveryMode::Disabled
-            && spec.approved_plan_hash.as_ref() == Some(&it.plan_hash);
-        (it.is_irreversible || is_ordered)
-            && it.lost.iter().map(|it| &it.0).eq(declared)
-            && input.observed.answers().all(|it| !declared.contains(&it.facts.host_id))
-    };
-    let Some(recovery) = input.journal.active_database_recovery().filter(may_act) else {
+pub(super) fn plan(context: Context<'_>, declared: &BTreeSet<Uuid>, mut waiting: Plan) -> Plan {
+    let Context { input, state } = context;
+
+    let is_absent =
+        |node: &&PodName| input.node(node).is_none() && context.surviving_host(node).is_some();
+    let (Some(node), Some(led)) = (state.without_group.iter().find(is_absent), &state.led) else {
         return waiting;
     };
-    let is_silent = |name: &&PodName| {
-        input.node(name).is_none()
-            && input.journal.node(name).host.is_some_and(|it| !declared.contains(&it.0))
-    };
-    let Some((node, led)) =
-        recovery.without_group.iter().find(is_silent).zip(recovery.led.as_ref())
-    else {
+    if !may_act(context, declared) {
         return waiting;
-    };
-    if input.observed.reach.hosting.is_outdated(node, absent::INSPECT_EVERY) {
+    }
+
+    if context.hosting().is_outdated(node, absent::INSPECT_EVERY) {
         waiting.report.guidance.needs.machines.insert(node.clone());
     }
-    if let Some(refusal) = interrupted::failed_start(input, recovery, node) {
-        (waiting.report.blockers, waiting.report.database_recovery) = (vec![refusal], None);
+    if let Some(refusal) = interrupted::failed_start(context, node) {
+        waiting.report.blockers = vec![refusal];
+        Report::detach(&mut waiting);
         return waiting;
     }
-    let Some(task) = remedy(input, recovery, led.leader, node) else {
-        let is_repaired = |it: &LastTask| {
-            it.node == *node
-                && matches!(it.task, DatabaseTask::Configure { .. })
-                && input.now.duration_since(it.at) < 5 * POD_PATIENCE
-        };
-        if recovery.last.as_ref().is_some_and(is_repaired)
-            && !input.observed.reach.hosting.is_on_machines
-        {
-            let step = format!(
-                "another writer has removed {LEADER_KEY}, which is back now. {node} must start \
-                 with it"
-            );
-            waiting.report.blockers = vec![Blocker::RecoveryStepRunning { step }];
-        }
-        return waiting;
+
+    if let Some(task) = remedy(context, led.leader, node) {
+        return begin(context, LastTask { node: node.clone(), task, at: input.now });
+    }
+
+    let is_repair = |last: &LastTask| {
+        last.node == *node
+            && matches!(last.task, DatabaseTask::Configure { .. })
+            && input.now.duration_since(last.at) < REPAIR_SHOWN_FOR
     };
-    let last = LastTask { node: node.clone(), task, at: input.now };
-    let mut plan = if task::would_stay_away(input, node, &last.task) {
-        absent::await_start(input, &last)
+    if state.last.as_ref().is_some_and(is_repair) && supervisor::of(input, node).retries_starts() {
+        let step = format!(
+            "another writer has removed {LEADER_KEY}, which is back now. {node} must start with it"
+        );
+        waiting.report.blockers = vec![Blocker::RecoveryStepRunning { step }];
+    }
+
+    waiting
+}
+
+/// Whether the approval still holds, and no lost host answers.
+fn may_act(Context { input, state }: Context<'_>, declared: &BTreeSet<Uuid>) -> bool {
+    let spec = &input.spec.recovery;
+    let is_approved = spec.carry_out
+        && spec.mode != RecoveryMode::Disabled
+        && spec.approved_plan_hash.as_ref() == Some(&state.plan_hash);
+
+    (state.is_irreversible() || is_approved)
+        && state.lost.iter().map(|host| &host.0).eq(declared)
+        && input.observed.answers().all(|node| !declared.contains(&node.facts.host_id))
+}
+
+fn begin(context: Context<'_>, begun: LastTask) -> Plan {
+    let input = context.input;
+    let LastTask { node, task, .. } = &begun;
+
+    let mut plan = if supervisor::needs_person(input, node, task) {
+        absent::await_start(context, &begun)
     } else {
-        runner::plan(
-            input,
-            Phase::Recovering,
-            runner::uncontested(input, task::action(node, &last.task)),
-        )
+        upgrade::recovering(input, upgrade::uncontested(input, pacing::action(node, task)))
     };
-    if matches!(last.task, DatabaseTask::RestartPod { .. }) && !plan.actions.is_empty() {
-        *plan.journal.changes.entry(change_key::of_start(node)).or_default() += 1;
-    }
-    if let Some(recovery) = &mut plan.journal.database_recovery {
-        recovery.is_irreversible |= matches!(last.task, DatabaseTask::RestartPod { .. });
-        // A change that is no longer repeated keeps its time.
-        if !plan.actions.is_empty() || recovery.last.as_ref().is_none_or(|it| it.task != last.task)
-        {
-            recovery.last = Some(last);
+    let acts = !plan.actions.is_empty();
+
+    let mut state = context.state.clone();
+    if matches!(task, DatabaseTask::RestartPod { .. }) {
+        state.pass(Milestone::NoReturn);
+        if acts {
+            *plan.journal.changes.entry(change_key::of_start(node)).or_default() += 1;
         }
     }
+
+    // A change that is no longer repeated keeps its time.
+    if acts || state.last.as_ref().is_none_or(|last| last.task != *task) {
+        state.last = Some(begun);
+    }
+
+    plan.journal.store_recovery(state);
     plan
 }
 
-fn remedy(
-    input: &PlanInput<'_>,
-    recovery: &DatabaseRecovery,
-    leader: HostId,
-    node: &PodName,
-) -> Option<DatabaseTask> {
-    let seen = input.observed.reach.hosting.inspection(node).filter(|it| it.age.is_zero())?;
+fn remedy(context: Context<'_>, leader: HostId, node: &PodName) -> Option<DatabaseTask> {
+    let Context { input, state } = context;
+    let supervisor = supervisor::of(input, node);
+
+    let seen = context.hosting().inspection(node).filter(|seen| seen.age.is_zero())?;
     let naming =
         DatabaseTask::Configure { key: LEADER_KEY.into(), value: Some(leader.to_string()) };
     if !seen.file()?.has(LEADER_KEY, Some(&leader.to_string())) {
         return Some(naming);
     }
-    // The kubelet may have given a new pod the former ConfigMap.
-    let lacked_key = seen.last_error.as_ref().is_some_and(|it| it.contains(interrupted::NO_GROUP));
+
     // A run may be killed between the record of a restart and its request.
-    let is_overdue = |it: &LastTask| {
-        matches!(it.task, DatabaseTask::RestartPod { .. })
-            && it.node == *node
-            && input
-                .journal
-                .changes
-                .get(&change_key::of_start(node))
-                .is_none_or(|it| *it < STARTS_MAX)
-            && (input.observed.reach.hosting.is_on_machines || lacked_key)
-            && input.now.duration_since(it.at) >= RESTART_AGAIN_AFTER
-    };
-    let repair = recovery.last.as_ref().filter(|it| it.task == naming || is_overdue(it))?;
-    let pod = input.pod(node)?;
-    let is_down = if input.observed.reach.hosting.is_on_machines {
-        matches!(seen.service, Some(Service::Ended(_)))
-    } else {
-        (lacked_key || pod.since <= repair.at)
-            && input.now.duration_since(repair.at) >= POD_PATIENCE
-    };
+    let last = state.last.as_ref()?;
+    let starts =
+        input.journal.changes.get(&change_key::of_start(node)).copied().unwrap_or_default();
+    let is_overdue = matches!(last.task, DatabaseTask::RestartPod { .. })
+        && last.node == *node
+        && starts < STARTS_MAX
+        && (!supervisor.retries_starts() || interrupted::has_lacked_key(context, node))
+        && input.now.duration_since(last.at) >= RESTART_AGAIN_AFTER;
+    if last.task != naming && !is_overdue {
+        return None;
+    }
+
     // A survivor that starts before the leader finds the former group, and crashes.
-    let may_start = input.journal.node(node).host == Some(leader)
-        || input.observed.answers().any(|it| {
-            it.facts.host_id == leader.0 && it.facts.group.is_some_and(|it| it != recovery.group.0)
-        });
-    (is_down && may_start).then(|| DatabaseTask::RestartPod { uid: pod.uid.clone() })
+    let has_founded = context
+        .leader()
+        .and_then(|leader| leader.facts.group)
+        .is_some_and(|group| group != state.group.0);
+    let may_start = has_founded || input.journal.node(node).host == Some(leader);
+
+    let uid = input.pod(node)?.uid.clone();
+    (may_start && supervisor.needs_start(context, node, last))
+        .then_some(DatabaseTask::RestartPod { uid })
 }
 
 /// Says why no replacement has begun, if its key was gone for a moment. Without the key, a new node may have founded or
 /// joined a cluster, so only an empty disk helps.
-pub(super) fn unbegun_replacement(input: &PlanInput<'_>) -> Option<String> {
-    let recovery = input.journal.active_database_recovery()?;
+pub(super) fn unbegun_replacement(context: Context<'_>) -> Option<String> {
+    let Context { input, state } = context;
     let (host, last) =
-        recovery.replacing().filter(|it| recovery.done.contains(&task::revert_mark(it.0)))?;
-    let home = input.observed.reach.hosting.homes.get(&last.node)?;
+        state.replacing().filter(|(host, _)| state.has(&Mark::RevertedKey(*host)))?;
+    let home = context.hosting().homes.get(&last.node)?;
     let file = home
         .inspection
         .as_ref()?
         .file()
-        .filter(|it| it.has(REPLACE_KEY, Some(&host.to_string())))?;
-    let activity = input.observed.answers().find_map(|it| it.samples.activity.as_ref())?;
+        .filter(|file| file.has(REPLACE_KEY, Some(&host.to_string())))?;
+
+    let activity = input.observed.answers().find_map(|node| node.samples.activity.as_ref())?;
     let is_idle = activity.replaced.is_empty()
-        && activity.requests.iter().all(|it| it.ended.is_some() || it.is_abandoned);
-    (is_idle && input.now.duration_since(home.emptied_at?) >= ASKS_WITHIN).then(|| {
-        let writer = file
-            .shared
-            .as_ref()
-            .map_or_else(|| "another writer".into(), |it| it.writer.to_string());
-        format!(
-            "{writer} has removed {REPLACE_KEY} while {} started, and that node has not asked for \
-             the replacement. Its log shows whether it is only slow",
-            last.node
-        )
-    })
+        && activity.requests.iter().all(|request| request.ended.is_some() || request.is_abandoned);
+    if !is_idle || input.now.duration_since(home.emptied_at?) < ASKS_WITHIN {
+        return None;
+    }
+
+    let writer = file
+        .shared
+        .as_ref()
+        .map_or_else(|| "another writer".into(), |shared| shared.writer.to_string());
+    Some(format!(
+        "{writer} has removed {REPLACE_KEY} while {} started, and that node has not asked for \
+         the replacement. Its log shows whether it is only slow",
+        last.node
+    ))
 }

@@ -3,9 +3,10 @@
 use super::due;
 use crate::{
     dialect::scylla::{
+        cluster::facts::Facts,
         node::PlanInput,
         procedure::pods::NAME_LABEL,
-        recovery::{RecoveryInput, refusal::Refusal},
+        recovery::{Situation, refusal::Refusal},
     },
     model::{
         finding::RefusalCode,
@@ -20,56 +21,73 @@ use std::collections::{BTreeMap, BTreeSet};
 const NAMES_MAX: usize = 200;
 
 /// Each refusal ends with one command at most. A person runs these in their order.
-pub(super) fn refusals(input: &PlanInput<'_>, read: &RecoveryInput, is_led: bool) -> Vec<Refusal> {
-    let answers = || read.nodes.iter().flat_map(|it| &it.answer);
-    let survivors: BTreeSet<_> = answers().map(|it| it.host_id).collect();
+pub(super) fn refusals(
+    input: &PlanInput<'_>,
+    situation: &Situation<'_>,
+    is_led: bool,
+) -> Vec<Refusal> {
+    let answering: BTreeSet<_> = situation.answers().map(|facts| facts.host_id).collect();
+    let is_lost = |pod: &PodName| {
+        input.journal.node(pod).host.is_none_or(|host| !answering.contains(&host.0))
+    };
+    let survivors: Vec<_> = input.observed.nodes.keys().filter(|pod| !is_lost(pod)).collect();
+    let Some(survivor) = survivors.first() else { return Vec::new() };
+
     // The advice deletes data, so it needs every silent member to be declared lost.
-    let is_declared = answers()
-        .all(|it| it.member_ids().all(|it| read.lost.contains(&it) != survivors.contains(&it)));
-    let is_lost =
-        |name: &PodName| input.journal.node(name).host.is_none_or(|it| !survivors.contains(&it.0));
-    let left: Vec<_> = input.observed.nodes.keys().filter(|it| !is_lost(it)).collect();
-    let Some(survivor) = left.first().filter(|_| is_declared) else { return Vec::new() };
-    let is_new = input.journal.active_database_recovery().is_none();
-    let (mut found, mut in_template) = (Vec::new(), Vec::new());
-    for (name, home) in &input.observed.reach.hosting.homes {
-        let is_bad = if is_led {
+    let mut members = situation.answers().flat_map(Facts::member_ids);
+    if members.any(|host| situation.lost.contains(&host) == answering.contains(&host)) {
+        return Vec::new();
+    }
+
+    let is_new = situation.begun.is_none();
+    let adds_nodes = situation.wishes.adds_nodes;
+    let mut refusals = Vec::new();
+    let mut in_template = Vec::new();
+
+    for (pod, home) in &input.observed.reach.hosting.homes {
+        let is_bad_seed = if is_led {
             // A surviving seed only risks a crash, which is no reason to halt a recovery that has begun.
-            is_new || is_lost(name)
+            is_new || is_lost(pod)
         } else {
             // A node does not start with a seed whose name has no address.
-            let runs = input.pod(name).is_some_and(|it| it.state == PodState::Running);
-            is_new && is_lost(name) && (!runs || input.spec.recovery.add_nodes)
+            let runs = input.pod(pod).is_some_and(|pod| pod.state == PodState::Running);
+            is_new && is_lost(pod) && (!runs || adds_nodes)
         };
+
         match home.seeding {
-            Some(Seeding::NoAddress) if is_led && left.len() == 1 && is_lost(name) => {
-                found.push(without_address(input, name, home));
+            Some(Seeding::NoAddress) if is_led && survivors.len() == 1 && is_lost(pod) => {
+                refusals.push(without_address(input, pod, home));
             }
-            Some(Seeding::InTemplate) if is_bad => in_template.push(name),
-            None if !is_led && is_bad && home.is_own_seed && input.spec.recovery.add_nodes => {
+            Some(Seeding::InTemplate) if is_bad_seed => in_template.push(pod),
+            None if !is_led && is_bad_seed && home.is_own_seed && adds_nodes => {
                 let message = format!(
                     "scylla.yaml names this pod as a seed. With an empty disk, it would found a \
                      new cluster. Make {survivor} the only seed in that ConfigMap, and in Git."
                 );
-                found.push(Refusal::new(RefusalCode::NoSeed, vec![name.name.clone()], message));
+                refusals.push(Refusal::new(RefusalCode::NoSeed, vec![pod.name.clone()], message));
             }
             _ => {}
         }
     }
+
     let pods: Vec<_> = in_template.iter().map(ToString::to_string).collect();
-    let changes = in_template.first().and_then(|it| change_template(input, it, survivor));
-    found.extend(
-        changes.into_iter().flatten().map(|it| Refusal::new(RefusalCode::NoSeed, pods.clone(), it)),
+    let steps = in_template.first().and_then(|seed| change_template(input, seed, survivor));
+    refusals.extend(
+        steps
+            .into_iter()
+            .flatten()
+            .map(|step| Refusal::new(RefusalCode::NoSeed, pods.clone(), step)),
     );
-    found
+
+    refusals
 }
 
 fn without_address(input: &PlanInput<'_>, name: &PodName, home: &Home) -> Refusal {
     let message = format!(
         "The only survivor would not start again: scylla-operator takes the address of this lost \
          pod as its seed, and the pod has none, or loses it with its Node. Give up its data, so \
-         that it runs elsewhere: {} pod/{name}",
-        due::deletion(input, &name.name, &home.claims).command
+         that it runs elsewhere: {}",
+        due::deletion_with_pod(input, &name.name, &home.claims).command
     );
     Refusal::new(RefusalCode::NoSeed, vec![name.name.clone()], message)
 }
@@ -94,17 +112,19 @@ fn change_template(
          Service lead to a survivor: kubectl expose -n {namespace} pod/{survivor} --name \
          {service} --port 7000,7001 --selector {NAME_LABEL}={survivor}"
     )];
+
     let homes = input.observed.reach.hosting.homes.iter();
     let arguments: BTreeMap<_, _> =
         homes.map(|(name, home)| (name.rack, &home.seed_argument)).collect();
+
     for (rack, argument) in arguments {
         let set = format!("-n {namespace} statefulset/{}", sets.get(rack)?);
         let command = argument
             .as_ref()
-            .filter(|it| set.len() + service.len() + it.1.len() <= NAMES_MAX)
+            .filter(|(_, seeds)| set.len() + service.len() + seeds.len() <= NAMES_MAX)
             .map_or_else(
                 || format!("edit {set}"),
-                |it| format!("patch {set} --type json -p {}", patch(it, &service)),
+                |argument| format!("patch {set} --type json -p {}", patch(argument, &service)),
             );
         steps.push(format!(
             "Then make {service} the only seed, with the updateStrategy OnDelete, so that no pod \
@@ -112,6 +132,7 @@ fn change_template(
              kubectl {command}"
         ));
     }
+
     Some(steps)
 }
 

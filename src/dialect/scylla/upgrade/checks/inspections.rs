@@ -2,11 +2,12 @@
 
 use crate::{
     dialect::scylla::{
-        procedure::runner,
+        node::PlanInput,
         roll::Batch,
         upgrade::{context::Context, reason::wait::Wait},
     },
     model::{
+        blocker::Blocker,
         journal::{Job, Roll, TurnStage},
         observe::{PodName, Service},
         request::Goal,
@@ -33,7 +34,22 @@ pub(crate) fn require(context: Context<'_>, nodes: BTreeSet<PodName>) -> Result<
 
 /// Also fails if the `scylla.yaml` of one of them cannot be read.
 pub(crate) fn require_files(context: Context<'_>, nodes: BTreeSet<PodName>) -> Result<(), Wait> {
-    Ok(runner::reread(context.input, nodes)?)
+    reread(context.input, nodes)
+}
+
+/// Fails unless this very observation has the configuration of these nodes, as far as the platform
+/// can read one.
+pub(crate) fn reread(input: &PlanInput<'_>, nodes: BTreeSet<PodName>) -> Result<(), Wait> {
+    let hosting = &input.observed.reach.hosting;
+    if nodes.iter().any(|node| hosting.is_outdated(node, SignedDuration::ZERO)) {
+        return Err(Wait::inspecting(nodes));
+    }
+
+    let unread = nodes.iter().filter_map(|node| {
+        let why = hosting.inspection(node)?.unread()?.clone();
+        Some(Blocker::ConfigurationUnread { node: node.clone(), why })
+    });
+    Wait::on_all(unread).needing(nodes).into_result()
 }
 
 /// Returns the machines that are read right before these hosts stop.

@@ -8,10 +8,8 @@ use crate::{
     dialect::scylla::{
         cluster::{facts::Facts, release::Release, view::View},
         node::{PlanInput, ScyllaNode},
-        procedure::runner,
         readiness::verdict::Verdict,
-        roll,
-        roll::{Batch, lack::Returning, options::RollOptions},
+        roll::{self, Batch, lack::Returning, options::RollOptions},
     },
     model::{
         coverage::Check,
@@ -154,9 +152,8 @@ impl<'a> Context<'a> {
         Ok(Action::Maintain { node: node.clone(), task })
     }
 
-    /// Fails if another writer keeps reverting the change of this action.
     pub fn uncontested(self, action: Action) -> Result<Action, Wait> {
-        Ok(runner::uncontested(self.input, action)?)
+        uncontested(self.input, action)
     }
 
     pub const fn failed_action(self) -> Option<&'a FailedAction> {
@@ -224,4 +221,13 @@ impl ActiveRoll<'_> {
         let members = roll::upcoming(self.roll, self.view, self.options);
         members.iter().map(|member| member.host_id).collect()
     }
+}
+
+/// Fails if another writer keeps reverting the change of this action.
+pub(crate) fn uncontested(input: &PlanInput<'_>, action: Action) -> Result<Action, Wait> {
+    if input.journal.is_contested(&action) {
+        return Err(Wait::on(input.reverted(action)));
+    }
+
+    Ok(action)
 }

@@ -1,21 +1,26 @@
-//! Lets a recovery move the topology back to Raft, with the checks of any other move.
+//! Words the waits of a recovery, and lets it move the topology with the checks of any other move.
 
 use super::{object, raft_move};
 use crate::{
     dialect::scylla::{
         node::PlanInput,
-        procedure::runner,
         readiness::verdict::Verdict,
-        upgrade::{context::Context, steps::topology, wording::status},
+        upgrade::{
+            context::Context,
+            reason::wait::Wait,
+            steps::topology,
+            wording::{status, worded},
+        },
     },
-    model::journal::{Action, RunState},
+    model::{
+        crd::Phase,
+        journal::{Action, RunState},
+        plan::Plan,
+    },
 };
 
 /// Returns the request for a move that the approval of a recovery covers.
-pub(crate) fn approved_move(
-    input: &PlanInput<'_>,
-    verdict: &Verdict,
-) -> Result<Action, runner::Wait> {
+pub(crate) fn approved_move(input: &PlanInput<'_>, verdict: &Verdict) -> Result<Action, Wait> {
     let context = Context {
         input,
         verdict,
@@ -26,5 +31,10 @@ pub(crate) fn approved_move(
         returning: &[],
     };
 
-    topology::request(context, Ok(())).map_err(|wait| status::word(input, wait))
+    topology::request(context, Ok(()))
+}
+
+/// Returns the plan of a recovery that acts or waits.
+pub(crate) fn recovering(input: &PlanInput<'_>, next: Result<Action, Wait>) -> Plan {
+    worded::plan(input, Phase::Recovering, next.map_err(|wait| status::word(input, wait)))
 }

@@ -1,12 +1,9 @@
 //! The answer of a step that has no action: its reasons, and what to read next.
 
 use super::{Obstacle, Reason};
-use crate::{
-    dialect::scylla::procedure::runner,
-    model::{blocker::Blocker, guidance::Needs, observe::PodName},
-};
+use crate::model::{blocker::Blocker, crd::DueCommand, guidance::Needs, observe::PodName};
 use k8s_openapi::jiff::SignedDuration;
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, fmt::Debug};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Wait {
@@ -15,6 +12,8 @@ pub(crate) struct Wait {
     pub needs: Box<Needs>,
     /// The time until the next observation. `None` leaves it to the driver.
     pub pause: Option<SignedDuration>,
+    /// The command by which a person ends the wait.
+    pub due: Option<Box<DueCommand>>,
 }
 
 impl Wait {
@@ -48,6 +47,10 @@ impl Wait {
         Self { pause: Some(pause), ..self }
     }
 
+    pub fn until(self, due: Option<DueCommand>) -> Self {
+        Self { due: due.map(Box::new), ..self }
+    }
+
     /// Fails if there is any reason to wait.
     pub fn into_result(self) -> Result<(), Self> {
         if self.reasons.is_empty() { Ok(()) } else { Err(self) }
@@ -77,15 +80,5 @@ impl Wait {
         }
 
         self
-    }
-}
-
-/// Some checks also serve the recovery.
-impl From<runner::Wait> for Wait {
-    fn from(wait: runner::Wait) -> Self {
-        Self {
-            needs: wait.guidance.needs.into(),
-            ..Self::on_all(wait.blockers).lasting(wait.pause)
-        }
     }
 }

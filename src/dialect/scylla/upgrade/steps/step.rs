@@ -3,8 +3,11 @@
 use crate::{
     dialect::scylla::{
         node::PlanInput,
-        procedure::runner,
-        upgrade::{context::Context, reason::wait::Wait},
+        upgrade::{
+            context::Context,
+            reason::wait::Wait,
+            wording::worded::{self, Worded},
+        },
     },
     model::{
         crd::Phase,
@@ -15,7 +18,8 @@ use crate::{
 };
 use uuid::Uuid;
 
-pub(crate) trait Step {
+/// `State` is what the journal keeps of its run, or of its recovery.
+pub(crate) trait Step<State = RunState> {
     /// Its name in an approval and in JSON. It never changes.
     fn name(&self) -> &'static str;
 
@@ -26,7 +30,7 @@ pub(crate) trait Step {
     fn next(&self) -> Result<Action, Wait>;
 
     /// Records that it is the present step, before its action begins. Returns the phase.
-    fn record(&self, next: &Result<Action, Wait>, run: &mut RunState) -> Result<Phase, Wait>;
+    fn record(&self, next: &Result<Action, Wait>, run: &mut State) -> Result<Phase, Wait>;
 
     /// Describes it for a whole plan. Further sections are remarks on that plan. Fails if it could
     /// not run after the steps before it.
@@ -104,8 +108,8 @@ impl Decision {
     }
 
     /// Words the reasons, and stores the state of the run in the plan's journal.
-    pub fn into_plan(self, input: &PlanInput<'_>, word: impl FnOnce(Wait) -> runner::Wait) -> Plan {
-        let mut plan = runner::plan(input, self.phase, self.next.map_err(word));
+    pub fn into_plan(self, input: &PlanInput<'_>, word: impl FnOnce(Wait) -> Worded) -> Plan {
+        let mut plan = worded::plan(input, self.phase, self.next.map_err(word));
         plan.report.guidance.needs.heartbeats = self.needs_heartbeats;
         self.run.store(&mut plan.journal);
         plan

@@ -16,3 +16,4 @@ mod pod_obstacle;
 pub(super) mod roll_plan;
 pub(super) mod status;
 pub(super) mod terminal;
+pub(super) mod worded;

@@ -1,11 +1,10 @@
 //! Words each reason as a blocker in the status of a `Group0Upgrade`.
 
-use super::{audience::Audience, client_plan, obstacle, pending, pod_obstacle};
+use super::{audience::Audience, client_plan, obstacle, pending, pod_obstacle, worded::Worded};
 use crate::{
     dialect::scylla::{
         cluster::release::Release,
         node::PlanInput,
-        procedure::runner,
         upgrade::{
             context::Context,
             reason::{HaltRemedy, Obstacle, Pending, Reason, wait::Wait},
@@ -21,7 +20,7 @@ use crate::{
     },
 };
 
-pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> runner::Wait {
+pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
     if wait.reasons.is_empty() && wait.needs.traffic.is_some() {
         wait.reasons.push(Pending::ClientCount.into());
     }
@@ -67,9 +66,12 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> runner::Wait {
         blockers.push(blocker);
     }
 
-    let mut worded = runner::Wait::on(blockers).lasting(wait.pause.unwrap_or(RECONCILE_EVERY));
-    worded.guidance.needs = *wait.needs;
-    worded
+    Worded {
+        blockers,
+        notice: None,
+        needs: wait.needs,
+        pause: wait.pause.unwrap_or(RECONCILE_EVERY),
+    }
 }
 
 /// `RollWaits` can become a stall. `RolloutWaits` is intended, or ends in a halt.

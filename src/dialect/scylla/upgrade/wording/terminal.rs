@@ -1,11 +1,8 @@
 //! Words each reason as a notice for the person who runs `roll` or `upgrade`.
 
-use super::{audience::Audience, obstacle, pending, pod_obstacle, roll_plan};
+use super::{audience::Audience, obstacle, pending, pod_obstacle, roll_plan, worded::Worded};
 use crate::{
-    dialect::scylla::{
-        procedure::runner,
-        upgrade::reason::{Obstacle, Pending, Reason, wait::Wait},
-    },
+    dialect::scylla::upgrade::reason::{Obstacle, Pending, Reason, wait::Wait},
     model::{
         blocker::Blocker, guidance::Notice, outline::Entry, plan::RECONCILE_EVERY, text::counted,
     },
@@ -16,7 +13,7 @@ use k8s_openapi::jiff::SignedDuration;
 const READ_AFTER: SignedDuration = SignedDuration::from_secs(1);
 
 /// `waits` says whether the command waits for an obstacle to pass.
-pub(crate) fn word(wait: Wait, waits: bool) -> runner::Wait {
+pub(crate) fn word(wait: Wait, waits: bool) -> Worded {
     let mut blockers = Vec::new();
     let mut notices = Vec::new();
 
@@ -57,10 +54,7 @@ pub(crate) fn word(wait: Wait, waits: bool) -> runner::Wait {
     let notice = notices.into_iter().reduce(joined);
     let usual_pause = if notice.is_some() { READ_AFTER } else { RECONCILE_EVERY };
 
-    let mut worded = runner::Wait::on(blockers).lasting(wait.pause.unwrap_or(usual_pause));
-    worded.guidance.notice = notice;
-    worded.guidance.needs = *wait.needs;
-    worded
+    Worded { blockers, notice, needs: wait.needs, pause: wait.pause.unwrap_or(usual_pause) }
 }
 
 pub(crate) fn entries(cause: &Obstacle) -> Vec<Entry> {

@@ -1,43 +1,14 @@
-//! Carries out the steps of a jump, and refuses pods that would not start with its release.
+//! Refuses pods whose next image does not fit the recovery.
 
 use crate::{
     dialect::scylla::{
         cluster::{jump::Target, release::Release, way},
         node::PlanInput,
-        procedure::runner::Wait,
         recovery::jump,
         upgrade,
     },
-    model::{blocker::Blocker, finding::RefusalCode, journal::change_key, observe::PodName},
+    model::{finding::RefusalCode, observe::PodName},
 };
-
-/// One run asks a machine so often to install the release.
-const INSTALLS_MAX: u32 = 3;
-
-/// Returns the release that the spec asks for.
-pub(super) fn wanted(input: &PlanInput<'_>) -> Option<Target> {
-    input.spec.recovery.to_release.as_ref()?.parse().ok()
-}
-
-/// Whether this node answers, and gets another release in its next restart.
-pub(super) fn is_due(input: &PlanInput<'_>, target: Option<Target>, node: &PodName) -> bool {
-    input.node(node).zip(target).is_some_and(|(node, target)| jump::lacks(&node.facts, target))
-}
-
-/// Fails if this machine has ignored the earlier installs.
-pub(super) fn may_install(input: &PlanInput<'_>, node: &PodName) -> Result<(), Wait> {
-    let count = input.journal.changes.get(&change_key::of_install(node)).copied();
-    if !input.observed.reach.hosting.is_on_machines || count < Some(INSTALLS_MAX) {
-        return Ok(());
-    }
-
-    let why = format!(
-        "It still runs its former release after {INSTALLS_MAX} requests to install the new one. \
-         Correct --install."
-    );
-    let nodes = vec![node.to_string()];
-    Err(Wait::on([Blocker::RecoveryRefused { code: RefusalCode::WouldNotStart, nodes, why }]))
-}
 
 /// Whether the pod's successor gets a later patch level. A node in recovery mode starts that without
 /// a majority.
@@ -57,8 +28,7 @@ pub(super) fn of_pod(
     target: Option<Target>,
     name: &PodName,
 ) -> Option<(RefusalCode, String)> {
-    let hosting = &input.observed.reach.hosting;
-    let home = hosting.homes.get(name).filter(|_| !hosting.is_on_machines)?;
+    let home = input.observed.reach.hosting.homes.get(name)?;
     let running: Release = input.node(name)?.facts.version.parse().ok()?;
     let next = home.image.next_target().filter(|_| home.image.changes);
 
@@ -108,7 +78,7 @@ pub(super) fn of_owner(
     let hosting = &input.observed.reach.hosting;
     let home = hosting.homes.get(name)?;
     let running: Release = input.node(name)?.facts.version.parse().ok()?;
-    if hosting.is_on_machines || home.is_managed || target.is(running) {
+    if home.is_managed || target.is(running) {
         return None;
     }
 
@@ -147,13 +117,4 @@ fn unasked(input: &PlanInput<'_>, next: Target, running: Release) -> String {
     } else {
         format!("{cause} {forward}.")
     }
-}
-
-/// Fails while a survivor lacks the leader's address, and only gossip can bring it.
-pub(super) fn await_address(name: &PodName, is_due: bool) -> Wait {
-    // A new pod would get the new release.
-    let remedy = if is_due { "check its network" } else { "restart it" };
-    let step = format!("{name} must learn the leader's new address. If that lasts, {remedy}");
-
-    Wait::on([Blocker::RecoveryStepRunning { step }])
 }

@@ -1,0 +1,101 @@
+//! Shows the plan that the operator has made, and asks for its approval.
+
+use super::{restart, space};
+use crate::{
+    cli::{
+        kubectl::{
+            args::RecoverArguments,
+            change::{Change, Request, decide},
+            place::Cluster,
+            write::{self, Consent},
+        },
+        recover::{
+            args::LITTLE_SPACE,
+            dialogue::{Answer, Dialogue},
+        },
+        terminal::{self, text_width},
+    },
+    dialect::scylla::recovery::pods::is_isolation,
+    model::{
+        crd::Group0Upgrade,
+        outline::{Line, Section},
+    },
+};
+use k8s_openapi::jiff::Timestamp;
+use std::io::{self, IsTerminal as _};
+
+pub(super) struct Question<'a> {
+    pub cluster: &'a Cluster,
+    pub arguments: &'a RecoverArguments,
+    pub object: &'a Group0Upgrade,
+    /// The approval of the plan that was shown.
+    pub change: Option<Change>,
+}
+
+impl Dialogue for Question<'_> {
+    async fn show_plan(&mut self) -> Result<(), String> {
+        let mut change = decide(self.object, &Request::Approve, Timestamp::now())
+            .map_err(|refusal| refusal.text().to_owned())?;
+        change.follows = self.consequences().await?;
+
+        // `kubectl group0 plan` has the other commands.
+        let writers = || self.object.status.iter().flat_map(|status| &status.other_writers);
+        let is_suspension =
+            |command: &str| writers().any(|writer| writer.command.as_deref() == Some(command));
+        change.shown.retain(|line| match Line::read(line) {
+            Line::Command(command) => is_isolation(command) || is_suspension(command),
+            Line::Text(_) | Line::Item(_) => true,
+        });
+
+        terminal::write(&write::announcement(self.object, &change, text_width()));
+        self.change = Some(change);
+        Ok(())
+    }
+
+    async fn confirm(&mut self) -> Answer {
+        let Some(change) = &self.change else { return Answer::Declined };
+        if !self.arguments.yes && !io::stdin().is_terminal() {
+            return Answer::Refused(
+                "Standard input is no terminal, so add --yes and --lost".into(),
+            );
+        }
+
+        match write::objection(
+            self.object,
+            change,
+            &Consent { yes: self.arguments.yes, name: None },
+        ) {
+            Some(why) => Answer::Refused(why),
+            None => Answer::Approved,
+        }
+    }
+}
+
+impl Question<'_> {
+    async fn consequences(&self) -> Result<Vec<String>, String> {
+        let mut sentences = vec![
+            "You vouch that the lost nodes are off or isolated, and stay so.".to_owned(),
+            "The operator deletes the PVCs that the plan names, with their data.".into(),
+            "This command may restart containers, and take a label from the pods of cleanup jobs."
+                .into(),
+            "The survivors restart several times, and serve no clients meanwhile.".into(),
+        ];
+        if restart::is_forbidden(self.cluster).await {
+            sentences.push(
+                "You lack the permission for pods/exec. If a container must restart in its pod, \
+                 somebody with that permission has to continue."
+                    .into(),
+            );
+        }
+
+        match space::check(self.cluster, self.object, self.arguments.accepts(LITTLE_SPACE)).await {
+            Ok(space) => sentences.extend(space),
+            Err(refusal) => {
+                terminal::write(&terminal::plan(&Section::lines(&[refusal]), "", text_width()));
+                return Err("A disk may be too small".into());
+            }
+        }
+
+        Ok(sentences)
+    }
+}

@@ -1,0 +1,75 @@
+//! The question before a recovery, and its conclusion. `recover` and `kubectl group0 recover` share both.
+
+use crate::{
+    dialect::scylla::recovery::text,
+    model::{journal::RecoveryOutcome, outline::Section},
+};
+
+pub(in crate::cli) const NO_CONSENT: &str =
+    "ScyllaDB does not document this way. To go on all the same, add --accept undocumented";
+
+/// A person who can read a plan, and approve it.
+pub(in crate::cli) trait Dialogue {
+    /// Shows the plan, or says why nobody may approve it.
+    async fn show_plan(&mut self) -> Result<(), String>;
+
+    /// Asks whether the lost nodes are off.
+    async fn confirm(&mut self) -> Answer;
+}
+
+/// What the options say about the question.
+#[derive(Clone, Copy, Default)]
+pub(in crate::cli) struct Terms {
+    pub is_dry_run: bool,
+    /// Whether the plan has a jump to which nobody has consented.
+    pub lacks_consent: bool,
+}
+
+pub(in crate::cli) enum Answer {
+    Approved,
+    /// A dry run has shown the plan.
+    Shown,
+    /// The plan is not approved, for this reason. It has no full stop.
+    Refused(String),
+    /// The person has said no, and knows that nothing has begun.
+    Declined,
+}
+
+pub(in crate::cli) async fn ask(person: &mut impl Dialogue, terms: Terms) -> Answer {
+    if let Err(why) = person.show_plan().await {
+        return Answer::Refused(why);
+    }
+
+    if terms.is_dry_run {
+        Answer::Shown
+    } else if terms.lacks_consent {
+        Answer::Refused(NO_CONSENT.into())
+    } else {
+        person.confirm().await
+    }
+}
+
+/// The last words of a command.
+pub(in crate::cli) struct Conclusion {
+    pub headline: String,
+    pub left: Vec<Section>,
+}
+
+/// `health` is the command that shows the cluster.
+pub(in crate::cli) fn conclude(
+    outcome: RecoveryOutcome,
+    mut ending: Vec<Section>,
+    health: &str,
+) -> Conclusion {
+    let result = match outcome {
+        RecoveryOutcome::Complete => "The recovery is complete.",
+        RecoveryOutcome::Incomplete => text::INCOMPLETE,
+    };
+
+    // The status has no headline, so its ending says the same.
+    ending.retain(|section| section.title != result);
+    Conclusion {
+        headline: format!("{result} `{health}` shows the cluster. Left to do:"),
+        left: ending,
+    }
+}

@@ -1,0 +1,78 @@
+//! The stand-in for a `Group0Upgrade`, which is the journal of `recover`.
+
+use super::args::{NO_SNAPSHOT, RecoverArguments};
+use crate::{
+    model::{
+        crd::{ConfirmedDead, Group0Upgrade},
+        error::Error,
+        journal::RecoveryState,
+    },
+    platform::machines::{
+        record::{
+            Recorded as _,
+            keeper::{Keeper, Media},
+            recovery::sanitized,
+        },
+        standin::new_object,
+    },
+};
+use std::collections::BTreeSet;
+use uuid::Uuid;
+
+/// Returns the journal with the last recovery: the local one, or that of the record.
+pub(in crate::cli) fn valid(
+    local: Option<Group0Upgrade>,
+    keeper: &mut Keeper<impl Media>,
+) -> Result<Option<Group0Upgrade>, Error> {
+    let local = local.filter(|object| last_recovery(object).is_some());
+    let stored = keeper.newer(local.as_ref())?.or(local).map(sanitized);
+
+    if stored.as_ref().is_none_or(|object| object.open_runs().is_empty()) {
+        keeper.begin_anew();
+    }
+    Ok(stored)
+}
+
+pub(super) fn last_recovery(object: &Group0Upgrade) -> Option<RecoveryState> {
+    object.status.as_ref()?.journal.as_ref()?.recovery_state()
+}
+
+pub(super) fn active_recovery(object: &Group0Upgrade) -> Option<RecoveryState> {
+    object.status.as_ref()?.journal.as_ref()?.active_recovery_state()
+}
+
+/// Returns the object for these options. It continues the `begun` one.
+pub(in crate::cli) fn declared(
+    arguments: &RecoverArguments,
+    begun: Option<Group0Upgrade>,
+    lost: &BTreeSet<Uuid>,
+) -> Group0Upgrade {
+    let mut object = begun.unwrap_or_else(new_object);
+
+    let spec = &mut object.spec.recovery;
+    spec.confirm_dead = lost
+        .iter()
+        .map(|host| ConfirmedDead { host_id: host.to_string(), reason: "--lost".into() })
+        .collect();
+    spec.carry_out = true;
+    spec.skip_repair = arguments.skip_repair;
+    spec.skip_snapshot = arguments.accepts(NO_SNAPSHOT);
+    spec.add_nodes = arguments.add_nodes;
+    spec.allow_newer_release |= arguments.allow_newer_release;
+    if let Some(target) = arguments.to {
+        spec.to_release = Some(target.to_string());
+    }
+
+    if let Some(journal) = object.status.as_mut().and_then(|status| status.journal.as_mut()) {
+        // The person may have suspended another writer since, or switched a host off.
+        journal.changes.clear();
+        journal.update_recovery(|state| {
+            state.contradiction = None;
+            if arguments.retry == Some(state.retries + 1) {
+                state.retry();
+            }
+        });
+    }
+
+    object
+}

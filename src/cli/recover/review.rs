@@ -1,0 +1,238 @@
+//! Judges a recovery once before the engine runs it. A refusal then comes at once, and each route
+//! that the plan needs is tried before the question.
+
+use super::{
+    args::{LITTLE_SPACE, NO_SNAPSHOT, RecoverArguments},
+    jump, object, situation, space,
+};
+use crate::{
+    cli::{
+        check::args::Lost,
+        connection::source::{Cluster, Source},
+        driver::end::{NOT_NEEDED, RECOVERY_REFUSED},
+    },
+    dialect::scylla::{
+        cluster::jump::Target,
+        recovery::{
+            RecoveryPlan, Situation,
+            leader::{choices::afterwards, give_up},
+            refusal::Objection,
+            remaining,
+        },
+    },
+    model::{
+        crd::Group0Upgrade,
+        error::Error,
+        journal::RecoveryOutcome,
+        observe::HostId,
+        outline::{Entry, Section},
+        progress::{End, Event, Events},
+        text::listed,
+    },
+    platform::machines::{
+        host::hooks::Hooks,
+        polled::{jump::Installer, preflight},
+    },
+};
+use std::collections::BTreeSet;
+use uuid::Uuid;
+
+const WITHOUT_JOURNAL: &str = "The survivors have left the group 0 of the lost hosts, and this run has no journal of that. So the loss is not known here, nor whether the data was repaired. Give the journal of that recovery with --journal. Otherwise repair all data at the end, and restore from a backup the tables whose replicas were all lost.";
+
+/// One run of the command, after its first reading of the cluster.
+pub(super) struct Review<'a> {
+    pub arguments: &'a RecoverArguments,
+    pub source: &'a Source,
+    pub hooks: &'a Hooks,
+    pub installer: &'a Installer,
+    pub events: &'a Events,
+    /// The journal of the last recovery, which may have ended.
+    pub stored: Option<&'a Group0Upgrade>,
+}
+
+/// A recovery that the engine may run.
+pub(super) struct Reviewed {
+    pub lost: BTreeSet<Uuid>,
+    pub to_replace: BTreeSet<Uuid>,
+    pub is_jump: bool,
+    /// Further sections for its plan.
+    pub remarks: Vec<Section>,
+}
+
+impl Review<'_> {
+    /// The inner error ends the command, and has been explained.
+    pub async fn of(&self, cluster: &mut Cluster) -> Result<Result<Reviewed, End>, Error> {
+        let situation = self.situation(cluster)?;
+        let is_continued = situation.begun.is_some();
+
+        let has_begun = situation.has_begun_with_leader()
+            || (!situation.lost.is_empty() && situation.has_forgotten());
+        if has_begun && self.stored.is_none() {
+            self.events.say(WITHOUT_JOURNAL);
+        }
+
+        let jump = jump::checked(self.arguments, &situation)?;
+        let mut reviewed = Reviewed {
+            lost: situation.lost.clone(),
+            to_replace: situation.wishes.to_replace.clone(),
+            is_jump: jump.is_some(),
+            remarks: Vec::new(),
+        };
+
+        let plan = match situation.plan() {
+            Ok(plan) => plan,
+            // A survivor may be restarting.
+            Err(_) if is_continued => return Ok(Ok(reviewed)),
+            Err(objections) => return Ok(Err(self.refuse(cluster, &objections))),
+        };
+        if !is_continued && situation.is_over() && !situation.names_leader() {
+            self.events.say(
+                "Group 0 is recovered, and only its journal would let this command finish the rest. \
+                 `recovery-plan` with the same --lost prints what is left, such as the repair.",
+            );
+            return Ok(Err(RECOVERY_REFUSED));
+        }
+
+        let offer =
+            if self.hooks.replace.is_none() { give_up::offer(&situation, &plan) } else { None };
+        match self.routes(cluster, &plan, jump).await {
+            Ok(ways) => reviewed.remarks.push(ways),
+            Err(refusal) => {
+                self.events.show(vec![refusal]);
+                return Ok(Err(RECOVERY_REFUSED));
+            }
+        }
+        reviewed.remarks.extend(offer);
+        reviewed.remarks.extend(self.needed_hosts(&plan));
+
+        Ok(Ok(reviewed))
+    }
+
+    fn situation<'a>(&self, cluster: &'a Cluster) -> Result<Situation<'a>, Error> {
+        let arguments = self.arguments;
+        let begun = self.stored.and_then(object::active_recovery);
+
+        let mut lost: BTreeSet<_> =
+            arguments.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect();
+        if let Some(begun) = &begun
+            && (begun.is_irreversible() || arguments.lost.is_empty())
+        {
+            lost.extend(begun.lost.iter().map(|host| host.0));
+        }
+
+        let declared = (!lost.is_empty()).then_some(Lost(lost));
+        let mut situation = situation::of(cluster, declared.as_ref());
+        let approved_release = self
+            .stored
+            .filter(|_| begun.is_some())
+            .and_then(|object| object.spec.recovery.to_release.as_ref()?.parse().ok());
+
+        situation.begun = begun;
+        situation.is_assumed_down = arguments.assume_down;
+        situation.wishes.release = arguments.to.or(approved_release);
+        situation.wishes.skips_repair = arguments.skip_repair;
+        situation.wishes.skips_snapshots = arguments.accepts(NO_SNAPSHOT);
+        situation.wishes.to_replace = self.to_replace(&situation)?;
+
+        Ok(situation)
+    }
+
+    /// Returns the hosts that the user wants replaced. An approved choice stays unless an option names its host,
+    /// and a replacement wins.
+    fn to_replace(&self, situation: &Situation<'_>) -> Result<BTreeSet<Uuid>, Error> {
+        let arguments = self.arguments;
+        let mut replaced =
+            situation::among_lost("--replace-host", &arguments.replace_host, &situation.lost)?;
+        let removed =
+            situation::among_lost("--remove-host", &arguments.remove_host, &situation.lost)?;
+
+        let approved = situation.begun.as_ref().and_then(|begun| begun.led.as_ref());
+        let by_default = arguments.add_nodes || arguments.replace.is_some();
+        for host in situation.lost.difference(&removed) {
+            let fate = approved.and_then(|led| led.fates.get(&HostId(*host)));
+            if fate.map_or(by_default, |fate| fate.is_replaced) {
+                replaced.insert(*host);
+            }
+        }
+
+        Ok(replaced)
+    }
+
+    /// Says how the plan is carried out, or why it cannot be.
+    async fn routes(
+        &self,
+        cluster: &mut Cluster,
+        plan: &RecoveryPlan,
+        jump: Option<Target>,
+    ) -> Result<Section, Section> {
+        let space =
+            space::of_removals(self.source, cluster, plan, self.arguments.accepts(LITTLE_SPACE))
+                .await?;
+
+        let routes = &cluster.found.routes;
+        let nodes: Vec<_> = cluster
+            .survey
+            .nodes
+            .iter()
+            .filter_map(|node| Some((node, routes.get(&node.name)?)))
+            .collect();
+        let jump = jump.map(|target| (target, self.installer));
+
+        let mut ways =
+            preflight::try_routes(&self.source.settings.access, self.hooks, plan, &nodes, jump)
+                .await?;
+        ways.entries.extend(space.into_iter().map(Entry::Item));
+        Ok(ways)
+    }
+
+    /// Names the hosts of `--remove-host` that the plan replaces all the same.
+    fn needed_hosts(&self, plan: &RecoveryPlan) -> Option<Section> {
+        let fates = &plan.led.as_ref()?.fates;
+        let is_replaced =
+            |host: &&Uuid| fates.get(&HostId(**host)).is_some_and(|fate| fate.is_replaced);
+
+        let hosts: Vec<_> =
+            self.arguments.remove_host.iter().filter(is_replaced).map(Uuid::to_string).collect();
+        if hosts.is_empty() {
+            return None;
+        }
+
+        Some(Section::text(format!(
+            "--remove-host has no effect on {}: the survivors alone lack a node or a rack for the \
+             replicas. Decommission a new node afterwards, if the cluster can do without it.",
+            listed(&hosts)
+        )))
+    }
+
+    /// Prints a refusal. If no recovery is needed, also prints what the last one has left to do.
+    fn refuse(&self, cluster: &Cluster, objections: &[Objection]) -> End {
+        let commands = self.source.commands(cluster);
+        self.events.emit(Event::Refused {
+            text: situation::refusal_text(objections, &commands),
+            reasons: None,
+        });
+        if !situation::is_needless(objections) {
+            return RECOVERY_REFUSED;
+        }
+
+        if let Some(stored) = self.stored
+            && let Some(ended) = object::last_recovery(stored)
+            && let Some(led) = &ended.led
+        {
+            self.events.say(match ended.outcome() {
+                Some(RecoveryOutcome::Complete) => {
+                    "The last recovery is complete. It left this to do:"
+                }
+                _ => {
+                    "The last recovery has ended before the cluster was whole. It left this to do:"
+                }
+            });
+
+            let tasks = afterwards(ended.loss.as_deref(), led, stored.spec.recovery.skip_repair);
+            let tasks = tasks.into_iter().map(Section::text).collect();
+            self.events.show(remaining::after(&ended, tasks, &cluster.survey, &commands));
+        }
+
+        NOT_NEEDED
+    }
+}

@@ -1,0 +1,91 @@
+//! Gives the planner the reading of a command, and words its refusals.
+
+use crate::{
+    cli::{
+        check::args::Lost,
+        connection::source::Cluster,
+        terminal::{self, WIDTH},
+    },
+    dialect::scylla::{
+        cluster::survey::Survey,
+        procedure::commands::Commands,
+        recovery::{Situation, policy::Policy, refusal::Objection, snapshot},
+    },
+    model::{
+        error::Error, finding::RefusalCode, outline::Section, text::printable, workplace::Shell,
+    },
+};
+use std::{collections::BTreeSet, sync::Arc};
+use uuid::Uuid;
+
+pub(in crate::cli) fn of<'a>(cluster: &'a Cluster, lost: Option<&Lost>) -> Situation<'a> {
+    let survey = &cluster.survey;
+    let policy = match cluster.found.shell {
+        Shell::Machine => &Policy::MACHINES,
+        Shell::Pod { .. } => &Policy::PODS,
+    };
+
+    let mut details = cluster.details.clone();
+    if let Some(furthest) = survey.furthest().and_then(|(host, _)| details.get_mut(&host)) {
+        furthest.placement = cluster.placement.clone().ok().map(Arc::new);
+    }
+
+    let hosts = match lost {
+        Some(Lost(hosts)) => hosts.clone(),
+        None => excluded(survey),
+    };
+    Situation {
+        none_lost: lost.is_some_and(|Lost(hosts)| hosts.is_empty()),
+        obstacles: cluster.found.obstacles.clone(),
+        ..Situation::new(survey, details, hosts, policy)
+    }
+}
+
+/// In the middle of a recovery, the cluster itself says which hosts are lost.
+fn excluded(survey: &Survey) -> BTreeSet<Uuid> {
+    let mut hosts = BTreeSet::new();
+    for facts in survey.nodes.iter().flat_map(|node| &node.answer) {
+        hosts.extend(
+            facts.excluded.iter().filter(|host| facts.in_group().all(|member| member != *host)),
+        );
+    }
+
+    hosts
+}
+
+/// Returns the hosts of an option, if all of them are lost.
+pub(in crate::cli) fn among_lost(
+    option: &str,
+    hosts: &[Uuid],
+    lost: &BTreeSet<Uuid>,
+) -> Result<BTreeSet<Uuid>, Error> {
+    match hosts.iter().find(|host| !lost.contains(host)) {
+        Some(host) => {
+            Err(Error::mistake(format!("{option} {host}: this host is not among --lost")))
+        }
+        None => Ok(hosts.iter().copied().collect()),
+    }
+}
+
+pub(in crate::cli) fn is_needless(objections: &[Objection]) -> bool {
+    objections.iter().all(|objection| objection.code == RefusalCode::NotNeeded)
+}
+
+/// Each reason stays on one line, because some contain commands that people copy.
+pub(in crate::cli) fn refusal_text(objections: &[Objection], commands: &Commands) -> String {
+    let heading =
+        if is_needless(objections) { "No recovery is needed.\n" } else { "There is no plan:\n" };
+    let mut text = heading.to_owned();
+
+    for Objection { nodes, message, .. } in objections {
+        let subject = if nodes.is_empty() { "the cluster".into() } else { nodes.join(", ") };
+        text += &(printable(&format!("- {subject}: {message}")) + "\n");
+    }
+
+    let way_on = snapshot::way_on(objections, commands);
+    if !way_on.is_empty() {
+        text += &terminal::plan(&Section::lines(&way_on), "", WIDTH);
+    }
+
+    text
+}

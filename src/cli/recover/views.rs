@@ -1,0 +1,30 @@
+//! Completes the first reading with the views that only `nodetool` gives.
+
+use crate::{
+    cli::connection::source::Cluster,
+    dialect::scylla::{client::ask::Access, cluster::answer::Node},
+    model::text::printable,
+    platform::machines::{host::hooks::Hooks, polled::views},
+};
+use futures::future::join_all;
+
+/// Says why a node gives none.
+pub(super) async fn add(access: &Access, hooks: &Hooks, cluster: &mut Cluster) {
+    if cluster.survey.nodes.iter().all(|node| node.answer.is_ok()) {
+        return;
+    }
+
+    let routes = &cluster.found.routes;
+    let add = async |Node { name, answer, .. }: &mut Node| {
+        let facts = answer.as_mut().ok().filter(|facts| facts.lacks_gossip);
+        let Some((facts, route)) = facts.zip(routes.get(name)) else { return };
+        match views::read(access, hooks, route, facts.host_id).await {
+            Ok(up) => facts.add_view(&up),
+            Err(why) => {
+                eprintln!("{name} does not say which nodes it sees up: {}.", printable(&why));
+            }
+        }
+    };
+
+    join_all(cluster.survey.nodes.iter_mut().map(add)).await;
+}

@@ -1,0 +1,219 @@
+//! Makes the plan of a recovery with `recovery_leader`: the fate of each lost host, the loss, and the
+//! work that is left afterwards.
+
+use super::{LeaderRecovery, give_up};
+use crate::{
+    dialect::scylla::{
+        cluster::{
+            answer::ReadFailure,
+            placement::{INTERNAL, Replication},
+        },
+        placement::{AUTH, Location, WHOLE_CLUSTER},
+        procedure::writes::REPLACE_KEY,
+        recovery::{Procedure, RecoveryPlan, Situation, exposure, losses, survivors},
+    },
+    model::{
+        journal::{Fate, LeaderPlan, TableLoss},
+        observe::HostId,
+    },
+};
+use std::{collections::BTreeMap, net::IpAddr};
+use uuid::Uuid;
+
+impl LeaderRecovery<'_> {
+    /// Returns the plan. Once a recovery has begun, its choices and its loss are those of the journal.
+    pub fn plan(&self, has_begun: bool) -> RecoveryPlan {
+        let situation = self.situation;
+        let members = survivors::members(self.survivors);
+        let mut owners = members.clone();
+        owners.retain(|host, _| !self.leader.details.without_tokens.contains(host));
+
+        let approved = if has_begun { self.approved_choices(&owners) } else { None };
+        let data = self.loss(&members, approved.is_some());
+        let led = approved.unwrap_or_else(|| self.choices(&owners));
+
+        // Every node has the roles, so this keyspace is not used.
+        let mut keyspaces = self.leader.details.keyspaces.clone();
+        keyspaces.remove(AUTH);
+        let losses = if self.is_intact() {
+            losses::of(&keyspaces, &owners, &situation.lost)
+        } else {
+            Vec::new()
+        };
+
+        RecoveryPlan {
+            procedure: Procedure::RecoveryLeader,
+            group: Some(self.former),
+            losses,
+            steps: self.steps(&led),
+            afterwards: afterwards(data.as_deref(), &led, situation.wishes.skips_repair),
+            strangers: strangers(situation, &led),
+            lost: situation
+                .lost
+                .iter()
+                .map(|host| (*host, survivors::address(&members, *host)))
+                .collect(),
+            led: Some(led),
+            data,
+            completion: None,
+            later_steps: Vec::new(),
+        }
+    }
+
+    /// Whether no replacement or removal has overwritten the evidence of the loss.
+    fn is_intact(&self) -> bool {
+        self.situation.lost.is_subset(&self.leader.facts.in_topology)
+    }
+
+    /// Returns the choices of the journal, unless the user has changed one.
+    fn approved_choices(&self, owners: &BTreeMap<Uuid, Location>) -> Option<LeaderPlan> {
+        let situation = self.situation;
+        let begun = self.journal()?;
+        let led = begun.led.as_ref()?;
+        if !led.fates.keys().map(|host| &host.0).eq(&situation.lost) {
+            return None;
+        }
+
+        // A host that was to be removed can still be replaced, and a data centre can still be given up.
+        let is_given_up = |host: &HostId| {
+            !situation.policy.keeps_places
+                && !begun.has_begun_replacements()
+                && give_up::lost_place(self.survivors, &situation.lost, host.0).is_some()
+                && self.choices(owners).fates.get(host).is_some_and(|fate| !fate.is_replaced)
+        };
+        let is_changed = |(host, fate): (&HostId, &Fate)| {
+            if fate.is_replaced {
+                is_given_up(host)
+            } else {
+                situation.wishes.to_replace.contains(&host.0)
+            }
+        };
+
+        let mut open =
+            led.fates.iter().filter(|(host, _)| self.leader.facts.in_topology.contains(&host.0));
+        (!open.any(is_changed)).then(|| led.clone())
+    }
+
+    fn loss(
+        &self,
+        members: &BTreeMap<Uuid, Location>,
+        is_approved: bool,
+    ) -> Option<Vec<TableLoss>> {
+        let stored = self.journal().and_then(|begun| begun.loss.clone());
+        if is_approved {
+            return stored;
+        }
+
+        let placement = survivors::placement(self.survivors, self.leader)?;
+        let present = exposure::of(placement, members, &self.situation.lost);
+        if self.is_intact() {
+            return Some(present);
+        }
+
+        // A further host is lost.
+        Some(exposure::merged(stored?, present))
+    }
+
+    /// `owners` are the members that store data.
+    fn choices(&self, owners: &BTreeMap<Uuid, Location>) -> LeaderPlan {
+        let situation = self.situation;
+        let living: Vec<_> = owners
+            .iter()
+            .filter(|(host, _)| !situation.lost.contains(host))
+            .map(|(_, place)| place)
+            .collect();
+        let approved = self.journal().and_then(|begun| begun.led.as_ref());
+        let mut fates = BTreeMap::new();
+
+        for (&host, node) in situation.lost.iter().zip(situation.names_of_the_lost()) {
+            let earlier = approved.and_then(|led| led.fates.get(&HostId(host)));
+            if let Some(fate) = earlier
+                && !self.leader.facts.in_topology.contains(&host)
+            {
+                fates.insert(HostId(host), fate.clone());
+                continue;
+            }
+
+            let is_replaced = situation.policy.keeps_places
+                || situation.wishes.to_replace.contains(&host)
+                || owners.get(&host).is_some_and(|place| self.is_needed(host, place, &living));
+            let claims = situation.claims.get(&host).cloned().unwrap_or_default();
+            fates.insert(HostId(host), Fate { node, is_replaced, claims });
+        }
+
+        LeaderPlan { leader: HostId(self.leader.facts.host_id), fates }
+    }
+
+    /// Whether a keyspace would lack a node or a rack without this host.
+    fn is_needed(&self, host: Uuid, place: &Location, living: &[&Location]) -> bool {
+        let details = self.leader.details;
+
+        // ScyllaDB gives its own keyspaces three replicas in a cluster of any size. They keep no data centre alive.
+        let is_deserted = give_up::lost_place(self.survivors, &self.situation.lost, host).is_some();
+        let is_of_server = |name: &str, replication: &Replication| {
+            name == AUTH || (INTERNAL.contains(&name) && replication.0.contains_key(WHOLE_CLUSTER))
+        };
+
+        details.keyspaces.iter().any(|(name, replication)| {
+            let is_exempt = is_deserted && is_of_server(name, replication);
+            !is_exempt && !replication.fits_without(place, details.has_tablets, living)
+        })
+    }
+}
+
+/// Returns the lost nodes to replace, in whose place a node of another cluster runs.
+fn strangers(situation: &Situation<'_>, led: &LeaderPlan) -> Vec<String> {
+    let is_replaced =
+        |name: &String| led.fates.values().any(|fate| fate.is_replaced && fate.node == *name);
+    let nodes = situation
+        .nodes
+        .iter()
+        .filter(|node| matches!(node.answer, Err(ReadFailure::Stranger { .. })));
+
+    nodes.map(|node| node.name.clone()).filter(is_replaced).collect()
+}
+
+/// Returns the work that remains after the last step.
+pub(crate) fn afterwards(
+    loss: Option<&[TableLoss]>,
+    led: &LeaderPlan,
+    skips_repair: bool,
+) -> Vec<String> {
+    let unknown = || vec!["Restore from a backup the data whose replicas were all lost.".into()];
+    let mut left = loss.map_or_else(unknown, exposure::to_restore);
+    if led.fates.values().any(|fate| !fate.is_replaced) {
+        left.push(
+            "Add a new node with an empty disk for each one that was removed, if you need it."
+                .into(),
+        );
+    }
+
+    if skips_repair {
+        left.push(
+            "Repair all data now: nodetool cluster repair, and nodetool repair -pr on each node, \
+             or ScyllaDB Manager."
+                .into(),
+        );
+    }
+
+    let machines: Vec<_> =
+        led.fates.values().filter(|fate| fate.node.parse::<IpAddr>().is_ok()).collect();
+    if machines.iter().any(|fate| fate.is_replaced) {
+        left.push(format!(
+            "Remove {REPLACE_KEY} from scylla.yaml of each new node. A seed does not start with \
+             it."
+        ));
+    }
+
+    if !machines.is_empty() {
+        let addresses: Vec<_> = machines.iter().map(|fate| fate.node.as_str()).collect();
+        left.push(format!(
+            "In scylla.yaml of every node, take these out of seeds unless a new node has the \
+             address: {}.",
+            addresses.join(", ")
+        ));
+    }
+
+    left.push("Never start a lost node with its old disk.".into());
+    left
+}

@@ -1,0 +1,53 @@
+//! What a person sees of a recovery.
+
+use crate::model::{
+    crd::DueCommand,
+    journal::RecoveryState,
+    outline::Section,
+    plan::{DatabaseRecoveryReport, Plan},
+};
+use k8s_openapi::jiff::Timestamp;
+
+pub(in crate::dialect::scylla) struct Report {
+    /// The name of the present step.
+    pub step: &'static str,
+    /// The plan, a way on, or the ending.
+    pub sections: Vec<Section>,
+    /// The hash by which a person approves the plan. `None` if nobody can.
+    pub hash: Option<String>,
+    pub since: Option<Timestamp>,
+    pub due: Vec<DueCommand>,
+    pub to_restore: Vec<String>,
+}
+
+impl Report {
+    pub(super) fn new(step: &'static str, state: Option<&RecoveryState>) -> Self {
+        Self {
+            step,
+            sections: Vec::new(),
+            hash: None,
+            since: state.map(|state| state.began_at),
+            due: Vec::new(),
+            to_restore: Vec::new(),
+        }
+    }
+
+    pub fn attach(self, plan: &mut Plan) {
+        let Self { step, sections, hash, since, due, to_restore } = self;
+
+        plan.report.database_recovery = Some(DatabaseRecoveryReport {
+            step: step.into(),
+            lines: Section::lines(&sections),
+            hash: hash.unwrap_or_default(),
+            since,
+            due,
+            to_restore,
+        });
+        plan.report.guidance.recovery = sections;
+    }
+
+    pub(super) fn detach(plan: &mut Plan) {
+        plan.report.database_recovery = None;
+        plan.report.guidance.recovery.clear();
+    }
+}

@@ -1,0 +1,210 @@
+//! All that the planner knows: the answers of the nodes, their platform, and what a person has declared.
+
+use super::{
+    pods,
+    policy::Policy,
+    refusal::Refusal,
+    survivors::{self, Details, RecoveryStage, Survivor},
+};
+use crate::{
+    dialect::scylla::cluster::{
+        answer::{Node, ReadFailure},
+        facts::{Facts, Migration},
+        jump::Target,
+        survey::Survey,
+    },
+    model::{
+        journal::RecoveryState,
+        observe::{Claim, Configuration},
+    },
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Debug,
+    sync::Arc,
+};
+use uuid::Uuid;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Situation<'a> {
+    /// All known nodes of the cluster, whether they answered or not.
+    pub nodes: &'a [Node],
+    /// The whole reading, with processes, settings and operations. It is empty if a caller has only
+    /// the answers.
+    pub survey: &'a Survey,
+    /// More facts about the nodes that answered, by host id.
+    pub details: BTreeMap<Uuid, Details>,
+    pub policy: &'static Policy,
+    /// The recovery that a program carries out.
+    pub begun: Option<RecoveryState>,
+
+    /// The hosts that a person has declared permanently lost.
+    pub lost: BTreeSet<Uuid>,
+    /// Whether a person has declared that no host is lost.
+    pub none_lost: bool,
+    /// Whether a person vouches that the lost hosts are down, in case no survivor gives its view.
+    pub is_assumed_down: bool,
+    pub wishes: Wishes,
+
+    /// Reasons outside of the database that forbid a plan.
+    pub obstacles: Vec<Refusal>,
+    /// The volume claims of each lost host whose pod is known.
+    pub claims: BTreeMap<Uuid, Vec<Claim>>,
+    /// The volume claims of each pod.
+    pub pods: BTreeMap<String, Vec<Claim>>,
+    /// The pods that their own template or `scylla.yaml` names as a seed.
+    pub seeds: BTreeSet<String>,
+    /// Whether Kubernetes would restart a node that keeps its CQL port closed for long.
+    pub has_impatient_probes: bool,
+    /// ScyllaDB's error, if it has rolled back the replacement that was begun last.
+    pub rolled_back: Option<String>,
+    /// The `scylla.yaml` with which each node would start, by its name, where that is known.
+    pub configurations: BTreeMap<String, Arc<Configuration>>,
+}
+
+/// The choices of the user.
+#[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each is an option")]
+pub(crate) struct Wishes {
+    /// Whether a program carries the plan out, and not a person.
+    pub is_carried_out: bool,
+    /// The release with which the survivors should rejoin.
+    pub release: Option<Target>,
+    /// The lost hosts that get a new node even if the cluster could do without them.
+    pub to_replace: BTreeSet<Uuid>,
+    /// Whether new nodes follow the procedure with the state `recovery`.
+    pub adds_nodes: bool,
+    /// Whether another tool does the final repair.
+    pub skips_repair: bool,
+    pub skips_snapshots: bool,
+}
+
+impl<'a> Situation<'a> {
+    /// Returns the situation of one reading. A node whose details are unread is no survivor, so nothing
+    /// is concluded from its keyspaces or its log.
+    pub fn new(
+        survey: &'a Survey,
+        mut details: BTreeMap<Uuid, Details>,
+        lost: BTreeSet<Uuid>,
+        policy: &'static Policy,
+    ) -> Self {
+        for (host, details) in &mut details {
+            if let (None, Some(before), Some(now)) =
+                (details.is_at_rest, survey.earlier.get(host), survey.vitals.get(host))
+            {
+                details.is_at_rest = Some(before.position() == now.position());
+            }
+        }
+
+        let seeds =
+            survey.pods.iter().filter(|(_, pod)| pod.is_own_seed).map(|(name, _)| name.clone());
+
+        Self {
+            nodes: &survey.nodes,
+            survey,
+            details,
+            policy,
+            begun: None,
+            lost,
+            none_lost: false,
+            is_assumed_down: false,
+            wishes: Wishes::default(),
+            obstacles: Vec::new(),
+            claims: BTreeMap::new(),
+            pods: BTreeMap::new(),
+            seeds: seeds.collect(),
+            has_impatient_probes: false,
+            rolled_back: None,
+            configurations: BTreeMap::new(),
+        }
+    }
+
+    /// Returns the survivors that have returned all their tables, in the order of their names.
+    pub fn survivors(&self) -> Vec<Survivor<'_>> {
+        survivors::among(self.nodes, &self.details, &self.lost)
+    }
+
+    pub fn answers(&self) -> impl Iterator<Item = &'a Facts> + use<'a> {
+        self.nodes.iter().flat_map(|node| &node.answer)
+    }
+
+    /// Returns the nodes that answer in full, but have not been asked for their details yet.
+    pub fn unread(&self) -> Vec<&'a String> {
+        let is_unread =
+            |facts: &Facts| facts.unread.is_empty() && !self.details.contains_key(&facts.host_id);
+
+        let nodes = self.nodes.iter().filter(|node| node.answer.as_ref().is_ok_and(is_unread));
+        nodes.map(|node| &node.name).collect()
+    }
+
+    /// Whether every survivor is in a group 0 without the lost hosts, and has none of them in its topology.
+    pub fn is_over(&self) -> bool {
+        let survivors = self.survivors();
+        let is_done = |node: &Survivor<'_>| {
+            node.reached == RecoveryStage::Joined && node.facts.in_topology.is_disjoint(&self.lost)
+        };
+
+        !survivors.is_empty() && survivors.iter().all(is_done)
+    }
+
+    /// Whether every voter answers, and has its schema on Raft.
+    pub fn is_on_raft(&self) -> bool {
+        let survivors = self.survivors();
+        let has_moved = |host: &Uuid| {
+            survivors
+                .iter()
+                .any(|node| node.facts.host_id == *host && node.facts.schema == Migration::Raft)
+        };
+
+        survivors
+            .iter()
+            .all(|node| has_moved(&node.facts.host_id) && node.facts.voters.iter().all(has_moved))
+    }
+
+    /// Whether any survivor has forgotten its former group 0.
+    pub fn has_forgotten(&self) -> bool {
+        self.survivors().iter().any(|node| node.reached >= RecoveryStage::Forgot)
+    }
+
+    /// Whether any node runs with `recovery_leader`.
+    pub fn names_leader(&self) -> bool {
+        self.answers().any(|facts| facts.recovery_leader.is_some())
+    }
+
+    /// Returns the name of each lost host's node, or else the host's address.
+    pub fn names_of_the_lost(&self) -> Vec<String> {
+        let members = survivors::members(&self.survivors());
+        let is_silent =
+            |node: &&Node| !matches!(node.answer, Ok(_) | Err(ReadFailure::NoMember(_)));
+        let silent: Vec<_> = self.nodes.iter().filter(is_silent).collect();
+
+        let node_of = |host: &Uuid| {
+            let is_place = |name: &str| {
+                name != host.to_string() && (!self.policy.keeps_places || pods::is_pod(name))
+            };
+            silent.iter().copied().find(|node| node.host_id == Some(*host) && is_place(&node.name))
+        };
+        let lacks_node = |host: &Uuid| node_of(host).is_none() && members.contains_key(host);
+
+        // Hosts without a node get the nodes without a host only if every pairing has the same effect:
+        // they are equally many, and all these hosts were in one rack.
+        let places =
+            self.lost.iter().filter(|host| lacks_node(host)).filter_map(|host| members.get(host));
+        let racks: Vec<_> = places.map(|place| (&place.data_center, &place.rack)).collect();
+        let mut unpaired: Vec<_> =
+            silent.iter().copied().filter(|node| node.host_id.is_none()).rev().collect();
+        if unpaired.len() != racks.len() || racks.iter().any(|rack| Some(rack) != racks.first()) {
+            unpaired.clear();
+        }
+
+        let mut names = Vec::new();
+        for host in &self.lost {
+            let node = if lacks_node(host) { unpaired.pop() } else { node_of(host) };
+            names.push(
+                node.map_or_else(|| survivors::address(&members, *host), |node| node.name.clone()),
+            );
+        }
+
+        names
+    }
+}

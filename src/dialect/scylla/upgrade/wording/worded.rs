@@ -1,0 +1,31 @@
+//! A wait whose reasons have their words, and the plan that acts or waits.
+
+use crate::{
+    dialect::scylla::node::PlanInput,
+    model::{
+        blocker::Blocker,
+        crd::Phase,
+        guidance::{Guidance, Needs, Notice},
+        journal::Action,
+        plan::Plan,
+    },
+};
+use k8s_openapi::jiff::SignedDuration;
+
+pub(crate) struct Worded {
+    pub blockers: Vec<Blocker>,
+    pub notice: Option<Notice>,
+    pub needs: Box<Needs>,
+    pub pause: SignedDuration,
+}
+
+pub(crate) fn plan(input: &PlanInput<'_>, phase: Phase, next: Result<Action, Worded>) -> Plan {
+    match next {
+        Ok(action) => Plan { actions: vec![action], ..input.wait(phase, Vec::new()) },
+        Err(Worded { blockers, notice, needs, pause }) => {
+            let mut plan = Plan { reconcile_at: input.now + pause, ..input.wait(phase, blockers) };
+            plan.report.guidance = Guidance { needs: *needs, notice, ..Guidance::default() };
+            plan
+        }
+    }
+}
