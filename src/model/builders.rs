@@ -109,6 +109,15 @@ impl Builder<Home> {
 }
 
 impl Builder<Hosting> {
+    /// Sets the result of the readiness probes of these pods.
+    pub fn readiness(
+        mut self,
+        pods: impl IntoIterator<Item = (PodName, Result<(), String>)>,
+    ) -> Self {
+        self.0.workplace.get_or_insert_default().readiness.extend(pods);
+        self
+    }
+
     setters! {
         job_pods: Vec<String>,
         refused_write: Option<String>,

@@ -7,7 +7,7 @@ use super::{
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 
-pub use super::guidance::Guidance;
+pub use super::report_details::ReportDetails as Guidance;
 
 /// How soon to reconcile again when nothing asks for it earlier.
 pub const RECONCILE_EVERY: SignedDuration = SignedDuration::from_secs(5);

@@ -18,7 +18,8 @@ use crate::{
         },
     },
     model::{
-        error::Error, journal::Completion, outline::Section, text::shell_word, workplace::Shell,
+        command_settings::Shell, error::Error, journal::Completion, outline::Section,
+        text::shell_word,
     },
 };
 use serde_json::Value;

@@ -3,7 +3,7 @@
 use super::{settings::Settings, source::Cluster};
 use crate::{
     dialect::scylla::procedure::commands::{Commands, has_open_api},
-    model::workplace::{CqlOptions, Role, Workplace},
+    model::command_settings::{CommandSettings, CqlOptions, Role},
 };
 use std::path::PathBuf;
 
@@ -14,7 +14,7 @@ pub(super) fn of(settings: &Settings, Cluster { found, survey, .. }: &Cluster) -
     let ports = found.routes.iter().filter_map(|(name, it)| Some((name.clone(), it.cql_port()?)));
     let open = survey.nodes.iter().filter(|node| has_open_api(node));
     let claims = found.config_maps.keys().map(|pod| (pod.clone(), vec![format!("data-{pod}")]));
-    Commands(Workplace {
+    Commands(CommandSettings {
         shell: found.shell.clone(),
         api_port: access.api_port,
         with_open_api: open.map(|node| node.name.clone()).collect(),
@@ -32,6 +32,5 @@ pub(super) fn of(settings: &Settings, Cluster { found, survey, .. }: &Cluster) -
         claims: claims.collect(),
         upgrade: None,
         unit: None,
-        layouts: None,
     })
 }

@@ -23,11 +23,11 @@ use crate::{
         recovery::refusal::{self, Refusal, RestartedPod},
     },
     model::{
+        command_settings::Shell,
         crd::{ClusterRef, ScyllaAccess},
         error::{Error, api_error_text},
         observe::Webhook,
         text::shell_word,
-        workplace::Shell,
     },
     platform::kubernetes::{
         client_of, crashes, credentials,

@@ -12,7 +12,7 @@ use crate::{
         placement::{Placement, keyspace_of},
         recovery::refusal::Refusal,
     },
-    model::{error::Error, workplace::Shell},
+    model::{command_settings::Shell, error::Error},
     platform::machines::record::copies::Copies,
 };
 use flate2::read::MultiGzDecoder;

@@ -12,11 +12,11 @@ use crate::{
         blocker::Blocker,
         crd::Phase,
         error::Error,
-        guidance::{Advice, Notice},
         journal::{Action, Journal, Maintenance, Roll, TurnStage},
         outline::Entry,
         plan::Plan,
         progress::{End, Event, Events},
+        report_details::{Advice, Notice},
         request::Risk,
         short_plan,
     },
@@ -229,7 +229,7 @@ impl<S: Site> Procedure<S> for Rolling {
             .as_deref()
             .ok_or_else(|| Error::failure("the journal has no roll"))?;
         self.show_nodes(events, &plan.journal, now);
-        for line in &plan.report.guidance.news {
+        for line in &plan.report.guidance.terminal.news {
             self.news.say_once(events, line.clone());
         }
         if let Some(why @ Blocker::AuditFailed { .. }) = plan.report.blockers.first() {
@@ -245,7 +245,7 @@ impl<S: Site> Procedure<S> for Rolling {
             None if plan.actions.is_empty() => {}
             None => (self.held, self.waits) = Default::default(),
         }
-        let Some(notice) = plan.report.guidance.notice.clone() else {
+        let Some(notice) = plan.report.guidance.terminal.notice.clone() else {
             return Ok(self.show_blockers(console, run, plan, now));
         };
         match notice {

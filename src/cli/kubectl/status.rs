@@ -57,13 +57,13 @@ pub async fn run(cluster: &Cluster, arguments: &StatusArguments) -> Result<(), E
         return watch(cluster, object, arguments.output).await;
     }
     let view = presence::view(cluster, &object).await;
-    terminal::write(&formatted(&Shown::of(view, &object), now, arguments.output)?);
+    terminal::write(&formatted(&StatusOutput::of(view, &object), now, arguments.output)?);
     Ok(())
 }
 
-/// The view of one object, with the parts of its status that the released type lacks.
+/// All that `status` prints for one object, as text and as data.
 #[derive(Serialize, PartialEq)]
-struct Shown {
+struct StatusOutput {
     #[serde(flatten)]
     view: View,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -72,7 +72,7 @@ struct Shown {
     rollout: Option<Rollout>,
 }
 
-impl Shown {
+impl StatusOutput {
     fn of(view: View, object: &Group0Upgrade) -> Self {
         let protection =
             object.status.iter().flat_map(|status| status.protection.clone()).collect();
@@ -80,7 +80,7 @@ impl Shown {
     }
 }
 
-fn formatted(shown: &Shown, now: Timestamp, format: Format) -> Result<String, Error> {
+fn formatted(shown: &StatusOutput, now: Timestamp, format: Format) -> Result<String, Error> {
     if format != Format::Text {
         return data(shown, format);
     }
@@ -113,7 +113,7 @@ async fn watch(cluster: &Cluster, mut object: Group0Upgrade, format: Format) -> 
     let mut problem = String::new();
     loop {
         let now = Timestamp::now();
-        let view = Shown::of(presence::view(cluster, &object).await, &object);
+        let view = StatusOutput::of(presence::view(cluster, &object).await, &object);
         if is_live {
             screen.draw(&(formatted(&view, now, format)? + &problem));
         } else if shown.as_ref() != Some(&view) {

@@ -52,7 +52,7 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
         console: &mut Console,
     ) -> Result<Option<End>, Error> {
         let events = &console.events.clone();
-        let sections = &plan.report.guidance.recovery;
+        let sections = &plan.report.guidance.terminal.recovery;
 
         let state = plan.journal.recovery_state();
         if let Some(outcome) = state.as_ref().and_then(RecoveryState::outcome) {
@@ -112,8 +112,11 @@ impl Recovery {
     /// Returns `None` if the plan is approved.
     async fn ask(&self, plan: &Plan, console: &mut Console) -> Option<End> {
         let guidance = &plan.report.guidance;
-        let sections =
-            self.with_remarks(if self.is_brief { &guidance.brief } else { &guidance.recovery });
+        let sections = self.with_remarks(if self.is_brief {
+            &guidance.terminal.brief
+        } else {
+            &guidance.terminal.recovery
+        });
 
         match dialogue::ask(&mut Terminal { console, sections }, self.terms).await {
             Answer::Approved => None,
@@ -184,7 +187,7 @@ fn conclude(events: &Events, outcome: RecoveryOutcome, ending: &[Section]) -> En
 fn refused(events: &Events, plan: &Plan, begun: Option<&RecoveryState>) -> Option<End> {
     let blocker = plan.report.blockers.first()?;
     let Blocker::RecoveryRefused { code, nodes, why } = blocker else { return None };
-    let sections = &plan.report.guidance.recovery;
+    let sections = &plan.report.guidance.terminal.recovery;
     let report = plan.report.database_recovery.as_ref();
     let has_failed_start =
         report.is_some_and(|report| report.step == StepKind::AwaitSurvivors.name());

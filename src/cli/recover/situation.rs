@@ -12,7 +12,8 @@ use crate::{
         recovery::{Situation, policy::Policy, refusal::Objection, snapshot},
     },
     model::{
-        error::Error, finding::RefusalCode, outline::Section, text::printable, workplace::Shell,
+        command_settings::Shell, error::Error, finding::RefusalCode, outline::Section,
+        text::printable,
     },
 };
 use std::{collections::BTreeSet, sync::Arc};

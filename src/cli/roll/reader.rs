@@ -6,7 +6,7 @@ use crate::{
         source::{Cluster, Purpose, Source},
     },
     dialect::scylla::client::route::Route,
-    model::{error::Error, observe::PodName, text::printable, workplace::Workplace},
+    model::{command_settings::CommandSettings, error::Error, observe::PodName, text::printable},
     platform::machines::sampled::{
         journal::Members,
         reading::{self, Reader, Reading},
@@ -104,7 +104,10 @@ impl MemberReader {
         };
         Reading {
             routes: hosts.iter().filter_map(route).collect(),
-            workplace: Workplace { unit: self.unit.clone(), ..self.source.commands(&cluster).0 },
+            commands: CommandSettings {
+                unit: self.unit.clone(),
+                ..self.source.commands(&cluster).0
+            },
             nodes: reading::answers(cluster.survey, cluster.placement),
             hosts,
             is_brief,

@@ -29,10 +29,10 @@ use crate::{
         act::{Event, Failure, Order, Stored},
         crd::{Group0Upgrade, Group0UpgradeStatus},
         error::Error,
-        guidance::Needs,
         journal::Action,
         observe::{Home, HostId, Hosting, Part, PodName},
         progress::Events,
+        report_details::Needs,
     },
     platform::machines::{
         inspections::Inspections,

@@ -113,7 +113,7 @@ fn of_report(
 /// Returns the steps to come, and then what is guarded.
 fn lines(plan: &Plan) -> Vec<String> {
     let mut lines = plan.report.outlook.clone();
-    for entry in &plan.report.guidance.protection {
+    for entry in &plan.report.guidance.status.protection {
         lines.push(entry.line());
         lines.extend(entry.cure.iter().map(|cure| format!("cure: {cure}")));
     }
@@ -122,7 +122,7 @@ fn lines(plan: &Plan) -> Vec<String> {
 }
 
 fn protection(plan: &Plan) -> Vec<Protection> {
-    let entries = plan.report.guidance.protection.iter().take(MAX_PROTECTIONS);
+    let entries = plan.report.guidance.status.protection.iter().take(MAX_PROTECTIONS);
     let fitted = |entry: &Protection| Protection {
         message: bounded(&entry.message),
         cure: entry.cure.as_deref().map(bounded),

@@ -1,7 +1,7 @@
 //! The places in which the nodes run, as far as a roll or a recovery needs to know them.
 
 use super::{Inspection, Layout, Layouts, PodName};
-use crate::model::workplace::Workplace;
+use crate::model::platform_facts::PlatformFacts;
 use group0_types::HostId;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -21,8 +21,8 @@ pub struct Hosting {
     pub job_pods: Vec<String>,
     /// Why a change of the settings or of a Service would fail, if a dry run of it has failed.
     pub refused_write: Option<String>,
-    /// Where a person runs printed commands. `None` if the spec says all that is known of it.
-    pub workplace: Option<Box<Workplace>>,
+    /// The facts that only this program reads.
+    pub workplace: Option<Box<PlatformFacts>>,
     /// Whether a place is inspected only when a plan asks for that.
     pub inspects_on_demand: bool,
     /// Whether the observation lacks replicas, operations and a second sample, so that it permits no stop.
@@ -60,6 +60,11 @@ impl Hosting {
 
     pub(crate) fn layout(&self, pod: &PodName) -> Option<&Layout> {
         self.layouts()?.pods.get(pod)
+    }
+
+    /// Returns `None` if the pod was not read, and outside of Kubernetes.
+    pub(crate) fn readiness(&self, pod: &PodName) -> Option<&Result<(), String>> {
+        self.workplace.as_ref()?.readiness.get(pod)
     }
 
     /// Whether a plan must ask for an inspection, in order to have one of at most this age.
@@ -110,8 +115,7 @@ pub struct Home {
     pub inspection: Option<Inspection>,
     /// The requests of its clients just before this observation, or why they cannot be counted.
     pub traffic: Option<Result<super::Traffic, String>>,
-    /// The result of the user's check, if it has run for this observation. In a pod, the readiness
-    /// probes are that check.
+    /// The result of the user's check, if it has run for this observation.
     pub check: Option<Result<(), String>>,
     /// Why ssh does not let this program in, although the machine is alive.
     pub lockout: Option<String>,

@@ -4,8 +4,7 @@
 use super::{
     layout::{self, Disks, Rack, USERS_REVISION, command::CommandLine, image},
     machine::{Machine, lacks_address},
-    network::Names,
-    network::Network,
+    network::{Names, Network},
     observed::{Cached, Reader},
     pod::{address, is_admitted, node_name},
     readiness, scylla_operator,
@@ -17,13 +16,14 @@ use crate::{
         procedure::{commands::Commands, pods::NAME_LABEL},
     },
     model::{
+        command_settings::CommandSettings,
         crd::{ATTENDED_UNTIL, ClusterRef, Group0Upgrade},
         observe::{
             Claim, FileSource, Home, Hosting, Inspection, Layout, Layouts, PodName, SeedRole,
             Seeding,
         },
+        platform_facts::PlatformFacts,
         text::shell_word,
-        workplace::Workplace,
     },
 };
 use futures::future::join_all;
@@ -37,7 +37,7 @@ use k8s_openapi::{
 };
 use kube::{Client, ResourceExt as _};
 use serde_json::json;
-use std::{net::IpAddr, sync::Arc};
+use std::{collections::BTreeMap, net::IpAddr, sync::Arc};
 
 /// The annotation of a StatefulSet with which a person vouches that the network plugin gives a new
 /// pod its former IP.
@@ -80,6 +80,7 @@ pub(super) async fn hosting(
         hosting.shared.extend(file.shared.clone());
     }
 
+    let mut probes = BTreeMap::new();
     for name in cached.members.keys() {
         let (Some(Some(rack)), Ok(pod)) = (racks.get(name.rack), reader.pod(&name.name)) else {
             continue;
@@ -94,6 +95,8 @@ pub(super) async fn hosting(
         if let Some(mut home) =
             home(reader, surroundings.network, rack, name, pod.as_deref(), &layout)
         {
+            probes.insert(name.clone(), readiness::of(pod.as_deref(), Timestamp::now()));
+
             let origin =
                 pod.and_then(|pod| template::origin(rack.set, &pod, revision.as_deref()).ok());
             home.differs_only_in_seeds =
@@ -103,9 +106,11 @@ pub(super) async fn hosting(
         layouts.pods.insert(name.clone(), layout);
     }
 
-    let workplace =
-        Workplace { layouts: Some(layouts.into()), ..command_settings(reader, cached, object) };
-    hosting.workplace = Some(workplace.into());
+    hosting.workplace = Some(Box::new(PlatformFacts {
+        commands: Some(command_settings(reader, cached, object)),
+        layouts: Some(layouts.into()),
+        readiness: probes,
+    }));
 
     // The pods of jobs only lead to a command for a person, which can wait for the caches.
     if let Ok(set) = reader.rack(cluster, 0)
@@ -124,7 +129,7 @@ fn is_attended(object: &Group0Upgrade) -> bool {
 }
 
 /// Returns the names that printed commands need.
-fn command_settings(reader: &Reader, cached: &Cached, object: &Group0Upgrade) -> Workplace {
+fn command_settings(reader: &Reader, cached: &Cached, object: &Group0Upgrade) -> CommandSettings {
     let cluster = &object.spec.cluster_ref;
 
     // If the usual name is wrong, kubectl refuses the command.
@@ -164,7 +169,6 @@ fn home(
     let mut home = Home {
         image: image::of(layout),
         reads_name: rack.reads_name(),
-        check: Some(readiness::of(pod, Timestamp::now())),
         is_own_seed: layout.is_own_seed(),
         seed_argument: template::seed_argument(set),
         inspection: Some(Inspection {

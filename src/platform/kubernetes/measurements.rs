@@ -10,8 +10,8 @@ use crate::{
         },
     },
     model::{
-        guidance::Needs,
         observe::{Hosting, InEffect, Part, PodName, Traffic},
+        report_details::Needs,
     },
 };
 use futures::future::join_all;

@@ -29,9 +29,9 @@ use crate::{
     model::{
         act::Failure,
         crd::{ClusterRef, Group0Upgrade, MAX_NODES, Phase, ScyllaAccess},
-        guidance::Needs,
         journal::{Action, MaintenanceTask, Preparation},
         observe::{Copied, HostId, Hosting, Part, PodName, Reach, RemoteNode},
+        report_details::Needs,
         request::Risk,
     },
 };

@@ -3,7 +3,7 @@
 use crate::{
     dialect::scylla::client::route::Route,
     engine::act::Platform,
-    model::{crd::Group0Upgrade, error::Error, guidance::Needs, observe::HostId},
+    model::{crd::Group0Upgrade, error::Error, observe::HostId, report_details::Needs},
 };
 use k8s_openapi::jiff::Timestamp;
 use std::time::Duration;

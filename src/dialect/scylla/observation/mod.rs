@@ -9,8 +9,9 @@ use super::{container::CONTAINER, node::PlanInput, procedure::commands::Commands
 
 /// Returns the writer of commands for this cluster.
 pub(super) fn commands(input: &PlanInput<'_>) -> Commands {
-    if let Some(workplace) = input.observed.reach.hosting.workplace.clone() {
-        return Commands(*workplace);
+    let facts = input.observed.reach.hosting.workplace.as_ref();
+    if let Some(settings) = facts.and_then(|facts| facts.commands.clone()) {
+        return Commands(settings);
     }
 
     Commands::in_pods(&input.observed.object.namespace, CONTAINER, &input.spec.cluster_ref)

@@ -12,12 +12,12 @@ use super::{
 use crate::{
     dialect::scylla::{cluster::answer::Node, findings::finding::Remedy},
     model::{
+        command_settings::{CommandSettings, CqlOptions, Role, Shell},
         crd::ClusterRef,
         journal::DatabaseTask,
         observe::HostId,
         table_name::TableName,
         text::shell_word,
-        workplace::{CqlOptions, Role, Shell, Workplace},
     },
 };
 
@@ -61,7 +61,7 @@ pub(crate) fn nodetool(task: &DatabaseTask) -> Option<String> {
 
 /// Writes the commands for the nodes of one cluster.
 #[derive(Clone, Default)]
-pub(crate) struct Commands(pub Workplace);
+pub(crate) struct Commands(pub CommandSettings);
 
 impl Commands {
     /// Returns the writer for pods that a `Group0Upgrade` in this namespace names.
@@ -79,7 +79,12 @@ impl Commands {
             container: container.into(),
             options: String::new(),
         };
-        Self(Workplace { shell, api_port: access.api_port, cql, ..Workplace::default() })
+        Self(CommandSettings {
+            shell,
+            api_port: access.api_port,
+            cql,
+            ..CommandSettings::default()
+        })
     }
 
     fn unit(&self) -> String {
@@ -302,7 +307,7 @@ mod tests {
     /// argument in brackets.
     fn calls(request: Request) -> String {
         let (namespace, container) = ("n $(s)".into(), "scylla".into());
-        let place = Workplace {
+        let place = CommandSettings {
             shell: Shell::Pod { namespace, container, options: String::new() },
             config_maps: [("db-0".into(), "scylla-config".into())].into(),
             api_port: 10_000,
@@ -311,7 +316,7 @@ mod tests {
                 role: Some(Role::InSecret("login".into())),
                 ..CqlOptions::default()
             },
-            ..Workplace::default()
+            ..CommandSettings::default()
         };
         let order = NodeRequest { node: "db-0".into(), request, done: false };
         let lines = Commands(place).of(&order, true).join("\n");

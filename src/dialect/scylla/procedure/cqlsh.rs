@@ -3,8 +3,8 @@
 
 use super::target::{Target, without_port};
 use crate::model::{
+    command_settings::{CqlOptions, Role},
     text::shell_word,
-    workplace::{CqlOptions, Role},
 };
 use std::{fmt::Write as _, path::Path};
 

@@ -24,12 +24,12 @@ use crate::model::{
     blocker::Blocker,
     crd::{NodeRaft, Protection, Run},
     finding::{Code, Severity},
-    guidance::RolloutPod,
     journal::{RecoveryOutcome, RecoveryState, Turn, TurnStage},
     observe::{NodeFacts, Part, PodName},
     plan::Plan,
     quorum::Quorum,
     report::{ClusterReport, NodeAnswer, NodeReport, Preparation, RecoveryReport, recovery_id},
+    report_details::RolloutPod,
     runbook::Deployment,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
@@ -235,7 +235,8 @@ pub(super) fn pods(input: &PlanInput<'_>) -> BTreeMap<PodName, RolloutPod> {
 
         // The check leaves our own gate out.
         let is_held = home.is_admitted == Some(false);
-        let is_ready = home.check.as_ref().map(|check| check.is_ok() && !is_held);
+        let is_ready =
+            input.observed.reach.hosting.readiness(name).map(|probes| probes.is_ok() && !is_held);
         pods.insert(name.clone(), RolloutPod { release, is_ready });
     }
 

@@ -1,8 +1,8 @@
 //! Words the end of a command: the states of its nodes, a failure, and the ways on.
 
 use crate::model::{
-    guidance::Advice,
     journal::{Job, Maintenance, Roll, Turn, TurnStage},
+    report_details::Advice,
     request::{Goal, Risk},
     text::{first_line, listed},
 };

@@ -23,9 +23,9 @@ use crate::{
         act::{Event, Failure, Order, Stored},
         crd::{Dialect, Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
         error::api_error_text,
-        guidance::Needs,
         journal::{Action, DatabaseTask, MaintenanceTask},
         observe::{Object, Observation, Part, PodName, Reach},
+        report_details::Needs,
     },
 };
 use k8s_openapi::{

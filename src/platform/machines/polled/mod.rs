@@ -37,10 +37,11 @@ use crate::{
     model::{
         act::{Event, Failure, Order, Stored},
         crd::{Group0Upgrade, Group0UpgradeStatus},
-        guidance::Needs,
         journal::{Action, RecoveryState},
         observe::{Home, HostId, Hosting, Part, PodName},
+        platform_facts::PlatformFacts,
         progress::Events,
+        report_details::Needs,
     },
 };
 use futures::{StreamExt as _, future::join_all, stream};
@@ -379,7 +380,7 @@ impl Platform for Machines {
         let hosting = Hosting {
             copied,
             inspects_on_demand: true,
-            workplace: Some(self.commands.0.clone().into()),
+            workplace: Some(PlatformFacts::of_machines(self.commands.0.clone())),
             homes: self
                 .all
                 .iter()

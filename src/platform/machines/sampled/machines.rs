@@ -4,9 +4,9 @@ use super::{Sampled, reading::Reader};
 use crate::{
     dialect::scylla::{cluster::gossip_key::GOSSIP_KEY, settings::values::top},
     model::{
-        guidance::Needs,
         journal::TurnStage,
         observe::{Inspection, Mishap, PodName, Service},
+        report_details::Needs,
     },
     platform::machines::{
         host::{Host, READING_MAX, script::Script},

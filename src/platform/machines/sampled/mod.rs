@@ -25,10 +25,11 @@ use crate::{
     model::{
         act::{Event, Failure, Order, Stored},
         crd::{Group0Upgrade, Group0UpgradeStatus},
-        guidance::Needs,
         journal::{Action, Maintenance},
         observe::{Home, HostId, Hosting, Packages, Part, PodName, Traffic},
+        platform_facts::PlatformFacts,
         progress::Events,
+        report_details::Needs,
         request::Request,
     },
 };
@@ -246,7 +247,7 @@ impl<R: Reader> Platform for Sampled<R> {
         let hosting = Hosting {
             inspects_on_demand: self.recorded_at.is_none(),
             is_brief: self.reading.is_brief,
-            workplace: Some(self.reading.workplace.clone().into()),
+            workplace: Some(PlatformFacts::of_machines(self.reading.commands.clone())),
             homes: self.reading.hosts.iter().map(home).collect(),
             ..Hosting::default()
         };

@@ -12,9 +12,9 @@ use crate::{
         placement::Placement,
     },
     model::{
+        command_settings::CommandSettings,
         error::Error,
         observe::{Part, PodName},
-        workplace::Workplace,
     },
     platform::machines::standin::known,
 };
@@ -31,7 +31,7 @@ pub(crate) struct Reading {
     pub nodes: BTreeMap<PodName, Part<ScyllaNode>>,
     pub hosts: BTreeMap<PodName, Uuid>,
     pub routes: BTreeMap<PodName, Route>,
-    pub workplace: Workplace,
+    pub commands: CommandSettings,
     pub is_brief: bool,
 }
 

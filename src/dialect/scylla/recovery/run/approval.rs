@@ -284,7 +284,8 @@ impl<'a> Proposal<'a> {
         let of = Approval::DatabaseRecovery { hash: self.hash.clone(), approved };
 
         let mut asking = self.input.wait(Phase::Recovering, vec![Blocker::AwaitingApproval { of }]);
-        asking.report.guidance.brief = text::brief(self.plan, remarks, self.jump.is_some());
+        asking.report.guidance.terminal.brief =
+            text::brief(self.plan, remarks, self.jump.is_some());
         asking
     }
 

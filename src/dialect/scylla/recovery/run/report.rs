@@ -43,11 +43,11 @@ impl Report {
             due,
             to_restore,
         });
-        plan.report.guidance.recovery = sections;
+        plan.report.guidance.terminal.recovery = sections;
     }
 
     pub(super) fn detach(plan: &mut Plan) {
         plan.report.database_recovery = None;
-        plan.report.guidance.recovery.clear();
+        plan.report.guidance.terminal.recovery.clear();
     }
 }

@@ -14,9 +14,9 @@ use crate::{
     },
     model::{
         coverage::Check,
-        guidance::Needs,
         journal::{ClientPresence, RunState, Turn, TurnStage, Watch, watch::Verdict},
         observe::Traffic,
+        report_details::Needs,
         request::Risk,
     },
 };

@@ -51,7 +51,7 @@ pub(crate) fn of(active: ActiveRoll<'_>, ahead: usize) -> Option<usize> {
 pub(crate) fn check(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
     let done = active.roll.count(TurnStage::Done);
     let is_reached = active.options.limit.is_some_and(|limit| done >= limit);
-    if is_reached && !active.is_urgent() {
+    if is_reached && !active.revives_node() {
         return Err(Wait::on(Reason::LimitReached { done }));
     }
 

@@ -35,7 +35,7 @@ fn failure_of_pod<'a>(context: Context<'a>, name: &PodName) -> Option<&'a str> {
         return Some("the pod is being deleted");
     }
 
-    Some(context.hosting().homes.get(name)?.check.as_ref()?.as_ref().err()?)
+    Some(context.hosting().readiness(name)?.as_ref().err()?)
 }
 
 /// Whether the server of this pod has failed, or its container cannot start. One that only starts

@@ -45,7 +45,7 @@ fn before_change(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
     }
 
     limits::check(active, batch)?;
-    if !active.is_urgent() {
+    if !active.revives_node() {
         without_repair(active.context)?;
         clients::require_metrics(active.context)?;
         trial::before_change(active, batch)?;

@@ -212,7 +212,7 @@ impl ActiveRoll<'_> {
     }
 
     /// Whether the next restart brings a failed node back.
-    pub fn is_urgent(self) -> bool {
+    pub fn revives_node(self) -> bool {
         !self.options.stranded.is_empty()
     }
 

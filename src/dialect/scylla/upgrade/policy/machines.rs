@@ -96,7 +96,7 @@ fn restart(active: ActiveRoll<'_>, batch: &Batch) -> Result<Action, Wait> {
         .iter()
         .filter_map(|host| Some((context.node(*host)?.clone(), precondition(active, *host))))
         .collect();
-    let needs_clean_stop = !active.is_urgent() && !context.accepts(Risk::UncleanStop);
+    let needs_clean_stop = !active.revives_node() && !context.accepts(Risk::UncleanStop);
     let task = MaintenanceTask::Restart { nodes, install, needs_clean_stop };
 
     Ok(Action::Maintain { node: first_node.clone(), task })

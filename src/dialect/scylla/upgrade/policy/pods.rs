@@ -295,7 +295,7 @@ fn permit(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
             && !readiness::has_failed(context, name)
             && !readiness::awaits_predecessor(context, name)
     };
-    if !active.is_urgent()
+    if !active.revives_node()
         && let Some(pod) = context.all_nodes().into_iter().find(is_moving)
     {
         return Err(Wait::held(PodObstacle::InTransit(pod)));
@@ -304,7 +304,7 @@ fn permit(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
     approve_last(context, batch)?;
 
     // A failed pod waits neither for the pacing nor for the window.
-    if active.is_urgent() {
+    if active.revives_node() {
         return Ok(());
     }
 

@@ -1,7 +1,7 @@
 //! The answer of a step that has no action: its reasons, and what to read next.
 
 use super::{Obstacle, Reason};
-use crate::model::{blocker::Blocker, crd::DueCommand, guidance::Needs, observe::PodName};
+use crate::model::{blocker::Blocker, crd::DueCommand, observe::PodName, report_details::Needs};
 use k8s_openapi::jiff::SignedDuration;
 use std::{collections::BTreeSet, fmt::Debug};
 

@@ -67,7 +67,7 @@ impl<'a> Steps<'a> {
             return;
         }
 
-        if restarts.is_urgent() {
+        if restarts.revives_node() {
             // No earlier step can be judged while a node is down.
             self.open.clear();
             self.has_auth_repair = false;
@@ -115,8 +115,8 @@ impl<'a> Steps<'a> {
         }
 
         // The move begins before the last node counts as back, and may keep it from that.
-        let is_urgent = self.open.last().is_some_and(|step| step.is_urgent());
-        if self.context.has_schema_move_begun() && !is_urgent && !step.is_done() {
+        let revives_node = self.open.last().is_some_and(|step| step.revives_node());
+        if self.context.has_schema_move_begun() && !revives_node && !step.is_done() {
             self.open.insert(before_roll, Box::new(step));
         } else {
             self.add(step);

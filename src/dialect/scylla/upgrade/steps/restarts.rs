@@ -272,8 +272,8 @@ impl Step for Restarts<'_> {
         self.active().is_stored()
     }
 
-    fn is_urgent(&self) -> bool {
-        self.active().is_urgent()
+    fn revives_node(&self) -> bool {
+        self.active().revives_node()
     }
 
     fn ends_run(&self) -> bool {

@@ -57,7 +57,7 @@ pub(crate) trait Step<State = RunState> {
     }
 
     /// Whether it brings a failed node back, for which no obstacle of the upgrade counts.
-    fn is_urgent(&self) -> bool {
+    fn revives_node(&self) -> bool {
         false
     }
 

@@ -4,7 +4,8 @@ use super::{audience::Audience, obstacle, pending, pod_obstacle, roll_plan, word
 use crate::{
     dialect::scylla::upgrade::reason::{Obstacle, Pending, Reason, wait::Wait},
     model::{
-        blocker::Blocker, guidance::Notice, outline::Entry, plan::RECONCILE_EVERY, text::counted,
+        blocker::Blocker, outline::Entry, plan::RECONCILE_EVERY, report_details::Notice,
+        text::counted,
     },
 };
 use k8s_openapi::jiff::SignedDuration;

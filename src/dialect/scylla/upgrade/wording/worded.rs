@@ -5,9 +5,9 @@ use crate::{
     model::{
         blocker::Blocker,
         crd::Phase,
-        guidance::{Guidance, Needs, Notice},
         journal::Action,
         plan::Plan,
+        report_details::{Needs, Notice, ReportDetails},
     },
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -24,7 +24,8 @@ pub(crate) fn plan(input: &PlanInput<'_>, phase: Phase, next: Result<Action, Wor
         Ok(action) => Plan { actions: vec![action], ..input.wait(phase, Vec::new()) },
         Err(Worded { blockers, notice, needs, pause }) => {
             let mut plan = Plan { reconcile_at: input.now + pause, ..input.wait(phase, blockers) };
-            plan.report.guidance = Guidance { needs: *needs, notice, ..Guidance::default() };
+            plan.report.guidance = ReportDetails { needs: *needs, ..ReportDetails::default() };
+            plan.report.guidance.terminal.notice = notice;
             plan
         }
     }

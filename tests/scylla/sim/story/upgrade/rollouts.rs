@@ -64,6 +64,7 @@ impl World<Upgrade> {
         if let Part::Known { value, .. } = &mut all.sets[0] {
             value.template_hash = next.into();
         }
+        let mut probes = Vec::new();
         let nodes = all.nodes.values_mut().zip(all.reach.hosting.homes.values_mut());
         for (of, ((view, home), host)) in nodes.zip(&self.cluster.hosts).enumerate() {
             let (machine, own) = (&host.machine, host.machine.installed.unwrap().version());
@@ -85,13 +86,16 @@ impl World<Upgrade> {
             };
             let inspection =
                 file.in_effect(self.started(of), SETTING, row).crashed_at(self.crashed_at(host));
+            probes.push(if is_unready { Err("its probe fails".into()) } else { Ok(()) });
             *home = Builder::extending(home.clone())
                 .images(own, next)
-                .check(if is_unready { Err("its probe fails".into()) } else { Ok(()) })
                 .traffic(Some(Ok(traffic)))
                 .inspection(inspection.build())
                 .build();
         }
+
+        let probes = all.nodes.keys().cloned().zip(probes);
+        all.reach.hosting = Builder::extending(all.reach.hosting.clone()).readiness(probes).build();
         observed
     }
 

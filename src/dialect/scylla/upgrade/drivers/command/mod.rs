@@ -22,7 +22,9 @@ use crate::{
             wording::terminal,
         },
     },
-    model::{crd::Phase, guidance::Notice, journal::Maintenance, plan::Plan, request::Request},
+    model::{
+        crd::Phase, journal::Maintenance, plan::Plan, report_details::Notice, request::Request,
+    },
 };
 use approved_plan::ApprovedPlan;
 use k8s_openapi::jiff::SignedDuration;
@@ -65,11 +67,11 @@ pub(crate) fn decide(context: Context<'_>, stored: &Maintenance) -> Plan {
         Ok(Choice::Notice(notice)) => {
             let wait = Wait::default().lasting(SignedDuration::ZERO);
             let mut plan = worded(context, stored, Decision::waiting(&run, Phase::Preflight, wait));
-            plan.report.guidance.notice = Some(notice);
+            plan.report.guidance.terminal.notice = Some(notice);
             plan
         }
     };
-    plan.report.guidance.news = news::of_move(context);
+    plan.report.guidance.terminal.news = news::of_move(context);
 
     plan
 }

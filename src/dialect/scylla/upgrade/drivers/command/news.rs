@@ -11,8 +11,8 @@ use crate::{
         },
     },
     model::{
-        guidance::{Guidance, Notice},
         journal::{Action, Comparison, Job, MaintenanceTask},
+        report_details::{Notice, ReportDetails},
         request::{Settings, Target},
         text::listed,
     },
@@ -39,20 +39,20 @@ pub(crate) fn of_move(context: Context<'_>) -> Vec<String> {
 }
 
 /// Returns the remark on a preparation or a restart, and the machines that show its effect.
-pub(crate) fn of_action(context: Context<'_>, action: &Action) -> Option<Guidance> {
+pub(crate) fn of_action(context: Context<'_>, action: &Action) -> Option<ReportDetails> {
     let view = context.view?;
     let job = context.run.job.as_ref()?;
     let roll = context.run.roll.as_ref()?;
 
     let hosts = context.hosts_of(roll, action);
     let names: Vec<_> = hosts.iter().map(|host| view.name(*host)).collect();
-    let mut guidance = Guidance::default();
+    let mut guidance = ReportDetails::default();
 
     match action {
         Action::Maintain { task: MaintenanceTask::Prepare(_), .. } => {
             guidance.needs.machines = inspections::before_stop(context, job, roll, &hosts);
             if context.input.journal.times_made(action) > 0 {
-                guidance.notice = Some(Notice::Remark(format!(
+                guidance.terminal.notice = Some(Notice::Remark(format!(
                     "Another writer has reverted the change on {}, so it is made again.",
                     listed(&names)
                 )));
@@ -62,7 +62,8 @@ pub(crate) fn of_action(context: Context<'_>, action: &Action) -> Option<Guidanc
             guidance.needs.machines = nodes.keys().cloned().collect();
             guidance.needs.awaited = nodes.keys().cloned().collect();
             if roll.ends_with(&hosts) {
-                guidance.notice = roll_plan::end_of_rollback(job, &names).map(Notice::Remark);
+                guidance.terminal.notice =
+                    roll_plan::end_of_rollback(job, &names).map(Notice::Remark);
             }
         }
         _ => return None,

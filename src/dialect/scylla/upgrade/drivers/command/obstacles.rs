@@ -19,10 +19,10 @@ use crate::{
     },
     model::{
         finding::Code,
-        guidance::Notice,
         journal::{Action, Job, Maintenance, MaintenanceTask},
         observe::{Part, Service},
         outline::Entry,
+        report_details::Notice,
         request::{Goal, Origin, Risk, Target},
         text::listed,
     },
@@ -60,8 +60,8 @@ pub(crate) fn check(
     view: &View<'_>,
     steps: &Steps<'_>,
 ) -> Result<Option<Notice>, Wait> {
-    let is_urgent = steps.first().is_some_and(Step::is_urgent);
-    if !is_urgent && let Some(notice) = stall(view) {
+    let revives_node = steps.first().is_some_and(Step::revives_node);
+    if !revives_node && let Some(notice) = stall(view) {
         return Ok(Some(notice));
     }
 
@@ -77,7 +77,7 @@ pub(crate) fn check(
 
     let is_under_way =
         context.run.approved_plan.is_some() && steps.first().is_some_and(Step::is_under_way);
-    if is_under_way || is_urgent {
+    if is_under_way || revives_node {
         return Ok(None);
     }
 

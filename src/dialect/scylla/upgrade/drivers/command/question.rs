@@ -12,8 +12,8 @@ use crate::{
     },
     model::{
         coverage,
-        guidance::Notice,
         outline::{Entry, Section, Short},
+        report_details::Notice,
         request::{Risk, Scope},
     },
 };

@@ -15,9 +15,9 @@ use crate::{
         },
     },
     model::{
-        guidance::{Needs, Notice},
         journal::{RunState, Turn, TurnStage},
         observe::PodName,
+        report_details::{Needs, Notice},
         request::Scope,
     },
 };
@@ -179,7 +179,7 @@ pub(crate) fn out_of_time(context: Context<'_>, steps: &Steps<'_>) -> Option<Not
     let until = context.request.until?;
     let step = steps.first()?;
 
-    let begins_work = step.consent() == Consent::Named && !step.is_urgent();
+    let begins_work = step.consent() == Consent::Named && !step.revives_node();
     let has_node_away = context.run.turns().any(|turn| turn.stage == TurnStage::Restarting);
     if context.now() < until || !begins_work || has_node_away {
         return None;

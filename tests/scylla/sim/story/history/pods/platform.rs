@@ -29,7 +29,11 @@ impl World<Team> {
         let ordinals = 0..set.replicas;
 
         let homes = ordinals.clone().map(|of| (pod_name(of), self.home(of)));
-        let reach = Reach { hosting: builders::hosting(homes).build(), ..Reach::default() };
+        let probes = ordinals.clone().map(|of| (pod_name(of), self.readiness(of)));
+        let reach = Reach {
+            hosting: builders::hosting(homes).readiness(probes).build(),
+            ..Reach::default()
+        };
         let pods = ordinals.map(|of| (of, self.api.pod(of), self.answer(of)));
         let mut observed = self.api.observe(pods, reach, &self.story.git.head.template());
 
@@ -83,7 +87,6 @@ impl World<Team> {
 
         builders::home()
             .images(pod.map_or(head, |pod| &pod.revision).tag(), head.tag())
-            .check(self.readiness(of))
             .traffic(team.counted.map(|length| self.traffic(of, length)))
             .inspection(inspection.build())
             .build()

@@ -1,5 +1,5 @@
-//! The part of a plan that no status has: what to read next, and what to tell a person at a
-//! terminal.
+//! The details of a plan that only this program reads: the needs of the next observation, and what
+//! a terminal and a status show beside the reasons.
 
 use super::{
     crd::Protection,
@@ -10,21 +10,32 @@ use super::{
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
-/// Guides the next observation on every platform, and the output of a command.
+/// The private part of a [`Report`](super::plan::Report).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Guidance {
+pub struct ReportDetails {
     pub(crate) needs: Needs,
-    pub(crate) notice: Option<Notice>,
+    pub(crate) terminal: ForTerminal,
+    pub(crate) status: ForStatus,
+}
+
+/// What a command shows.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ForTerminal {
+    pub notice: Option<Notice>,
     /// Facts that the person sees once each.
-    pub(crate) news: Vec<String>,
+    pub news: Vec<String>,
     /// The plan of a recovery, or its ending. The status has the same as lines.
-    pub(crate) recovery: Vec<Section>,
+    pub recovery: Vec<Section>,
     /// That plan without the commands, while it awaits its approval.
-    pub(crate) brief: Vec<Section>,
-    /// The lines of `status.protection`. This field and the next are here because `Report` is
-    /// released, and so gains none.
-    pub(crate) protection: Vec<Protection>,
-    pub(crate) pods: BTreeMap<PodName, RolloutPod>,
+    pub brief: Vec<Section>,
+}
+
+/// What the status of a `Group0Upgrade` shows.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ForStatus {
+    /// The lines of `status.protection`.
+    pub protection: Vec<Protection>,
+    pub pods: BTreeMap<PodName, RolloutPod>,
 }
 
 /// One pod on the screen of a rollout.

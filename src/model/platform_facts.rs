@@ -1,0 +1,24 @@
+//! The facts of a platform that only this program reads.
+
+use super::{
+    command_settings::CommandSettings,
+    observe::{Layouts, PodName},
+};
+use std::{collections::BTreeMap, fmt::Debug, sync::Arc};
+
+/// The private part of a [`Hosting`](super::observe::Hosting).
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PlatformFacts {
+    /// How printed commands connect. `None` if the spec says all that is known of that.
+    pub(crate) commands: Option<CommandSettings>,
+    /// How each pod runs its server. `None` outside of Kubernetes.
+    pub(crate) layouts: Option<Arc<Layouts>>,
+    /// Whether the readiness probes of each pod pass, or why they do not.
+    pub(crate) readiness: BTreeMap<PodName, Result<(), String>>,
+}
+
+impl PlatformFacts {
+    pub(crate) fn of_machines(commands: CommandSettings) -> Box<Self> {
+        Box::new(Self { commands: Some(commands), ..Self::default() })
+    }
+}
