@@ -477,7 +477,7 @@ spec:
                   For ScyllaDB clusters only: lets the operator restart the pods with the setting that a move needs.
                   The schema's move needs consistent_cluster_management: true. The topology's move needs a file
                   without force_gossip_topology_changes.
-                  If absent, that is left to you.
+                  It is a special case of rollout, which includes it. Without either, that is left to you.
                 nullable: true
                 properties:
                   enabled:
@@ -801,6 +801,13 @@ spec:
                     items:
                       description: A finding on the health of a cluster.
                       properties:
+                        cause:
+                          description: >-
+                            Its exact cause, if the code has several. `explain` and `--allow` know this
+                            name, too.
+                          maxLength: 64
+                          nullable: true
+                          type: string
                         code:
                           description: Its code, which `kubectl group0 explain` explains.
                           maxLength: 64

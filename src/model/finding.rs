@@ -1,6 +1,7 @@
 //! The problems that a dialect finds in a cluster. Each has a code, which never changes.
 
 use serde::{Deserialize, Serialize};
+use std::fmt;
 
 macro_rules! codes {
     ($(#[doc = $doc:literal])+ $codes:ident { $($name:ident,)+ }) => {
@@ -121,6 +122,92 @@ codes! {
     }
 }
 
+/// The exact cause of a finding whose code has several. `docs/scylladb/findings.md` explains each.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub(crate) enum Cause {
+    MissingFile,
+    InvalidYaml,
+    OtherClusterName,
+    GossipKeyInFile,
+    BadImage,
+    StartRefused,
+    UpgradeRefused,
+    StopHook,
+    DataNotKept,
+    OutdatedPod,
+}
+
+impl Cause {
+    pub const ALL: [Self; 10] = [
+        Self::MissingFile,
+        Self::InvalidYaml,
+        Self::OtherClusterName,
+        Self::GossipKeyInFile,
+        Self::BadImage,
+        Self::StartRefused,
+        Self::UpgradeRefused,
+        Self::StopHook,
+        Self::DataNotKept,
+        Self::OutdatedPod,
+    ];
+
+    /// Returns the released code under which it is reported.
+    pub const fn code(self) -> Code {
+        match self {
+            Self::MissingFile
+            | Self::InvalidYaml
+            | Self::OtherClusterName
+            | Self::GossipKeyInFile
+            | Self::BadImage
+            | Self::StartRefused
+            | Self::UpgradeRefused
+            | Self::StopHook
+            | Self::DataNotKept => Code::BadConfiguration,
+            Self::OutdatedPod => Code::RunHalted,
+        }
+    }
+}
+
+/// A word by which a user names findings, as in `--allow`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FindingName {
+    Code(Code),
+    Cause(Cause),
+}
+
+impl FindingName {
+    pub fn all() -> impl Iterator<Item = Self> {
+        Code::ALL.iter().copied().map(Self::Code).chain(Cause::ALL.map(Self::Cause))
+    }
+
+    /// Whether this word means a finding with that exact name. A code stands for all its causes.
+    pub fn covers(self, exact: Self) -> bool {
+        self == exact
+            || matches!((self, exact), (Self::Code(code), Self::Cause(cause)) if cause.code() == code)
+    }
+
+    /// Whether `--allow` with this word permits a stop in spite of such a finding. No code permits the
+    /// loss of data.
+    pub fn allows(self, exact: Self) -> bool {
+        if exact == Self::Cause(Cause::DataNotKept) { self == exact } else { self.covers(exact) }
+    }
+}
+
+impl From<Code> for FindingName {
+    fn from(code: Code) -> Self {
+        Self::Code(code)
+    }
+}
+
+impl fmt::Display for FindingName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Code(code) => f.write_str(code.name()),
+            Self::Cause(cause) => write!(f, "{cause:?}"),
+        }
+    }
+}
+
 impl Code {
     /// Whether a step of `upgrade` ends the finding.
     pub(crate) const fn is_ended_by_upgrade(self) -> bool {
@@ -140,5 +227,19 @@ impl Code {
     /// Whether the finding usually ends without a person.
     pub(crate) const fn is_transient(self) -> bool {
         matches!(self, Self::SchemaNotOnRaft | Self::NotNormal | Self::TopologyMoving)
+    }
+}
+
+#[test]
+fn a_cause_allows_no_other_and_a_code_all_but_the_loss_of_data() {
+    for cause in Cause::ALL {
+        let exact = FindingName::Cause(cause);
+        let allowing: Vec<_> = FindingName::all().filter(|word| word.allows(exact)).collect();
+
+        if cause == Cause::DataNotKept {
+            assert_eq!(allowing, [exact]);
+        } else {
+            assert_eq!(allowing, [cause.code().into(), exact]);
+        }
     }
 }

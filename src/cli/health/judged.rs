@@ -9,14 +9,14 @@ use crate::{
         health::{Health, Status, assess},
         procedure::commands::Commands,
     },
-    model::finding::Code,
+    model::finding::{Code, FindingName},
 };
 
 pub(super) struct Judged<'a> {
     pub cluster: &'a Cluster,
     pub health: Health,
     commands: Commands,
-    ignored: &'a [Code],
+    ignored: &'a [FindingName],
 }
 
 impl<'a> Judged<'a> {
@@ -24,7 +24,10 @@ impl<'a> Judged<'a> {
         let mut health =
             assess(&cluster.survey, cluster.placement.as_ref().ok(), options.stuck_after());
         // A problem makes requests fail, and already denies that the cluster is healthy.
-        let counted = health.findings.iter().filter(|it| !options.ignore.contains(&it.code));
+        let counted = health
+            .findings
+            .iter()
+            .filter(|it| !options.ignore.iter().any(|word| word.covers(it.name())));
         if Status::of(counted) == Status::Unhealthy {
             health.findings.retain(|it| it.code != Code::NotCovered);
         }
@@ -32,7 +35,7 @@ impl<'a> Judged<'a> {
     }
 
     pub fn ignores(&self, finding: &ExplainedFinding) -> bool {
-        self.ignored.contains(&finding.code)
+        self.ignored.iter().any(|word| word.covers(finding.name()))
     }
 
     /// Returns the findings that are not ignored.

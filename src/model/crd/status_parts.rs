@@ -561,6 +561,10 @@ pub struct HealthFinding {
     /// Its code, which `kubectl group0 explain` explains.
     #[schemars(length(max = 64))]
     pub code: String,
+    /// Its exact cause, if the code has several. `explain` and `--allow` know this name, too.
+    #[schemars(length(max = 64))]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<String>,
     /// problem, risk or note.
     #[schemars(length(max = 16))]
     pub severity: String,

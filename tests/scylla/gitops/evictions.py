@@ -199,5 +199,17 @@ def eviction_without_operator(box: Sandbox) -> None:
     box.until("a note on the missing operator", misses_operator, every=5)
 
 
-STORIES = [eviction_is_reserved, eviction_asks_the_gate, evictions_at_once, eviction_options, eviction_with_a_slow_api_server,
+def deleted_claim_keeps_its_pod(box: Sandbox) -> None:
+    world = watched(box)
+    box.call("DELETE", "persistentvolumeclaims/data-db-1")
+    expect_no(world, "db-1", "DataNotKept.*data-db-1 is being deleted")
+    expect(world.plugin("health"), "risk BadConfiguration (DataNotKept) db-1")
+    world.until("the cause in the status", lambda it: "DataNotKept" in [finding.get("cause") for finding in it["health"].get("findings", [])])
+
+    for other in "BadConfiguration", "StopHook":
+        assert "--allow" not in world.plugin("ok-to-stop", "db-1", "--allow", other, code=1)
+    world.plugin("ok-to-stop", "db-1", "--allow", "DataNotKept", "--wait", "30s")
+
+
+STORIES = [deleted_claim_keeps_its_pod, eviction_is_reserved, eviction_asks_the_gate, evictions_at_once, eviction_options, eviction_with_a_slow_api_server,
            eviction_without_operator, eviction_of_an_orphan]

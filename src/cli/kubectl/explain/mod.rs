@@ -324,11 +324,11 @@ mod tests {
 
     #[test]
     fn a_user_on_machines_gets_no_kubectl() {
-        for topic in crate::model::finding::Code::ALL
-            .iter()
-            .map(|it| Some(it.name()))
-            .chain([None, Some("qwzx")])
-        {
+        let names: Vec<_> =
+            crate::model::finding::FindingName::all().map(|name| name.to_string()).collect();
+        assert!(topics().is_superset(&names.iter().cloned().collect()));
+
+        for topic in names.iter().map(|name| Some(name.as_str())).chain([None, Some("qwzx")]) {
             let text = for_machines(topic, None, LAYOUT).unwrap_or_else(|error| error);
             assert!(!text.contains("kubectl"), "{text}");
         }

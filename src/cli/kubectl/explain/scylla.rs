@@ -66,13 +66,14 @@ mod tests {
 
     #[test]
     fn the_manual_has_each_code_and_no_other() {
-        for (name, path) in
-            [(" Code {", SCYLLA_FINDINGS), (" RefusalCode {", "scylladb/recover-reference")]
+        use crate::model::finding::{FindingName, RefusalCode};
+
+        let findings: Vec<_> = FindingName::all().map(|name| name.to_string()).collect();
+        let refusals = RefusalCode::ALL.iter().map(|code| code.name().to_owned()).collect();
+
+        for (mut variants, path) in
+            [(findings, SCYLLA_FINDINGS), (refusals, "scylladb/recover-reference")]
         {
-            let source = include_str!("../../../model/finding.rs");
-            let (_, variants) = source.split_once(name).unwrap();
-            let variants = variants.split_once('}').unwrap().0.split(',').map(str::trim);
-            let mut variants: Vec<_> = variants.filter(|name| !name.is_empty()).collect();
             let mut told: Vec<_> = codes().filter(|it| it.2 == path).map(|it| it.0).collect();
             variants.sort_unstable();
             told.sort_unstable();

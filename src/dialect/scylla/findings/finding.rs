@@ -4,11 +4,12 @@ use super::table::{Ban, policy};
 use crate::{
     dialect::scylla::cluster::members::Member,
     model::{
-        finding::{Code, Severity},
+        finding::{Cause, Code, FindingName, Severity},
         text::listed,
     },
 };
 use serde::Serialize;
+use std::fmt::Debug;
 use uuid::Uuid;
 
 /// A finding. Only `evidence` changes while the cluster stays as it is.
@@ -16,6 +17,8 @@ use uuid::Uuid;
 #[serde(rename_all = "camelCase")]
 pub(crate) struct ExplainedFinding {
     pub code: Code,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cause: Option<Cause>,
     pub severity: Severity,
     /// The hosts at fault.
     pub hosts: Vec<Uuid>,
@@ -93,6 +96,7 @@ impl ExplainedFinding {
     pub(super) fn new(code: Code, message: impl Into<String>) -> Self {
         Self {
             code,
+            cause: None,
             severity: policy(code).severity,
             hosts: Vec::new(),
             nodes: Vec::new(),
@@ -103,6 +107,23 @@ impl ExplainedFinding {
             caused_by: None,
             grade: Grade::Certain,
             cure: Cure::Other,
+        }
+    }
+
+    pub(super) fn of_cause(cause: Cause, nodes: Vec<String>, message: impl Into<String>) -> Self {
+        Self { cause: Some(cause), nodes, ..Self::new(cause.code(), message) }
+    }
+
+    /// Returns its most exact name.
+    pub fn name(&self) -> FindingName {
+        self.cause.map_or(FindingName::Code(self.code), FindingName::Cause)
+    }
+
+    /// Returns its code, and its cause if it has one.
+    pub fn title(&self) -> String {
+        match self.cause {
+            Some(_) => format!("{} ({})", self.code.name(), self.name()),
+            None => self.code.name().into(),
         }
     }
 
@@ -157,7 +178,7 @@ impl ExplainedFinding {
 
     /// Returns its text after its code and its nodes.
     pub fn described(&self) -> String {
-        let title = format!("{} {}", self.code.name(), listed(&self.nodes));
+        let title = format!("{} {}", self.title(), listed(&self.nodes));
         format!("{}: {}", title.trim_end(), self.text())
     }
 

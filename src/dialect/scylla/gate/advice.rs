@@ -32,7 +32,7 @@ pub(crate) fn checked(view: &View<'_>, stuck_after: SignedDuration) -> Vec<Expla
             findings: &all,
             levels: &Consistency::USUAL,
             ignored: &[],
-            allowed: &[finding.code],
+            allowed: &[finding.name()],
         };
         gate.advise(finding.clone())
     };
@@ -102,7 +102,7 @@ impl Gate<'_> {
             notes.insert(0, "The remedy works only once group 0 has its majority again.".into());
             finding.operations.clear();
         }
-        let (mut stops, mut told, code) = (0, BTreeSet::new(), finding.code.name());
+        let (mut stops, mut told, code) = (0, BTreeSet::new(), finding.name());
         finding.operations.retain(|operation| match (operation, stopped(self.view, operation)) {
             ((node, _), Some(host)) => {
                 let is_dead = self.view.member(host).is_some_and(|it| it.state.is_dead());

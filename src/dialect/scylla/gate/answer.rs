@@ -1,6 +1,6 @@
 //! The terms of a question to the gate, and of its answer.
 
-use crate::model::{finding::Code, quorum::Quorum};
+use crate::model::{finding::FindingName, quorum::Quorum};
 use serde::Serialize;
 
 pub(crate) use crate::model::request::Consistency;
@@ -66,7 +66,7 @@ pub(crate) enum GateRemedy {
     /// Demand a lower consistency level, or ignore a keyspace. This ends the last sentence of the cause.
     LowerNeeds,
     /// Vouch that the stop cures this finding.
-    Allow(Code),
+    Allow(FindingName),
 }
 
 /// The place where a person reads an objection.
@@ -97,13 +97,12 @@ impl GateRemedy {
                  of the Group0Upgrade."
                     .into()
             }
-            (Self::Allow(code), Audience::Status | Audience::Eviction) => format!(
+            (Self::Allow(name), Audience::Status | Audience::Eviction) => format!(
                 " If this stop is the remedy, delete the pod once `kubectl group0 ok-to-stop POD \
-                 --allow {}` says yes.",
-                code.name()
+                 --allow {name}` says yes."
             ),
-            (Self::Allow(code), Audience::Command | Audience::WaitingCommand) => {
-                format!(" If this stop is the remedy, add --allow {}.", code.name())
+            (Self::Allow(name), Audience::Command | Audience::WaitingCommand) => {
+                format!(" If this stop is the remedy, add --allow {name}.")
             }
         }
     }
@@ -188,7 +187,7 @@ impl Ruling {
 #[test]
 fn a_status_names_the_command_that_takes_an_option() {
     let mut ruling = Ruling::default();
-    let remedies = vec![GateRemedy::Allow(Code::GossipForced)];
+    let remedies = vec![GateRemedy::Allow(crate::model::finding::Code::GossipForced.into())];
     ruling.object_with(Ground::Unhealthy, String::new(), remedies);
 
     let objection = &ruling.objections[0];

@@ -23,7 +23,7 @@ use super::{
     },
 };
 use crate::model::{
-    finding::Code,
+    finding::{Cause, Code, FindingName},
     observe::{FileSource, Layout},
     text::{counted, listed},
 };
@@ -39,7 +39,7 @@ pub(crate) struct Gate<'a> {
     /// The keyspaces that may become unavailable.
     pub ignored: &'a [String],
     /// The findings that the stop is meant to cure.
-    pub allowed: &'a [Code],
+    pub allowed: &'a [FindingName],
 }
 
 fn names(members: &[&Member]) -> String {
@@ -134,7 +134,7 @@ impl Gate<'_> {
             .iter()
             .copied()
             .filter(|it| it.cure == Cure::Interrupt)
-            .max_by_key(|it| self.allowed.contains(&it.code));
+            .max_by_key(|it| self.allows(it.name()));
         for message in self.operations(&mut ruling).into_iter().chain(moves) {
             self.unless_allowed(
                 Ground::Operation,
@@ -149,7 +149,7 @@ impl Gate<'_> {
         }
         self.pods(&named, &mut ruling);
         self.unread_starts(&named, &mut ruling);
-        if self.begins_schema_move(hosts) && !self.allowed.contains(&Code::SchemaNotOnRaft) {
+        if self.begins_schema_move(hosts) && !self.allows(Code::SchemaNotOnRaft.into()) {
             let message = "This restart would begin the move of the schema to Raft, which cannot be \
                            undone: it gives consistent_cluster_management to the last node without \
                            it. Approve a Group0Upgrade with spec.rollout, or set that key to false. \
@@ -170,10 +170,10 @@ impl Gate<'_> {
             let layout =
                 self.view.survey.pods.get(&member.node).and_then(|pod| pod.layout.as_ref());
             if let Some(container) = layout.and_then(Layout::decommissioning_container)
-                && !self.allowed.contains(&Code::BadConfiguration)
+                && !self.allows(FindingName::Cause(Cause::StopHook))
             {
                 let message = format!(
-                    "In {}, a stop hook of the container {container} decommissions the node, which \
+                    "StopHook: In {}, a stop hook of the container {container} decommissions the node, which \
                      then never starts again. {REMOVE_HOOK}",
                     member.node
                 );
@@ -312,6 +312,10 @@ impl Gate<'_> {
         ruling
     }
 
+    fn allows(&self, finding: FindingName) -> bool {
+        self.allowed.iter().any(|word| word.allows(finding))
+    }
+
     fn forbidding(&self, column: fn(Policy) -> Ban, named: &[&Member]) -> Vec<&ExplainedFinding> {
         self.findings
             .iter()
@@ -328,17 +332,21 @@ impl Gate<'_> {
         cured: Option<&ExplainedFinding>,
         ruling: &mut Ruling,
     ) {
-        match cured.map(|it| it.code) {
-            Some(code) if self.allowed.contains(&code) => {
+        match cured.map(ExplainedFinding::name) {
+            Some(name) if self.allows(name) => {
                 ruling.caveats.retain(|it| it.code != Gap::Allowed);
-                let codes: Vec<_> = self.allowed.iter().map(|it| it.name()).collect();
+                let codes: Vec<_> = self.allowed.iter().map(FindingName::to_string).collect();
                 ruling.except(
                     Gap::Allowed,
                     format!("You vouch that this stop is the remedy for {}.", listed(&codes)),
                 );
             }
-            code => {
-                remedies.extend(code.map(GateRemedy::Allow));
+            // No message invites a stop that loses data. The manual has the steps before it.
+            Some(FindingName::Cause(Cause::DataNotKept)) | None => {
+                ruling.object_with(ground, message, remedies);
+            }
+            Some(name) => {
+                remedies.push(GateRemedy::Allow(name));
                 ruling.object_with(ground, message, remedies);
             }
         }

@@ -11,7 +11,7 @@ use crate::{
         gate::{Gate, answer::Consistency},
     },
     model::{
-        finding::Code,
+        finding::{Code, FindingName},
         request::{Goal, Request},
     },
 };
@@ -66,7 +66,7 @@ pub(crate) struct RollOptions {
     /// The keyspaces that may become unavailable.
     pub ignored: Vec<String>,
     /// The findings that the restarts are meant to cure.
-    pub allowed: Vec<Code>,
+    pub allowed: Vec<FindingName>,
     pub is_parallel: bool,
     /// Whether anything must be done to a node before its stop.
     pub prepares: bool,
@@ -108,7 +108,7 @@ impl RollOptions {
             levels: Consistency::USUAL.into(),
             ignored: Vec::new(),
             allowed: if goal.lifts_gossip() {
-                vec![Code::GossipForced, Code::SchemaNotOnRaft]
+                vec![Code::GossipForced.into(), Code::SchemaNotOnRaft.into()]
             } else {
                 Vec::new()
             },
@@ -132,7 +132,7 @@ impl RollOptions {
         let removes_gossip_key = goal == Goal::WithoutForcedGossip
             || request.changes.settings.get(GOSSIP_KEY) == Some(&None);
         if removes_gossip_key || request.undoes.is_some() {
-            allowed.push(Code::GossipForced);
+            allowed.push(Code::GossipForced.into());
         }
 
         Self {

@@ -245,7 +245,9 @@ impl<'a> Chooser<'a> {
     /// Objects to each finding that forbids an upgrade, unless it is `expected` during this roll.
     fn demand_readiness(&self, expected: &[Code], ruling: &mut Ruling) {
         for finding in self.findings.iter().filter(|finding| finding.forbids_upgrade()) {
-            if !expected.contains(&finding.code) && !self.options.allowed.contains(&finding.code) {
+            if !expected.contains(&finding.code)
+                && !self.options.allowed.iter().any(|word| word.allows(finding.name()))
+            {
                 ruling.object(Ground::Unhealthy, finding.described());
             }
         }

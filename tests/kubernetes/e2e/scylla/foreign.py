@@ -60,7 +60,7 @@ def remove_hook(database: Database) -> None:
     refusal(database, "decommissions")
 
     for pod in database.pods:
-        run(*database.plugin, "ok-to-stop", pod, "--allow", "BadConfiguration", "--wait", "10m")
+        run(*database.plugin, "ok-to-stop", pod, "--allow", "StopHook", "--wait", "10m")
         database.kubectl("exec", pod, "--", "nodetool", "drain")
         database.kubectl("delete", "pod", pod)
         time.sleep(5)

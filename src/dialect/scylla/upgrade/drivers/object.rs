@@ -36,7 +36,7 @@ pub(crate) fn request(spec: &Group0UpgradeSpec) -> Request {
         is_upgrade: true,
         levels: Consistency::USUAL.into(),
         ignored: roll.iter().flat_map(|roll| roll.ignore_keyspaces.clone()).collect(),
-        allowed: vec![Code::GossipForced, Code::SchemaNotOnRaft],
+        allowed: vec![Code::GossipForced.into(), Code::SchemaNotOnRaft.into()],
         return_within: RETURN_WITHIN.max(pod_ready),
         ready_within: pod_ready,
         access: HostAccess { can_restart: roll.is_some(), ..HostAccess::default() },
