@@ -18,12 +18,13 @@ use clap::{Args, Parser, Subcommand};
 use std::path::PathBuf;
 
 /// The headings of `--help`, each with its commands.
-const GROUPS: [(&str, &[&str]); 5] = [
+const GROUPS: [(&str, &[&str]); 6] = [
     ("See the health of group 0", &["health", "ok-to-stop", "ok-to-remove", "explain"]),
-    ("Move to Raft, and to the next release", &["upgrade", "check", "roll", "move-topology"]),
-    ("Recover a lost majority", &["recover", "recovery-plan"]),
+    ("Move to Raft, and to the next release", &["upgrade", "check", "roll"]),
+    ("Recover a lost majority", &["recover"]),
     ("In Kubernetes", &["kubectl", "run", "crd"]),
     ("With group0-node", &["local"]),
+    ("Special cases", &["move-topology", "recovery-plan"]),
 ];
 
 /// Returns the layout of `--help`. clap has no headings for commands.
@@ -75,7 +76,7 @@ pub enum Command {
     Kubectl(Plugin),
     /// Perform a Group0Upgrade on node processes of this machine.
     Local(LocalCommand),
-    /// Move the topology of a ScyllaDB cluster on machines to Raft.
+    /// Only move the topology of a ScyllaDB cluster on machines to Raft. `upgrade` includes this.
     MoveTopology(MoveArguments),
     /// Say whether a host may be removed from its cluster now. Changes nothing.
     OkToRemove(RemoveArguments),
@@ -83,8 +84,7 @@ pub enum Command {
     OkToStop(StopArguments),
     /// Recover a ScyllaDB cluster on machines that has permanently lost the majority of its voters.
     Recover(RecoverArguments),
-    /// Print how to recover a ScyllaDB cluster that has permanently lost the majority of its
-    /// voters. Changes nothing.
+    /// Print the commands of a recovery by hand, for a cluster that `recover` cannot reach. Changes nothing.
     RecoveryPlan(RecoveryPlanArguments),
     /// Restart the nodes of a ScyllaDB cluster on machines, and keep every quorum.
     Roll(RollArguments),

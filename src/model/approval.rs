@@ -48,7 +48,7 @@ pub enum Approval {
     Release {
         /// The id of the run.
         run_id: String,
-        /// The new release. If no commit has named it, a clause follows that says so.
+        /// The new release.
         release: String,
     },
 }

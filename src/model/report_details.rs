@@ -33,6 +33,8 @@ pub(crate) struct ForTerminal {
 /// What the status of a `Group0Upgrade` shows.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ForStatus {
+    /// Further sentences for `status.message`, after the first reason.
+    pub remark: Option<String>,
     /// The lines of `status.protection`.
     pub protection: Vec<Protection>,
     pub pods: BTreeMap<PodName, RolloutPod>,

@@ -2,16 +2,13 @@
 
 use super::explain::DIALECTS;
 use crate::{
-    cli::recover::args::{LITTLE_SPACE, NO_SNAPSHOT, UNDOCUMENTED},
-    model::request,
-};
-use crate::{
     cli::{
         health::args::{GATE_EXIT_CODES, HEALTH_EXIT_CODES, HealthOptions, Remove, Stop, formats},
         help,
+        recover::args::{LITTLE_SPACE, NEWER_RELEASE, NO_SNAPSHOT, UNDOCUMENTED},
         terminal::{Output, WIDTH},
     },
-    model::crd::Dialect,
+    model::{crd::Dialect, request},
 };
 use clap::{
     Args, Parser, Subcommand, ValueEnum,
@@ -172,7 +169,7 @@ pub struct RecoverArguments {
     #[arg(long)]
     pub(super) dry_run: bool,
     /// Go on in spite of a risk that a refusal has named.
-    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [LITTLE_SPACE, NO_SNAPSHOT, UNDOCUMENTED])]
+    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [LITTLE_SPACE, NEWER_RELEASE, NO_SNAPSHOT, UNDOCUMENTED])]
     pub(super) accept: Vec<String>,
     /// Let the survivors rejoin with this release, whose image you have committed. ScyllaDB does not
     /// document this way, so it needs --accept undocumented.

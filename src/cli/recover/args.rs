@@ -13,6 +13,7 @@ use std::path::PathBuf;
 use uuid::Uuid;
 
 pub(in crate::cli) const LITTLE_SPACE: &str = "little-space";
+pub(in crate::cli) const NEWER_RELEASE: &str = "newer-release";
 pub(in crate::cli) const NO_SNAPSHOT: &str = "no-snapshot";
 pub(in crate::cli) const UNDOCUMENTED: &str = "undocumented";
 
@@ -60,7 +61,7 @@ pub struct RecoverArguments {
     #[arg(long, value_name = "NUMBER", overrides_with = "retry")]
     pub(super) retry: Option<u32>,
     /// Go on in spite of a risk that a refusal has named.
-    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [LITTLE_SPACE, NO_SNAPSHOT, UNDOCUMENTED])]
+    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [LITTLE_SPACE, NEWER_RELEASE, NO_SNAPSHOT, UNDOCUMENTED])]
     pub(super) accept: Vec<String>,
     /// Let the survivors rejoin with this release, such as 2026.1. That recovers 2025.1 with tablets.
     /// ScyllaDB does not document this way, so it needs --accept undocumented.
@@ -76,7 +77,7 @@ pub struct RecoverArguments {
     /// Leave the final repair to another tool, such as ScyllaDB Manager.
     #[arg(long)]
     pub(super) skip_repair: bool,
-    /// Carry the plan out on a release that is newer than this program knows.
+    /// The former name of --accept newer-release.
     #[arg(long)]
     pub(super) allow_newer_release: bool,
     #[command(flatten)]

@@ -1,6 +1,6 @@
 //! The stand-in for a `Group0Upgrade`, which is the journal of `recover`.
 
-use super::args::{NO_SNAPSHOT, RecoverArguments};
+use super::args::{NEWER_RELEASE, NO_SNAPSHOT, RecoverArguments};
 use crate::{
     model::{
         crd::{ConfirmedDead, Group0Upgrade},
@@ -58,7 +58,7 @@ pub(in crate::cli) fn declared(
     spec.skip_repair = arguments.skip_repair;
     spec.skip_snapshot = arguments.accepts(NO_SNAPSHOT);
     spec.add_nodes = arguments.add_nodes;
-    spec.allow_newer_release |= arguments.allow_newer_release;
+    spec.allow_newer_release |= arguments.accepts(NEWER_RELEASE) || arguments.allow_newer_release;
     if let Some(target) = arguments.to {
         spec.to_release = Some(target.to_string());
     }

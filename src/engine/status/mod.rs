@@ -68,7 +68,16 @@ fn of_report(
         progress: format!("{}/{}", cluster.done, cluster.nodes.len()),
         step: step(plan),
         blocked_by: first.map_or_else(String::new, |why| why.code().into()),
-        message: first.map_or_else(|| message(plan), |why| with_link(why, cluster.page.as_deref())),
+        message: first.map_or_else(
+            || message(plan),
+            |why| {
+                with_link(
+                    why,
+                    plan.report.guidance.status.remark.as_deref(),
+                    cluster.page.as_deref(),
+                )
+            },
+        ),
         findings: plan
             .report
             .blockers
@@ -259,9 +268,12 @@ fn message(plan: &Plan) -> String {
 }
 
 /// The text of the blocker, with a link to the manual.
-fn with_link(why: &Blocker, page: Option<&str>) -> String {
+fn with_link(why: &Blocker, remark: Option<&str>, page: Option<&str>) -> String {
     let link = page.map_or_else(String::new, |page| format!("; see {}", manual::link(page)));
-    let text = why.to_string();
+    let text = match remark {
+        Some(remark) => format!("{why}. {remark}"),
+        None => why.to_string(),
+    };
     let text = if link.is_empty() { &text } else { text.trim_end_matches('.') };
     cut(text, MAX_MESSAGE_CHARS - link.len()) + &link
 }

@@ -123,7 +123,7 @@ pub struct Group0UpgradeSpec {
     /// For ScyllaDB clusters only: lets the operator restart the pods with the setting that a move needs.
     /// The schema's move needs consistent_cluster_management: true. The topology's move needs a file
     /// without force_gossip_topology_changes.
-    /// If absent, that is left to you.
+    /// It is a special case of rollout, which includes it. Without either, that is left to you.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub roll: Option<RollSpec>,
     /// For ScyllaDB clusters only: what a drain must keep working. It needs evictionWebhook.enabled in the

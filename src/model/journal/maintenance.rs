@@ -142,6 +142,16 @@ pub struct Preparation {
     pub hinted: Vec<std::net::IpAddr>,
 }
 
+impl Preparation {
+    /// A download of packages changes nothing, so it does not count.
+    fn only_takes_snapshot(&self) -> bool {
+        self.snapshot
+            && self.settings.is_empty()
+            && self.command.is_none()
+            && self.hinted.is_empty()
+    }
+}
+
 impl MaintenanceTask {
     /// Leaves out values and commands, which may have passwords.
     pub(super) fn describe(&self, f: &mut fmt::Formatter<'_>, node: &PodName) -> fmt::Result {
@@ -158,7 +168,7 @@ impl MaintenanceTask {
             Self::MovePeer { former, present } => {
                 write!(f, "tell {node} that its peer {former} has the address {present} now")
             }
-            Self::Prepare(it) if it.tag.starts_with("before-") => {
+            Self::Prepare(work) if work.only_takes_snapshot() => {
                 write!(f, "take a snapshot on {node}")
             }
             Self::Prepare(it) if it.settings.is_empty() => write!(f, "prepare {node}"),

@@ -107,7 +107,7 @@ def dropped():
 def newer():
     cluster.version = "2027.1.0"
     assert run([*RECOVER, "--dry-run"])[0] == 2
-    code, events = run([*RECOVER, "--dry-run", "--allow-newer-release"])
+    code, events = run([*RECOVER, "--dry-run", "--accept", "newer-release"])
     assert code == 0 and "can never return" in str(events[-1]) and not any(Path().iterdir()), code
     assert run(RECOVER)[0] == 2 and not cluster.writes
     is_whole(*run([*RECOVER, "--allow-newer-release", "--skip-repair"]))

@@ -4,7 +4,7 @@ use super::Run;
 use crate::{
     cli::{
         kubectl::{change::source, write},
-        recover::args::NO_SNAPSHOT,
+        recover::args::{NEWER_RELEASE, NO_SNAPSHOT},
     },
     dialect::scylla::cluster::jump::Target,
     model::error::Error,
@@ -17,6 +17,7 @@ impl Run<'_> {
         let spec = &self.object.spec;
         let undo = json!({"dryRun": spec.dry_run, "recovery": {
             "addNodes": spec.recovery.add_nodes.then_some(true),
+            "allowNewerRelease": spec.recovery.allow_newer_release.then_some(true),
             "skipSnapshot": spec.recovery.skip_snapshot.then_some(true),
             "toRelease": spec.recovery.to_release,
             "carryOut": spec.recovery.carry_out,
@@ -56,6 +57,14 @@ impl Run<'_> {
         if self.arguments.accepts(NO_SNAPSHOT) && !spec.skip_snapshot {
             self.declare(&json!({"recovery": {"skipSnapshot": true}})).await?;
             is_kept(self.object.spec.recovery.skip_snapshot, "--accept no-snapshot", "0.5")?;
+        }
+        if self.arguments.accepts(NEWER_RELEASE) && !self.object.spec.recovery.allow_newer_release {
+            self.declare(&json!({"recovery": {"allowNewerRelease": true}})).await?;
+            is_kept(
+                self.object.spec.recovery.allow_newer_release,
+                "--accept newer-release",
+                "0.3",
+            )?;
         }
 
         Ok(())

@@ -92,7 +92,7 @@ pub(crate) fn from_net(recovery: &RecoveryState) -> Vec<Section> {
 
     let schema = if recovery.has(&Mark::SavedSchema) {
         format!(
-            "It is in {}, beside the journal. It lacks the passwords.",
+            "It is beside the journal, in the file whose name ends with {}. It lacks the passwords.",
             net::schema_file(recovery)
         )
     } else {

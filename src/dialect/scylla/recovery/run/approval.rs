@@ -34,7 +34,7 @@ const OLDER_RELEASE: &str = "ScyllaDB's recovery has known defects before 2025.2
                              With --to 2026.1, or spec.recovery.toRelease, the survivors rejoin with a \
                              release that has the fixes";
 const NEWER_RELEASE: &str = "the release is newer than this program knows. If its manual has the \
-                             same steps, --allow-newer-release or spec.recovery.allowNewerRelease \
+                             same steps, --accept newer-release or spec.recovery.allowNewerRelease \
                              carries the plan out";
 const READING: &str = "read which nodes have the replicas, check the permission to write, and wait \
                        until the logs of the survivors are at rest";

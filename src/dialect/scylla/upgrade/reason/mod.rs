@@ -15,7 +15,7 @@ use crate::{
         blocker::Blocker,
         journal::{Comparison, Job},
         observe::PodName,
-        request::Risk,
+        request::{Risk, Target},
     },
 };
 use command::CommandObstacle;
@@ -27,6 +27,11 @@ use pod::{CommitFault, PodObstacle, SetupFault, UnreadyPod};
 pub(crate) enum Reason {
     /// A reason that has a released code of its own.
     Blocker(Blocker),
+    /// It follows the approval of a release that a node runs, although no commit has named it.
+    UnnamedRelease {
+        target: Target,
+        former: Release,
+    },
     /// It ends by itself.
     Pending(Pending),
     /// The gate forbids the next stop. If it `is_lasting`, all nodes are up already.

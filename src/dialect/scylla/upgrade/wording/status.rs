@@ -3,7 +3,6 @@
 use super::{audience::Audience, client_plan, obstacle, pending, pod_obstacle, worded::Worded};
 use crate::{
     dialect::scylla::{
-        cluster::release::Release,
         node::PlanInput,
         upgrade::{
             context::Context,
@@ -15,7 +14,7 @@ use crate::{
         coverage::Check,
         journal::Job,
         plan::RECONCILE_EVERY,
-        request::{Risk, Target},
+        request::Risk,
         text::counted,
     },
 };
@@ -28,9 +27,17 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
     let audience = Audience::Status { run_id: &input.journal.run_id };
     let has_rollout = input.spec.enabled_rollout().is_some();
     let mut blockers = Vec::new();
+    let mut remark = None;
     for reason in wait.reasons {
         let blocker = match reason {
             Reason::Blocker(blocker) => blocker,
+            Reason::UnnamedRelease { target, former } => {
+                remark = Some(format!(
+                    "But no commit names that release. To go back, commit the tag {former}. An \
+                     approval gives {target} to all other pods"
+                ));
+                continue;
+            }
             Reason::Pending(event) => {
                 blockers.extend(of_pending(&event, has_rollout));
                 continue;
@@ -69,6 +76,7 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
     Worded {
         blockers,
         notice: None,
+        remark,
         needs: wait.needs,
         pause: wait.pause.unwrap_or(RECONCILE_EVERY),
     }
@@ -103,17 +111,6 @@ fn one_line(cause: &Obstacle, audience: Audience<'_>) -> String {
         .map(|entry| entry.line().trim().to_owned())
         .collect();
     lines.join(" ")
-}
-
-/// Names the release that awaits an approval. It `is_reported` if no commit has named it.
-pub(crate) fn new_release(target: Target, former: Option<Release>, is_reported: bool) -> String {
-    match former {
-        Some(former) if is_reported => format!(
-            "{target}, although no commit names that release. To go back, commit the tag \
-             {former}. An approval gives {target} to all other pods"
-        ),
-        _ => target.to_string(),
-    }
 }
 
 /// Says why no client judges the change, if that is known.

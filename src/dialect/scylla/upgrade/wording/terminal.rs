@@ -21,6 +21,8 @@ pub(crate) fn word(wait: Wait, waits: bool) -> Worded {
     for reason in wait.reasons {
         match reason {
             Reason::Blocker(blocker) => blockers.push(blocker),
+            // A command always names its release.
+            Reason::UnnamedRelease { .. } => {}
             Reason::Unprepared(fault) => blockers.push(pod_obstacle::of_setup(fault)),
             // No turn limits this wait, so `--wait` must.
             Reason::Pending(event @ Pending::LastStart(_)) => {
@@ -55,7 +57,13 @@ pub(crate) fn word(wait: Wait, waits: bool) -> Worded {
     let notice = notices.into_iter().reduce(joined);
     let usual_pause = if notice.is_some() { READ_AFTER } else { RECONCILE_EVERY };
 
-    Worded { blockers, notice, needs: wait.needs, pause: wait.pause.unwrap_or(usual_pause) }
+    Worded {
+        blockers,
+        notice,
+        remark: None,
+        needs: wait.needs,
+        pause: wait.pause.unwrap_or(usual_pause),
+    }
 }
 
 pub(crate) fn entries(cause: &Obstacle) -> Vec<Entry> {

@@ -15,6 +15,7 @@ use k8s_openapi::jiff::SignedDuration;
 pub(crate) struct Worded {
     pub blockers: Vec<Blocker>,
     pub notice: Option<Notice>,
+    pub remark: Option<String>,
     pub needs: Box<Needs>,
     pub pause: SignedDuration,
 }
@@ -22,10 +23,11 @@ pub(crate) struct Worded {
 pub(crate) fn plan(input: &PlanInput<'_>, phase: Phase, next: Result<Action, Worded>) -> Plan {
     match next {
         Ok(action) => Plan { actions: vec![action], ..input.wait(phase, Vec::new()) },
-        Err(Worded { blockers, notice, needs, pause }) => {
+        Err(Worded { blockers, notice, remark, needs, pause }) => {
             let mut plan = Plan { reconcile_at: input.now + pause, ..input.wait(phase, blockers) };
             plan.report.guidance = ReportDetails { needs: *needs, ..ReportDetails::default() };
             plan.report.guidance.terminal.notice = notice;
+            plan.report.guidance.status.remark = remark;
             plan
         }
     }

@@ -10,8 +10,7 @@ use crate::{
                 contract::{Mandate, Subject},
             },
             drivers::{jobs, object},
-            reason::wait::Wait,
-            wording::status,
+            reason::{Reason, wait::Wait},
         },
     },
     model::{
@@ -96,7 +95,14 @@ fn ledger(context: Context<'_>) -> Option<&Ledger> {
 
 fn approve_release(context: Context<'_>, target: Target) -> Result<(), Wait> {
     let is_reported = ledger(context).is_some_and(|ledger| ledger.reported.is_some());
-    let release = status::new_release(target, context.releases().min(), is_reported);
+    let release = target.to_string();
 
-    object::require_approval(context, |run_id| Approval::Release { run_id, release })
+    object::require_approval(context, |run_id| Approval::Release { run_id, release }).map_err(
+        |mut wait| {
+            if is_reported && let Some(former) = context.releases().min() {
+                wait.reasons.push(Reason::UnnamedRelease { target, former });
+            }
+            wait
+        },
+    )
 }
