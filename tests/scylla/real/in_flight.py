@@ -149,8 +149,10 @@ class Administrator:
                 text += printed
                 with open(self.folder / "recover.txt", "a") as log:
                     log.write(printed)
-                if kill := re.search(r"still stops.*`(sudo systemctl kill[^`]*)`", printed):
-                    self.user.shell(kill[1], self.node(printed))
+                if "systemctl kill" in printed:
+                    node, advice = re.findall(r"(\S+) still stops(.*?)A\s+large", text, re.DOTALL)[-1]
+                    if "native transport server" in " ".join(advice.split()):
+                        self.user.shell(printed, self.node(node))
 
         return process.returncode, text
 

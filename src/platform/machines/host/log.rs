@@ -47,27 +47,27 @@ impl Host<'_> {
         Some(self.log(60).await?.pop()?.split(' ').filter(|it| !is_time(it)).collect())
     }
 
-    /// Says that the server still stops, and how to end that. `None` if it has stopped.
-    pub(super) async fn slow_stop(self) -> Option<String> {
-        let (last_line, kill) = if let Some(machine) = self.manager() {
+    /// Says that the server still stops, and returns the command that ends it. `None` if it has stopped.
+    pub(super) async fn slow_stop(self) -> Option<(String, String)> {
+        let (step, kill) = if let Some(machine) = self.manager() {
             let kill = format!("sudo systemctl kill -s KILL {}", shell_word(machine.unit));
             (lines(&machine.stopping().await?).pop(), kill)
         } else {
             // Only the log shows which half of the user's command runs.
             let log = self.log(60).await?;
-            let newest = log.iter().rfind(|line| line.contains(STOP) || line.contains(START))?;
-            newest.contains(STOP).then_some(())?;
-            (log.last().cloned(), "sudo pkill -KILL -x scylla".into())
+            let newest = log.into_iter().rfind(|line| line.contains(STOP) || line.contains(START));
+            (Some(newest.filter(|line| line.contains(STOP))?), "sudo pkill -KILL -x scylla".into())
         };
 
-        let log = last_line.map(|line| format!(" Its log ends: {}.", line.trim_end_matches('.')));
-        Some(format!(
-            "{} still stops.{} A large node needs minutes for that, but a request that waits for \
-             group 0 blocks the stop. If its log gets no new line, run `{kill}` on that machine. \
-             The commit log keeps its rows, and this command goes on.",
+        let step = step.map(|line| format!(" Its last step is: {}.", line.trim_end_matches('.')));
+        let text = format!(
+            "{} still stops.{} A large node needs minutes to flush. But a request that waits for \
+             group 0 keeps a node at `Shutting down native transport server`. If it stays there, run \
+             this on its machine. The commit log keeps its rows, and this command goes on:",
             self.route,
-            log.unwrap_or_default()
-        ))
+            step.unwrap_or_default()
+        );
+        Some((text, kill))
     }
 
     /// Adds the last error of the server to a text, and then the lines around it.

@@ -315,7 +315,7 @@ impl<'a> Host<'a> {
 
         tokio::select! {
             outcome = &mut restart => return outcome,
-            Some(text) = Box::pin(report) => events.say(text),
+            Some((text, kill)) = Box::pin(report) => events.instruct(text, vec![kill]),
         }
         restart.await
     }

@@ -247,7 +247,7 @@ impl Systemd<'_> {
         Ok(output.text().trim() != "failed")
     }
 
-    /// Returns the last lines of the log, while the server stops.
+    /// Returns the last step of the stop in the log, while the server stops.
     pub async fn stopping(self) -> Option<String> {
         Some(self.task("stopping", &[]).await.ok()?.text())
     }

@@ -221,7 +221,8 @@ log)
   ;;
 stopping)
   [ "$(property ActiveState)" = deactivating ]
-  journalctl -u "$unit" -n 3 -o cat
+  # Other lines keep coming while the stop hangs.
+  journalctl -u "$unit" --since -60s -o cat | grep -F 'Shutting down' | tail -n 1 || true
   ;;
 nodetool)
   # shellcheck disable=SC2086
