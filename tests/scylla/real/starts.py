@@ -2,6 +2,7 @@
 from cluster import Ended
 from health import health, healthy
 from loss import start
+from settings import ON_GOSSIP
 
 REPLACED = "00000000-0000-0000-0000-000000000001"
 
@@ -70,3 +71,36 @@ def story(user, program):
             wrong.append(settings)
 
     assert not wrong, wrong
+
+
+def expect_refusal(user, node, program, settings):
+    warned = warning(user, node, program, settings)
+    node.stop()
+    refused = refusal(node, program, settings)
+
+    user.say(f"{settings}: {warned} The server: {(refused or 'starts')[-160:]}")
+    assert warned and refused
+
+
+def on_gossip(user, program):
+    [node] = start(user, program, ["dc1"], **ON_GOSSIP)
+    expect_refusal(user, node, program, {"num_tokens": 4})
+
+
+def without_data_center(user):
+    """A keyspace of 2025.1 keeps a data centre with no replicas after its last node has left."""
+    old = user.programs.old
+    node, leaving = start(user, old, ["dc1", "dc2"])
+    # An ALTER KEYSPACE would drop the entry with 0, but CREATE KEYSPACE stores it.
+    node.cql("CREATE KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 1, 'dc2': 0}")
+    node.cql("CREATE TABLE shop.rows (id int PRIMARY KEY)")
+    leaving.rest("POST", "/storage_service/decommission")
+    leaving.switch_off()
+
+    assert "names dc2, which has no node" in user.check()["codes"]["BadConfiguration"]
+    expect_refusal(user, node, old, {"rf_rack_valid_keyspaces": True})
+    assert not refusal(node, old, {})
+
+    refused = refusal(node, user.programs.new, {})
+    user.say(f"the next release: {refused}")
+    assert "dc2" in refused

@@ -7,6 +7,7 @@ from health import health, healthy
 from in_flight import Administrator, commands_in, in_background, replication
 from interrupted import set_key
 from loss import ROWS, Loss, fill, lose, read, start, write
+from starts import refusal
 
 GENERATIONS = "SELECT time FROM system_distributed.cdc_generation_timestamps WHERE key = 'timestamps'"
 
@@ -128,7 +129,14 @@ def index(user):
     assert "BadConfiguration" in user.check()["codes"]
     assert user.run("upgrade", *upgrade.to_new(user), "--dry-run").returncode
 
-    loss = lose(user, old, tables, others)
+    def end(node):
+        # While a majority is left, the server itself shows that the refusal is right.
+        if node is others[0]:
+            node.stop()
+            assert "RF-rack-valid" in refusal(node, user.programs.new, {})
+        node.switch_off()
+
+    loss = lose(user, old, tables, others, end=end)
     jump = ["--to", "2026.1", "--install", upgrade.installing(user.programs.new), "--accept", "undocumented"]
     refused = user.run("recover", "--lost", ",".join(loss.lost), "--journal", str(cluster.folder / "journal.json"), "--yes", *jump)
     user.say(refused.stdout)
@@ -137,11 +145,6 @@ def index(user):
     save, load = ("\n".join(commands_in(part)) for part in refused.stdout.split("\n3. "))
     place = f"set -e; cd {cluster.folder}; DATA=/etc/scylla/data/data\n"
     user.shell(place + save, survivor)
-
-    # The refusal was right.
-    survivor.stop()
-    survivor.spawn(user.programs.new)
-    until("the refusal of the server", lambda: "RF-rack-valid" in survivor.log().rpartition("Startup failed")[2][:400])
     survivor.switch_off()
 
     new = [cluster.add("dc1", "r1") for _ in range(3)]
