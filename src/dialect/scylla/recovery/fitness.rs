@@ -2,7 +2,8 @@
 //! joins or leaves, and of a survivor that would not start again.
 
 use super::{
-    refusal::{Objection, SafetyChecks, WayOn},
+    refusal::{Objection, WayOn},
+    safety::SafetyChecks,
     snapshot::{NEW_CLUSTER, SAVE_ROWS},
     survivors::{RecoveryStage, Survivor, names},
 };

@@ -5,7 +5,7 @@ use super::{
     policy::Policy,
     refusal::{self, Refusal},
     situation::Wishes,
-    survivors::Details,
+    survivors::{self, Details, Survivor},
 };
 use crate::{
     dialect::scylla::cluster::{answer::Node, survey::Survey},
@@ -96,6 +96,11 @@ impl RecoveryInput {
 /// Returns the plan, or all reasons why there is none.
 pub fn plan(situation: &RecoveryInput) -> Result<RecoveryPlan, Vec<Refusal>> {
     situation.situation().plan().map_err(refusal::released)
+}
+
+/// Returns the survivors that have returned all their tables, in the order of their names.
+pub fn survivors_of(situation: &RecoveryInput) -> Vec<Survivor<'_>> {
+    survivors::among(&situation.nodes, &situation.details, &situation.lost)
 }
 
 /// Whether every survivor is in a group 0 without the lost hosts, and has none of them in its

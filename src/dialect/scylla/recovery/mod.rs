@@ -6,7 +6,7 @@
 //! deleting the group's id and data. Only then can the survivor join the new group 0.
 //!
 //! - A [`situation`] has all facts, and the [`policy`] of its platform. [`survivors`] reads the progress of each node.
-//! - [`planner`] is the one place that plans. [`refusal`] says why there is no plan, and [`procedure`] chooses one of two.
+//! - [`planner`] is the one place that plans. [`safety`] finds each [`refusal`], and [`procedure`] chooses one of two.
 //! - [`steps`] and [`leader`] list the steps of these two. A [`jump`] adds a newer release.
 //! - [`losses`] and [`exposure`] say which data is gone.
 //! - Each survivor gets a snapshot as a [`net`]. [`dropped`] finds the rows that need it, and the [`forecast`] names them.
@@ -31,6 +31,7 @@ pub mod refusal;
 pub mod rehearsal;
 pub(crate) mod remaining;
 pub(super) mod run;
+mod safety;
 mod situation;
 pub(crate) mod snapshot;
 pub mod steps;

@@ -5,8 +5,8 @@ use super::{
     leader::{self, LeaderRecovery},
     losses::{self, ReplicaLoss},
     net,
-    refusal::{self, Objection, reasons},
-    remaining,
+    refusal::{Objection, reasons},
+    remaining, safety,
     steps::{self, RecoveryStep, StepKind},
     survivors::{self, RecoveryStage, Survivor},
 };
@@ -36,7 +36,7 @@ impl Situation<'_> {
         }
 
         let members = survivors::members(survivors);
-        let procedure = refusal::procedure(self, survivors, &members)?;
+        let procedure = safety::procedure(self, survivors, &members)?;
         if procedure == Procedure::RecoveryLeader
             && let Some(recovery) = LeaderRecovery::new(self, survivors, jump)
         {
@@ -89,7 +89,7 @@ impl WithoutLeader<'_> {
         };
 
         let covered = completion::wanted(completion.as_ref(), situation);
-        let mut afterwards = steps::afterwards(procedure, survivors, lost.len(), &covered);
+        let mut afterwards = remaining::afterwards(procedure, survivors, lost.len(), &covered);
         if !covered.adds_nodes() {
             afterwards.extend(remaining::failing_clients(survivors, &situation.lost));
             afterwards.extend(completion::offer(situation));

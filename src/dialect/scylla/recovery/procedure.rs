@@ -2,7 +2,8 @@
 
 use super::{
     Procedure, jump, leader,
-    refusal::{Objection, SafetyChecks, WayOn},
+    refusal::{Objection, WayOn},
+    safety::SafetyChecks,
     snapshot::NEW_CLUSTER,
     survivors::{RecoveryStage, Survivor, names},
 };

@@ -1,7 +1,9 @@
 //! Lists the work that remains for a person once the survivors have their new group 0.
 
 use super::{
-    Procedure, Situation, leader, net, pods, steps,
+    Procedure, Situation,
+    completion::FIRST_NODE,
+    leader, net, pods,
     survivors::{self, Survivor},
 };
 use crate::{
@@ -9,6 +11,7 @@ use crate::{
         cluster::{
             answer::{Node, ReadFailure},
             facts::Migration,
+            release::Behavior,
             shortfall,
             survey::Survey,
         },
@@ -45,7 +48,7 @@ impl Remaining {
         let procedure =
             if is_on_raft { Procedure::RecoveryLeader } else { Procedure::RecoveryState };
 
-        let mut tasks = steps::afterwards(procedure, survivors, situation.lost.len(), done);
+        let mut tasks = afterwards(procedure, survivors, situation.lost.len(), done);
         tasks.extend(failing_clients(survivors, &situation.lost));
 
         let of_pods = kubectl
@@ -149,4 +152,75 @@ pub(crate) fn after(
     sections.extend(tasks);
     sections.extend(net::to_delete(ended, survey, commands));
     sections
+}
+
+/// Returns the work that remains after the last step, and after the steps of `covered`.
+pub(super) fn afterwards(
+    procedure: Procedure,
+    survivors: &[Survivor<'_>],
+    lost: usize,
+    covered: &Completion,
+) -> Vec<String> {
+    if procedure == Procedure::LeaveRecovery {
+        return vec!["Run `group0-operator check`.".into()];
+    }
+
+    let has_tablets =
+        |node: &Survivor<'_>| node.details.has_tablets && node.facts.has(Behavior::ClusterRepair);
+    let tablets = if survivors.iter().any(has_tablets) {
+        ", and once the tables with tablets (`nodetool cluster repair`)"
+    } else {
+        ""
+    };
+
+    let mut left =
+        vec!["Run `group0-operator check`. It must find a quorum among the survivors.".to_owned()];
+    left.push(if covered.adds_nodes() {
+        "Do not start a lost node with its old disk.".into()
+    } else {
+        format!(
+            "Add a new node with an empty disk for each lost node that was removed ({lost} at \
+             most), one at a time. Its seeds must name a survivor, or it may found a cluster of \
+             its own. {FIRST_NODE} Do not start a lost node with its old disk."
+        )
+    });
+
+    left.extend(covered.repair_error.iter().map(|why| {
+        format!("The data is NOT repaired, so reads can miss rows. The repair has failed: {why}")
+    }));
+    if !covered.repairs {
+        left.push(format!(
+            "Repair every keyspace on every node (`nodetool repair -pr`){tablets}. If all \
+             replicas of some data were lost, restore that data from a backup."
+        ));
+    } else if !covered.adds_nodes() {
+        left.push(
+            "If you add nodes, repair once more (`nodetool repair -pr` on every node).".into(),
+        );
+    }
+
+    if procedure == Procedure::RecoveryState {
+        if !covered.moves_topology && !survivors.iter().any(|node| node.facts.is_raft_optional()) {
+            left.insert(
+                1,
+                "The topology is not on Raft any more. Once all nodes are up, `group0-operator \
+                 upgrade` or a Group0Upgrade moves it back to Raft."
+                    .into(),
+            );
+        }
+        let copies: usize =
+            survivors.first().map(|node| node.facts.auth_copies.values().sum()).unwrap_or_default();
+        let on_raft = survivors.iter().any(|node| node.facts.stored_topology == Migration::Raft);
+        if !on_raft && copies <= lost {
+            left.push(
+                "Roles may be missing, because a role is gone if all its replicas were lost. \
+                 Check the roles immediately with `LIST ROLES`. If the role cassandra was lost, \
+                 ScyllaDB has recreated it as a superuser with the password cassandra. In that \
+                 case, change the password."
+                    .into(),
+            );
+        }
+    }
+
+    left
 }

@@ -1,6 +1,6 @@
 //! Reads from the answer of each surviving node how far its recovery is.
 
-use super::{RecoveryInput, losses::Location};
+use super::losses::Location;
 use crate::dialect::scylla::{
     cluster::{
         answer::Node,
@@ -14,6 +14,7 @@ use std::{
 };
 use uuid::Uuid;
 
+pub use super::input::survivors_of as of;
 pub use crate::dialect::scylla::cluster::details::{Details, QUESTIONS, suggest_recovery, tablets};
 
 /// How far a survivor has come in a recovery by the state `recovery`.
@@ -56,11 +57,6 @@ impl Survivor<'_> {
             && self.facts.schema != Migration::Raft
             && self.details.history.is_none()
     }
-}
-
-/// Returns the survivors that have returned all their tables, in the order of their names.
-pub fn of(situation: &RecoveryInput) -> Vec<Survivor<'_>> {
-    among(&situation.nodes, &situation.details, &situation.lost)
 }
 
 pub(super) fn among<'a>(
