@@ -18,7 +18,7 @@ pub struct ReportDetails {
     pub(crate) status: ForStatus,
 }
 
-/// What a command shows.
+/// The details that only a command shows.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ForTerminal {
     pub notice: Option<Notice>,

@@ -1,4 +1,4 @@
-//! What a person sees of a recovery.
+//! Builds the report of a recovery for people.
 
 use crate::model::{
     crd::DueCommand,

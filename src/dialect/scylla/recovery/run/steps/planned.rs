@@ -295,7 +295,7 @@ impl Planned<'_> {
     /// Remembers the pods that a later observation must tell from their successors.
     fn note_restart(&self, node: &PodName, task: &DatabaseTask, state: &mut RecoveryState) {
         if self.step.kind == StepKind::ReplaceHosts {
-            // This pod has begun before it was told which host to replace.
+            // This pod has started before its settings named the host to replace.
             if matches!(task, DatabaseTask::Configure { key, value: Some(_) } if key == REPLACE_KEY)
                 && let Some(pod) = self.context.input.pod(node)
             {
