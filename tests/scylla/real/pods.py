@@ -12,6 +12,8 @@ from loss import Loss, verify
 from user import User
 
 MAP = "scylla-config"
+# The operator judges the next start by this file, so it must agree with the running servers.
+SETTINGS = "# ours\nendpoint_snitch: GossipingPropertyFileSnitch\n"
 
 
 class Kubelet:
@@ -60,11 +62,13 @@ class Kubelet:
 
 def plain(user: User, api: Kubernetes) -> str:
     labels = {"app": "db"}
-    mounts = [{"name": "settings", "mountPath": "/etc/scylla"}, {"name": "data", "mountPath": "/var/lib/scylla"}]
+    # The operator checks that a claim has the data, and each server keeps its data below this folder.
+    data = str(user.cluster.nodes[0].folder.parent)
+    mounts = [{"name": "settings", "mountPath": "/etc/scylla"}, {"name": "data", "mountPath": data}]
     pod = {"containers": [{"name": "scylla", "image": "scylla", "volumeMounts": mounts}],
            "volumes": [{"name": "settings", "configMap": {"name": MAP}}]}
     claim = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
-    api.kubectl(user.name, "create", "configmap", MAP, "--from-literal=scylla.yaml=# ours\ncluster_name: Test Cluster\n")
+    api.kubectl(user.name, "create", "configmap", MAP, f"--from-literal=scylla.yaml={SETTINGS}")
     api.kubectl(user.name, "apply", "-f", "-", given={
         "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"},
         "spec": {"replicas": len(user.cluster.nodes), "serviceName": "db", "podManagementPolicy": "Parallel",
@@ -145,6 +149,6 @@ class Story:
         kubelet.is_running = False
         assert all(kubelet.starts.count(pod) == (1 if pod in lost else 3) for pod in kubelet.nodes), kubelet.starts
         assert [pod for pod in claims if claims[pod] != kubelet.claims[pod]] == lost
-        assert self.api.get(user.name, "configmap", MAP)["data"]["scylla.yaml"] == "# ours\ncluster_name: Test Cluster\n"
+        assert self.api.get(user.name, "configmap", MAP)["data"]["scylla.yaml"] == SETTINGS
         verify(user, loss, journal["loss"])
         self.operator.terminate()
