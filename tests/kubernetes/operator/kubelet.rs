@@ -14,6 +14,7 @@ use k8s_openapi::{
         core::v1::{
             Binding, EnvVar, Node, ObjectReference, PersistentVolume, PersistentVolumeClaim, Pod,
         },
+        policy::v1::PodDisruptionBudget,
     },
     apimachinery::pkg::apis::meta::v1::MicroTime,
     jiff::{SignedDuration, Timestamp},
@@ -327,9 +328,23 @@ impl Kubelet {
         if let Some(Running { process: Some(mut process), .. }) = self.running.remove(name) {
             terminate(&mut process).await;
         }
+        if !self.has_budget_noticed(name).await {
+            return;
+        }
+
         let preconditions = Preconditions { uid: Some(uid.into()), resource_version: None };
         let now = DeleteParams { grace_period_seconds: Some(0), ..DeleteParams::default() };
         let _ = self.pods().delete(name, &now.preconditions(preconditions)).await;
+    }
+
+    /// Whether no disruption budget still expects this pod to end. A real pod takes seconds to end.
+    /// If its successor comes sooner, the budget misses the end, and refuses evictions for two minutes.
+    async fn has_budget_noticed(&self, pod: &str) -> bool {
+        let api = Api::<PodDisruptionBudget>::namespaced(self.client.clone(), &self.namespace);
+        let Ok(budgets) = api.list(&ListParams::default()).await else { return false };
+
+        let mut expected = budgets.into_iter().filter_map(|budget| budget.status?.disrupted_pods);
+        !expected.any(|pods| pods.contains_key(pod))
     }
 
     /// Starts the process again after it has ended, as with `restartPolicy: Always`.
