@@ -83,6 +83,11 @@ impl<N: NodeFacts> Follow<N> {
         drop(self.last.clone().wait_for(|last| !matches!(last, Last::Pending)).await);
     }
 
+    /// Whether the first attempt is still under way.
+    pub(crate) fn is_pending(&self) -> bool {
+        matches!(&*self.last.borrow(), Last::Pending)
+    }
+
     /// Whether the node has ever answered.
     pub fn ever_answered(&self) -> bool {
         !matches!(&*self.last.borrow(), Last::Pending | Last::Failed { ever_answered: false, .. })

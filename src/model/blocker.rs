@@ -276,7 +276,7 @@ blockers! {
     /// The operator waits for the effect of a step in the recovery of a ScyllaDB cluster. Removing
     /// a node or starting a node may take hours. Ends when the nodes show the effect.
     RecoveryStepRunning { step: String }: AsSpecified => row(format!(
-        "the recovery of group 0 waits for the end of this step, which may take hours: {step}"
+        "the recovery of group 0 waits for the end of this step: {step}"
     )),
 
     /// A node reports that another operator process with a newer epoch has taken over, so this

@@ -4,7 +4,11 @@ use super::{
     command_settings::CommandSettings,
     observe::{Layouts, PodName},
 };
-use std::{collections::BTreeMap, fmt::Debug, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Debug,
+    sync::Arc,
+};
 
 /// The private part of a [`Hosting`](super::observe::Hosting).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -15,6 +19,8 @@ pub struct PlatformFacts {
     pub(crate) layouts: Option<Arc<Layouts>>,
     /// Whether the readiness probes of each pod pass, or why they do not.
     pub(crate) readiness: BTreeMap<PodName, Result<(), String>>,
+    /// The pods whose first reading by this process is still under way.
+    pub(crate) unasked: BTreeSet<PodName>,
 }
 
 impl PlatformFacts {

@@ -30,7 +30,7 @@ pub(crate) struct ForTerminal {
     pub brief: Vec<Section>,
 }
 
-/// What the status of a `Group0Upgrade` shows.
+/// The details that the status of a `Group0Upgrade` shows.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ForStatus {
     /// Further sentences for `status.message`, after the first reason.

@@ -24,7 +24,7 @@ use crate::{
 };
 use serde_json::Value;
 
-/// What the command has found for one cluster. The greatest of all clusters gives the exit code.
+/// The command's result for one cluster. The greatest of all clusters gives the exit code.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Verdict {
     NotNeeded,

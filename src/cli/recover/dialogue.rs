@@ -17,7 +17,7 @@ pub(in crate::cli) trait Dialogue {
     async fn confirm(&mut self) -> Answer;
 }
 
-/// What the options say about the question.
+/// The options that concern the question.
 #[derive(Clone, Copy, Default)]
 pub(in crate::cli) struct Terms {
     pub is_dry_run: bool,

@@ -67,6 +67,11 @@ impl Hosting {
         self.workplace.as_ref()?.readiness.get(pod)
     }
 
+    /// Whether the first reading of this node is still under way, so that its silence means nothing.
+    pub(crate) fn is_unasked(&self, node: &PodName) -> bool {
+        self.workplace.as_ref().is_some_and(|facts| facts.unasked.contains(node))
+    }
+
     /// Whether a plan must ask for an inspection, in order to have one of at most this age.
     pub(crate) fn is_outdated(&self, node: &PodName, age: SignedDuration) -> bool {
         self.inspects_on_demand && self.inspection(node).is_none_or(|it| it.age > age)

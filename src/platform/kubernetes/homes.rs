@@ -110,6 +110,7 @@ pub(super) async fn hosting(
         commands: Some(command_settings(reader, cached, object)),
         layouts: Some(layouts.into()),
         readiness: probes,
+        ..PlatformFacts::default()
     }));
 
     // The pods of jobs only lead to a command for a person, which can wait for the caches.

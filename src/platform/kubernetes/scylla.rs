@@ -313,6 +313,10 @@ impl Nodes {
         let mut reach = Reach { hosting, ..Reach::default() };
 
         for (name, member) in &cached.members {
+            if self.followed.get(name).is_ok_and(|follower| follower.follow.is_pending()) {
+                reach.hosting.workplace.get_or_insert_default().unasked.insert(name.clone());
+            }
+
             let is_pod_unknown = member.pod.known().is_none() && !member.is_missing;
             let refuses = match self.followed.get(name) {
                 Ok(follower) => follower.way.refuses.get(),

@@ -1,4 +1,4 @@
-//! What the plan of a recovery must know about the platform. `run/supervisor` has the differences in
+//! The facts of a platform that the plan of a recovery needs. `run/supervisor` has the differences in
 //! carrying it out.
 
 use crate::model::{observe::Hosting, request::Target};

@@ -18,6 +18,7 @@ use crate::{
         journal::{DatabaseTask, LastTask, Mark},
         observe::{PodName, PodState},
         plan::Plan,
+        text::listed,
     },
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -25,6 +26,8 @@ use k8s_openapi::jiff::SignedDuration;
 /// A survivor that has not started after this time is reported like any other node that does not
 /// answer.
 const RESTART_PATIENCE: SignedDuration = SignedDuration::from_hours(1);
+/// For this time after a restart, an answer that lacks tables counts as a connection that the server has closed.
+const CLOSING: SignedDuration = SignedDuration::from_mins(1);
 /// The time between two inspections of the machine of a silent survivor.
 pub(super) const INSPECT_EVERY: SignedDuration = SignedDuration::from_secs(5);
 /// A pod that ends for longer is reported.
@@ -46,7 +49,26 @@ pub(super) fn restarting(context: Context<'_>, is_unread: bool) -> Option<Plan> 
     }
 
     let is_ending = input.pod(&last.node).is_none_or(|pod| pod.state == PodState::Ending);
-    (is_unread || is_ending || context.is_silent(&last.node)).then(|| await_start(context, last))
+    let is_closing = input.now.duration_since(last.at) < CLOSING
+        && input.node(&last.node).is_some_and(|node| !node.facts.unread.is_empty());
+
+    let is_absent = is_unread || is_ending || is_closing || context.is_silent(&last.node);
+    is_absent.then(|| await_start(context, last))
+}
+
+/// Returns the wait for the survivors that this process has not read yet, as after its own start.
+pub(super) fn first_reading(context: Context<'_>) -> Option<Plan> {
+    let is_unasked = |node: &&PodName| {
+        context.hosting().is_unasked(node) && context.surviving_host(node).is_some()
+    };
+    let nodes: Vec<_> =
+        context.input.observed.nodes.keys().filter(is_unasked).map(|node| &node.name).collect();
+    if nodes.is_empty() {
+        return None;
+    }
+
+    let step = format!("read {}", listed(&nodes));
+    Some(context.input.wait(Phase::Recovering, vec![Blocker::RecoveryStepRunning { step }]))
 }
 
 /// Says why a restarted survivor is silent, with the command that lets it start, if one is known.

@@ -49,7 +49,7 @@ const STOPPED: &str = "The recovery is stopped, but its finished steps are not u
 const NOT_ORDERED: &str =
     "alternatively, set spec.recovery.carryOut to true to let the operator carry out the plan";
 
-/// What may be done with a plan now.
+/// Says whether a plan may be followed now, and by whom.
 enum Standing<'a> {
     /// No step of this recovery is left.
     Finished(&'a RecoveryState),

@@ -204,11 +204,12 @@ fn refused(
     let is_needless = are_all(RefusalCode::NotNeeded);
 
     // A restart that has just begun is the likely cause, so the report names that instead.
-    if let Some(state) = active
-        && let Some(waiting) =
-            absent::restarting(Context { input, state }, are_all(RefusalCode::NoSurvivor))
-    {
-        return Outcome::Recover(waiting);
+    if let Some(state) = active {
+        let context = Context { input, state };
+        let waiting = absent::restarting(context, are_all(RefusalCode::NoSurvivor));
+        if let Some(waiting) = waiting.or_else(|| absent::first_reading(context)) {
+            return Outcome::Recover(waiting);
+        }
     }
 
     let blocker = |Objection { code, nodes, message, .. }| Blocker::RecoveryRefused {

@@ -8,7 +8,7 @@ pub(super) enum Count {
     Nothing,
     /// The count cannot be read now, so the last one stays.
     Unread,
-    /// What it counts, and how many of these are left.
+    /// The unit of the work, and how many units are left.
     Left(String, usize),
     /// The unit of the work, and the percentage that is done.
     Percent(String, usize),
