@@ -2,7 +2,8 @@
 # Set it only when you create the cluster: another name means other volumes.
 fullnameOverride: ""
 
-# The number of nodes. Not used if the cluster has racks.
+# The number of nodes. Not used if the cluster has racks. Decommission a node before you lower it, or
+# that node stays a voter that is down (docs/node/members.md).
 replicas: 3
 
 # Racks. Each gets its own StatefulSet, named RELEASE-RACK. The first rack contains the first seed,

@@ -34,10 +34,13 @@ crd:
 scylla:
   portForward: false
 
-# Makes the eviction of a ScyllaDB pod wait until its node may stop (docs/scylladb/drains.md). It covers
-# the clusters that have a Group0Upgrade, and needs scylla.portForward.
+# Makes the eviction of a pod wait until its node may stop (docs/scylladb/drains.md). It covers the
+# clusters that have a Group0Upgrade. It needs watchNamespaces, and for ScyllaDB scylla.portForward.
 evictionWebhook:
   enabled: false
+  # Also refuses a scale-down that would remove the pod of a member, and the deletion of a living
+  # member's claim (docs/scylladb/members.md, docs/node/members.md).
+  guardMembers: false
   # While no operator answers: with Ignore, the disruption budget alone decides. With Fail, no pod that
   # matches podNamePattern is evicted from watchNamespaces.
   failurePolicy: Ignore

@@ -126,7 +126,8 @@ pub fn start<N: Rules>(
     now: Timestamp,
 ) -> Start {
     let mut status = object.status.clone().unwrap_or_default();
-    let stored = status::journal(&status, observed.nodes.keys());
+    let sets = &object.spec.cluster_ref.stateful_sets;
+    let stored = status::journal(&status, observed.nodes.keys()).for_racks(sets);
     // Neither source is enough alone: the object may have been recreated, and a node may have lost
     // its data.
     let highest = N::highest_epoch(observed).max(stored.epoch);
@@ -178,7 +179,12 @@ pub fn decide<N: Rules>(
     let status = status::render(&plan, observed, &before, now);
     let change =
         if plan.actions.is_empty() { change(&before, &status) } else { StatusChange::Decisions };
-    let events = [events::milestones(object, &status), events::of_waits(&plan, &before)].concat();
+    let events = [
+        events::milestones(object, &status),
+        events::of_waits(&plan, &before),
+        events::of_members(&before, &status),
+    ]
+    .concat();
     Decision {
         plan,
         order,

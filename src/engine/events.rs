@@ -5,6 +5,7 @@ use crate::model::{
     blocker::Blocker,
     crd::{Group0Upgrade, Group0UpgradeStatus, HealthFinding, HealthStatus, Run},
     finding::{Code, Severity},
+    members::faults,
     plan::Plan,
 };
 
@@ -29,6 +30,23 @@ pub(super) fn of_waits(plan: &Plan, before: &Group0UpgradeStatus) -> Vec<Event> 
     let loss =
         loss.map(|message| Event { reason: "RestoreNeeded", pod: None, message, is_warning: true });
     first.map(event).into_iter().chain(loss).chain(health_events(plan, before)).collect()
+}
+
+/// Returns an event for each new fault of the members.
+pub(super) fn of_members(before: &Group0UpgradeStatus, now: &Group0UpgradeStatus) -> Vec<Event> {
+    let message = |status: &Group0UpgradeStatus, reason: &str| {
+        let condition = status.conditions.iter().find(|condition| condition.reason == reason)?;
+        Some(condition.message.clone())
+    };
+
+    let mut events = Vec::new();
+    for reason in faults::REASONS {
+        if let (None, Some(message)) = (message(before, reason), message(now, reason)) {
+            events.push(Event { reason, pod: None, message, is_warning: true });
+        }
+    }
+
+    events
 }
 
 /// Returns an event for each new problem of the cluster's health, and one when the last has ended.

@@ -18,6 +18,7 @@ pub(crate) mod hosts;
 pub(crate) mod input;
 pub mod journal;
 pub mod manual;
+pub(crate) mod members;
 pub mod observe;
 pub(crate) mod open_run;
 pub(crate) mod outline;

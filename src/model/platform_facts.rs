@@ -2,6 +2,7 @@
 
 use super::{
     command_settings::CommandSettings,
+    members::Places,
     observe::{Layouts, PodName},
 };
 use std::{
@@ -21,6 +22,8 @@ pub struct PlatformFacts {
     pub(crate) readiness: BTreeMap<PodName, Result<(), String>>,
     /// The pods whose first reading by this process is still under way.
     pub(crate) unasked: BTreeSet<PodName>,
+    /// The pods and volumes of the members. `None` outside of Kubernetes.
+    pub(crate) places: Option<Arc<Places>>,
 }
 
 impl PlatformFacts {

@@ -1,6 +1,6 @@
 {{- if (.Values.evictionWebhook).enabled }}
-{{- if not (.Values.scylla).portForward }}
-{{- fail "evictionWebhook.enabled: also set scylla.portForward=true and watchNamespaces, so that the operator can read the nodes" }}
+{{- if not .Values.watchNamespaces }}
+{{- fail "evictionWebhook.enabled: also set watchNamespaces, and for ScyllaDB scylla.portForward=true, so that the operator can read the nodes" }}
 {{- end }}
 apiVersion: v1
 kind: Service
@@ -46,4 +46,25 @@ webhooks:
       - name: pod-name
         expression: {{ .Values.evictionWebhook.podNamePattern | default "-[0-9]{1,4}$" | toJson | printf "request.name == 'group0-webhook-probe-0' || request.name.matches(%s)" | toJson }}
     {{- end }}
+  {{- if .Values.evictionWebhook.guardMembers }}
+  - name: removals.group0.dev
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    # A missing operator must not freeze every StatefulSet and claim of these namespaces.
+    failurePolicy: Ignore
+    timeoutSeconds: 10
+    clientConfig:
+      service:
+        name: {{ include "operator.name" . }}-webhook
+        namespace: {{ .Release.Namespace }}
+        path: /removals
+    rules:
+      - {apiGroups: [apps], apiVersions: [v1], resources: [statefulsets, statefulsets/scale], operations: [UPDATE], scope: Namespaced}
+      - {apiGroups: [""], apiVersions: [v1], resources: [persistentvolumeclaims], operations: [DELETE], scope: Namespaced}
+    namespaceSelector:
+      matchExpressions:
+        - {key: kubernetes.io/metadata.name, operator: In, values: {{ toJson .Values.watchNamespaces }}}
+  {{- end }}
+{{- else if (.Values.evictionWebhook).guardMembers }}
+{{- fail "evictionWebhook.guardMembers: also set evictionWebhook.enabled=true" }}
 {{- end }}

@@ -18,6 +18,7 @@ mod audit;
 mod cancel;
 pub mod client;
 mod diagnosis;
+pub(crate) mod eviction;
 mod forming;
 mod gate;
 pub mod guard;

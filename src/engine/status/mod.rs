@@ -3,6 +3,7 @@
 mod attention;
 mod conditions;
 mod journal;
+mod members;
 mod nodes;
 mod recovery;
 mod release_0_1;
@@ -14,6 +15,7 @@ use crate::model::{
     crd::{FindingStatus, Group0UpgradeStatus, Phase, Protection, Run, Stall},
     journal::{Action, Work},
     manual,
+    members::Census,
     observe::{Object, Observation},
     plan::Plan,
     report::ClusterReport,
@@ -51,6 +53,11 @@ pub fn render<N: Rules>(
     let mut status =
         of_report(plan, &N::report(plan, observed, now), &observed.object, before, now);
     status.operator_lease.clone_from(&observed.reach.hosting.lease);
+
+    if let Some(census) = Census::of(observed, &N::removed(observed), &plan.journal.own_hosts) {
+        members::add(&census, &mut status, before, now);
+    }
+
     status
 }
 

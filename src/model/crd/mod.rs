@@ -8,6 +8,7 @@
 mod approvals;
 mod eviction;
 mod generate;
+mod members;
 mod meta;
 mod protection;
 mod rollout;
@@ -18,6 +19,7 @@ mod status_parts;
 
 pub use eviction::{ConsistencyLevel, EvictionSpec};
 pub use generate::{FILE_NAME, yaml};
+pub use members::{MemberStatus, MemberVolume};
 pub use protection::Protection;
 pub(crate) use rollout::CONSENT;
 pub use rollout::RolloutSpec;

@@ -15,6 +15,14 @@ use serde::{Deserialize, Serialize};
 const NOT_AUTOMATIC: &str = "self.clusterRef.dialect != 'ScyllaDB' || !has(self.recovery) || \
                              self.recovery.mode != 'Automatic'";
 
+/// The CEL rule that keeps the racks while a plan counts on them. For a rollout of ScyllaDB, another
+/// list is another commit, and so begins another run.
+const RACKS_STAY: &str = "self.spec.clusterRef.statefulSets == oldSelf.spec.clusterRef.statefulSets \
+                          || !has(oldSelf.status) || (oldSelf.status.phase != 'Recovering' && \
+                          (self.spec.clusterRef.dialect == 'ScyllaDB' || \
+                          !has(oldSelf.status.preflightPassedAt) || \
+                          has(oldSelf.status.completedAt) || has(oldSelf.status.cancelledAt)))";
+
 /// Moves one cluster from gossip to Raft (group 0), monitors that group, and recovers it. For
 /// ScyllaDB it also rolls out releases and settings. A field applies to both dialects, unless its
 /// description names one.
@@ -32,6 +40,7 @@ const NOT_AUTOMATIC: &str = "self.clusterRef.dialect != 'ScyllaDB' || !has(self.
     category = "all",
     status = "Group0UpgradeStatus",
     derive = "PartialEq",
+    validation = Rule::new(RACKS_STAY).message("spec.clusterRef.statefulSets cannot be changed during a recovery, or during the upgrade of group0-node: let it end, or cancel it"),
     doc = "Moves one cluster from gossip to Raft (group 0), monitors that group, and recovers it. \
            The dialect Group0 moves the schema. The dialect ScyllaDB moves schema and topology, \
            and can roll out releases and settings.",

@@ -23,9 +23,10 @@ pub const OBJECT_NAME: &str = "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$";
 #[serde(rename_all = "camelCase")]
 pub struct ClusterRef {
     /// The StatefulSets that together form the cluster: one, or one for each rack. They must be in
-    /// the namespace of this Group0Upgrade.
+    /// the namespace of this Group0Upgrade. The list may change as long as one name stays, except
+    /// during a recovery, or during the upgrade of the dialect Group0.
     #[schemars(length(min = 1, max = 16), inner(length(min = 1, max = 63)))]
-    #[x_kube(validation = Rule::new("self == oldSelf").message("statefulSets cannot be changed: create another Group0Upgrade for another cluster"))]
+    #[x_kube(validation = Rule::new("self.exists(name, name in oldSelf)").message("statefulSets cannot be changed as a whole: keep one of them, or create another Group0Upgrade for another cluster"))]
     #[x_kube(validation = Rule::new("self.all(a, self.exists_one(b, a == b))").message("a StatefulSet is named twice"))]
     pub stateful_sets: Vec<String>,
     /// The software that the nodes run. Set ScyllaDB for a ScyllaDB cluster: the default, Group0,

@@ -179,7 +179,7 @@ pub struct Group0UpgradeStatus {
     pub history: Vec<Run>,
     /// The conditions. Each is always present, except ActionRequired, Healthy, ReadyForNextRelease,
     /// RecoveryPossible, RestoreNeeded, MetadataKept and FieldsWithoutEffect, which only ScyllaDB
-    /// clusters have.
+    /// clusters have, and RacksUnlisted, which is present only while it is true.
     /// Ready, Reconciling and Stalled follow the conventions of kstatus.
     #[schemars(length(max = 32))]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["type".into()]))]
@@ -205,6 +205,20 @@ pub struct Group0UpgradeStatus {
     #[schemars(length(max = 32))]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub protection: Vec<super::Protection>,
+    /// In Kubernetes: the members of the cluster, each with the pod and the volumes in which it last
+    /// answered.
+    #[schemars(length(max = 200))]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub members: Vec<super::MemberStatus>,
+    /// The hosts that have left the cluster, as long as a claim is bound to one of their volumes.
+    #[schemars(length(max = 200))]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub former_members: Vec<super::MemberStatus>,
+    /// The StatefulSets that run members, and that spec.clusterRef.statefulSets lacks. The webhook
+    /// judges their pods, but no run includes them.
+    #[schemars(length(max = 16), inner(length(max = 253)))]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unlisted_stateful_sets: Vec<String>,
     /// The operator's memory. Do not rely on its fields: they change from release to release.
     #[serde(default)]
     #[schemars(schema_with = "opaque")]

@@ -6,7 +6,7 @@
 //! Exception: condition 1 is enough for a learner that vanished while joining, as it has no data.
 
 use crate::model::{
-    crd::Group0UpgradeSpec,
+    crd::{Dialect, Group0UpgradeSpec},
     journal::{Journal, Loss, LossEvidence, UnresponsiveHost},
     observe::{HostId, KubernetesNode, NodeFacts, Observation, Part, Pod, PodName},
     timing::{fresh, signed},
@@ -79,10 +79,17 @@ fn update_evidence<N>(
     record: &mut UnresponsiveHost,
     now: Timestamp,
 ) {
-    let Some(pod) = record.pod.as_ref().and_then(|name| observed.nodes.get(name)?.pod.known())
-    else {
+    let pod = record.pod.as_ref().and_then(|name| observed.nodes.get(name)?.pod.known());
+
+    // The StatefulSet makes a new claim at once, so no pod shows the loss of the former volume.
+    let places = observed.reach.hosting.places().filter(|places| places.dialect == Dialect::Group0);
+    if places.is_some_and(|places| places.wiped.contains(&host)) && record.since.is_some() {
+        let pod_uid = pod.map_or_else(String::new, |pod| pod.uid.clone());
+        record.evidence.get_or_insert(LossEvidence { loss: Loss::Volume, pod_uid, at: now });
         return;
-    };
+    }
+
+    let Some(pod) = pod else { return };
     let loss = loss_of(journal, host, record.pod.as_ref(), pod);
     let is_same_pod = record.evidence.as_ref().is_none_or(|evidence| evidence.pod_uid == pod.uid);
     record.evidence = match (loss, record.evidence.take()) {

@@ -14,6 +14,7 @@ mod hosts;
 mod job;
 mod maintenance;
 mod marks;
+mod racks;
 mod recovery;
 mod recovery_state;
 mod roll;

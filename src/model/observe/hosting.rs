@@ -1,7 +1,7 @@
 //! The places in which the nodes run, as far as a roll or a recovery needs to know them.
 
 use super::{Inspection, Layout, Layouts, PodName};
-use crate::model::platform_facts::PlatformFacts;
+use crate::model::{members::Places, platform_facts::PlatformFacts};
 use group0_types::HostId;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -56,6 +56,11 @@ impl Hosting {
     /// Returns `None` outside of Kubernetes.
     pub(crate) fn layouts(&self) -> Option<&Layouts> {
         self.workplace.as_ref()?.layouts.as_deref()
+    }
+
+    /// Returns `None` outside of Kubernetes.
+    pub(crate) fn places(&self) -> Option<&Places> {
+        self.workplace.as_ref()?.places.as_deref()
     }
 
     pub(crate) fn layout(&self, pod: &PodName) -> Option<&Layout> {

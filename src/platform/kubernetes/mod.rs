@@ -31,6 +31,7 @@ mod metrics;
 mod namespace;
 pub(crate) mod network;
 pub(crate) mod observed;
+mod places;
 mod platform;
 mod pod;
 mod preconditions;

@@ -150,11 +150,19 @@ impl Reader {
         Cached {
             sets,
             budgets: self.budgets(&pods).map_or_else(Part::Unknown, known),
-            members: pods.iter().map(|name| (name.clone(), self.member(name, spec))).collect(),
+            members: pods
+                .iter()
+                .map(|name| (name.clone(), self.member(name, spec, status)))
+                .collect(),
         }
     }
 
-    fn member(&self, name: &PodName, spec: &Group0UpgradeSpec) -> Member {
+    fn member(
+        &self,
+        name: &PodName,
+        spec: &Group0UpgradeSpec,
+        status: Option<&Group0UpgradeStatus>,
+    ) -> Member {
         let unknown =
             |reason| Member { pod: Part::Unknown(reason), admin: None, is_missing: false };
         let pod = match self.pod(&name.name) {
@@ -172,7 +180,7 @@ impl Reader {
         let context = PodContext {
             template_hash,
             kubernetes_node: self.kubernetes_node_of(&pod),
-            volume_gone: self.has_lost_its_volume(&pod),
+            volume_gone: self.has_lost_its_volume(&pod, status),
             container: container_of(&pod, &spec.cluster_ref),
             now: Timestamp::now(),
         };
@@ -230,18 +238,27 @@ impl Reader {
         volumes.any(|volume| volume::is_out_of_service(&volume, &nodes))
     }
 
-    fn volume_of(&self, claim: &str) -> Option<Arc<PersistentVolume>> {
+    pub(super) fn volume_of(&self, claim: &str) -> Option<Arc<PersistentVolume>> {
         let claim = self.claim(claim).ok()??;
         let name = claim.spec.as_ref()?.volume_name.as_deref()?;
         self.cluster_caches.volumes.get(None, name).ok()?
     }
 
-    fn has_lost_its_volume(&self, pod: &ApiPod) -> bool {
+    fn has_lost_its_volume(&self, pod: &ApiPod, status: Option<&Group0UpgradeStatus>) -> bool {
+        // The volume of a deleted claim can be bound again, as long as it exists.
+        let may_return = |claim: &str| {
+            let volumes =
+                status.iter().flat_map(|status| &status.members).flat_map(|member| &member.volumes);
+            volumes.filter(|volume| volume.claim == claim).any(|volume| {
+                !matches!(self.cluster_caches.volumes.get(None, &volume.name), Ok(None))
+            })
+        };
+
         pod::own_claims(pod).any(|name| match self.claim(name) {
             Ok(Some(claim)) => {
                 claim.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Lost")
             }
-            Ok(None) => true,
+            Ok(None) => !may_return(name),
             // A PVC that cannot be read proves no loss.
             Err(_) => false,
         })

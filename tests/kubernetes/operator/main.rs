@@ -15,6 +15,7 @@ mod idle;
 mod killed;
 mod kubelet;
 mod leaders;
+mod members;
 mod operator;
 mod people;
 mod plugin;

@@ -38,6 +38,11 @@ pub struct Operator {
 
 impl Operator {
     pub fn start(start: &Start) -> Self {
+        Self::start_with(start, &[])
+    }
+
+    /// The same, with further options of `run`.
+    pub fn start_with(start: &Start, options: &[&str]) -> Self {
         let log = File::options().create(true).append(true).open(&start.log).unwrap();
         let mut command = Command::new(env!("CARGO_BIN_EXE_group0-operator"));
         command.arg("run").args([
@@ -47,6 +52,7 @@ impl Operator {
             &start.namespace,
         ]);
         command.args(["--identity", &start.identity, "--http-address", &start.http.to_string()]);
+        command.args(options);
         command.env("KUBECONFIG", &start.kubeconfig).env("RUST_LOG", "info,kube_client=error");
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).kill_on_drop(true);
         Self { process: command.spawn().unwrap(), http: start.http, log: start.log.clone() }

@@ -19,7 +19,7 @@ pub fn unattended() -> Value {
     json!({"recovery": {"mode": "Automatic", "deadAfter": "1s", "replaceLostNodes": true}})
 }
 
-fn hosts(status: &Group0UpgradeStatus) -> BTreeSet<String> {
+pub fn hosts(status: &Group0UpgradeStatus) -> BTreeSet<String> {
     status.nodes.iter().filter_map(|node| node.host_id.clone()).collect()
 }
 
@@ -28,7 +28,7 @@ fn groups(status: &Group0UpgradeStatus) -> BTreeSet<String> {
 }
 
 /// Whether the cluster has one group with three voters, and nothing is left to do.
-fn is_whole(status: &Group0UpgradeStatus) -> bool {
+pub fn is_whole(status: &Group0UpgradeStatus) -> bool {
     let votes = |node: &&NodeStatus| node.raft.as_ref().is_some_and(|raft| raft.voter);
     let are_one = status.nodes.iter().filter(votes).count() == 3 && groups(status).len() == 1;
     status.phase == Phase::Complete && status.blocked_by.is_empty() && are_one

@@ -299,6 +299,11 @@ impl Scene {
         }
     }
 
+    /// Returns the address of the pod with this ordinal.
+    pub fn address(&self, ordinal: usize) -> Ipv4Addr {
+        self.pods_at[ordinal]
+    }
+
     /// Returns an address at which a test may listen.
     pub fn host(&self) -> Ipv4Addr {
         self.host

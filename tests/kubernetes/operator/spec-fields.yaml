@@ -25,7 +25,7 @@ window.timeZone: {needs: [], to: Europe/Berlin, from: *window}
 
 # These choose a Secret or a ConfigMap, or its receiver.
 clusterRef.dialect: {needs: [immutable], to: ScyllaDB}
-clusterRef.statefulSets: {needs: [immutable], to: [other]}
+clusterRef.statefulSets: {needs: [], to: [db, other]}
 clusterRef.tlsSecretRef: {needs: [get-secrets], to: tls}
 clusterRef.adminPort: {needs: [get-secrets], to: 80, from: &tls {clusterRef: {dialect: ScyllaDB, tlsSecretRef: tls}}}
 clusterRef.container: {needs: [get-secrets], to: other, from: *tls}

@@ -14,7 +14,7 @@ use crate::{
         homes::{self, Surroundings},
         network::Network,
         observed::Cached,
-        pod,
+        places, pod,
         replacement::{Replacement, announce},
         requests::{self, PodStop},
         scylla::lacks_a_member,
@@ -69,6 +69,8 @@ impl KubernetesPlatform {
             preconditions.refused_write(client, reader, upgrade, lacks_member).await;
         hosting.copied = scylla.copied(cached, upgrade).await;
         hosting.lease = Some(lease.clone());
+        let places = places::read(reader, cached, upgrade, preconditions.services());
+        hosting.workplace.get_or_insert_default().places = Some(places.into());
 
         scylla.measurements.hand_over(&mut hosting);
         crashes::add(client, reader, &upgrade.spec.cluster_ref, &nodes, &mut hosting).await;

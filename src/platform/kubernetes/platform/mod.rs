@@ -7,8 +7,9 @@ use super::{
     backup,
     caches::{Caches, ClusterCaches},
     event, group0,
+    network::Network,
     observed::{Cached, Reader},
-    pod,
+    places, pod,
     preconditions::Preconditions,
     requests, scylla, set,
     webhook::Proof,
@@ -328,6 +329,8 @@ impl Platform for KubernetesPlatform {
                 let nodes = self.group0.observe(&cached, spec, &secrets, &self.nodes_changed).await;
                 let mut hosting = group0::hosting(&self.reader, &spec.cluster_ref);
                 hosting.lease = Some(self.lease.clone());
+                let places = places::read(&self.reader, &cached, &upgrade, &Network::default());
+                hosting.workplace.get_or_insert_default().places = Some(places.into());
 
                 Observed::Group0(Observation {
                     object,

@@ -123,8 +123,12 @@ pub(super) async fn publish(
         return Ok(Publication::NoConfiguration);
     };
 
-    let webhook = stored.webhooks.iter_mut().flatten().next().ok_or("it has no webhook")?;
-    if !update(certificate, &mut webhook.client_config, Timestamp::now())? {
+    let webhooks = stored.webhooks.as_mut().ok_or("it has no webhook")?;
+    let mut has_changed = false;
+    for webhook in webhooks {
+        has_changed |= update(certificate, &mut webhook.client_config, Timestamp::now())?;
+    }
+    if !has_changed {
         return Ok(Publication::Trusted);
     }
 

@@ -1,16 +1,19 @@
-//! The admission webhook by which a drain asks whether a ScyllaDB pod may stop.
+//! The admission webhook by which a drain asks whether the pod of a node may stop.
 //!
 //! Every replica answers, whether it leads or not. It takes a new [`reading`] for each question,
 //! and stores each yes in the [`ledger`] that all replicas share. [`server`] speaks to the API
 //! server, with a [`certificate`] of its own. [`watchers`] knows which pods concern us, and
 //! [`refusals`] reports a drain that waits for long. [`presence`] proves that the API server gets through.
+//! [`removals`] keeps the pods and claims of members from a scale-down and from deletion.
 
 mod certificate;
+mod group0;
 mod ledger;
 mod objects;
 mod presence;
 mod reading;
 mod refusals;
+mod removals;
 mod server;
 mod watchers;
 
@@ -20,8 +23,14 @@ pub(super) use server::serve;
 
 use super::{metrics::Metrics, observed::container_of, pod, requests::find};
 use crate::{
-    dialect::scylla::eviction::{Eviction, Stops},
-    model::text::{printable, shortened},
+    dialect::{
+        group0::eviction::Eviction as NodeEviction,
+        scylla::eviction::{Eviction, Stops},
+    },
+    model::{
+        crd::Dialect,
+        text::{printable, shortened},
+    },
 };
 use k8s_openapi::{api::core::v1::Pod, jiff::Timestamp};
 use kube::{Api, Client, ResourceExt as _, runtime::events::Recorder};
@@ -100,11 +109,19 @@ impl Webhook {
         };
 
         // A person can overrule a failed list, too.
-        let eviction = Eviction { object: &object, pod };
         let judgement = async {
-            let Some(pod) = self.guarded_pod(namespace, pod).await? else { return Ok(()) };
+            let Some(guarded) = self.guarded_pod(namespace, pod).await? else { return Ok(()) };
             listing?;
-            self.judge(&eviction, &pod, asked_at, is_dry_run).await
+
+            let object = &object;
+            match object.spec.cluster_ref.dialect {
+                Dialect::Group0 => {
+                    self.judge_node(&NodeEviction { object, pod }, &guarded, is_dry_run).await
+                }
+                Dialect::ScyllaDb => {
+                    self.judge(&Eviction { object, pod }, &guarded, asked_at, is_dry_run).await
+                }
+            }
         };
         let reason = match timeout_at(asked_at + ANSWER_MAX, judgement).await {
             Ok(verdict) => verdict.err(),

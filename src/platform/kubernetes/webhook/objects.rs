@@ -1,6 +1,9 @@
 //! Refuses an eviction by the objects around its pod: the template and the disruption budget.
 
-use super::reading::{rack, read_rack};
+use super::{
+    reading::{rack, read_rack},
+    watchers::is_unlisted,
+};
 use crate::{
     dialect::scylla::eviction::{Eviction, Successor},
     model::error::api_error_text,
@@ -18,7 +21,7 @@ pub(super) async fn check_rollout(
     eviction: &Eviction<'_>,
     pod: &Pod,
 ) -> Result<(), String> {
-    if !eviction.guards_changes() {
+    if !eviction.guards_changes() || is_unlisted(eviction.object, eviction.pod) {
         return Ok(());
     }
 

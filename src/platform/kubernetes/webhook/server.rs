@@ -46,7 +46,10 @@ pub(in crate::platform::kubernetes) async fn serve(
 ) {
     let webhook = Arc::new(webhook);
     let tls = watch::Sender::new(None);
-    let routes = Router::new().route("/evictions", post(review)).with_state(webhook.clone());
+    let routes = Router::new()
+        .route("/evictions", post(eviction))
+        .route("/removals", post(removal))
+        .with_state(webhook.clone());
 
     let mut connections = JoinSet::new();
     let accept = async {
@@ -145,7 +148,7 @@ async fn serve_connection(
         .ok()
 }
 
-async fn review(
+async fn eviction(
     State(webhook): State<Arc<Webhook>>,
     Json(review): Json<Value>,
 ) -> Result<Json<Value>, (StatusCode, String)> {
@@ -157,12 +160,32 @@ async fn review(
     let is_dry_run =
         request["dryRun"] == true || request["object"]["deleteOptions"]["dryRun"][0].is_string();
 
-    let mut response = match webhook.answer(namespace, pod, is_dry_run).await {
+    // Drains repeat an eviction only after this code.
+    let refusal = (StatusCode::TOO_MANY_REQUESTS, "TooManyRequests");
+    respond(request, webhook.answer(namespace, pod, is_dry_run).await, refusal)
+}
+
+async fn removal(
+    State(webhook): State<Arc<Webhook>>,
+    Json(review): Json<Value>,
+) -> Result<Json<Value>, (StatusCode, String)> {
+    let request = &review["request"];
+    let answer = webhook.answer_removal(name_in(request, "namespace")?, request).await;
+
+    respond(request, answer, (StatusCode::FORBIDDEN, "Forbidden"))
+}
+
+/// A refusal gets this code and this reason.
+fn respond(
+    request: &Value,
+    answer: Answer,
+    (code, reason): (StatusCode, &str),
+) -> Result<Json<Value>, (StatusCode, String)> {
+    let mut response = match answer {
         Answer::Yes => json!({"allowed": true}),
-        // Drains repeat an eviction only after this code.
-        Answer::No(reason) => json!({
+        Answer::No(message) => json!({
             "allowed": false,
-            "status": {"code": 429, "reason": "TooManyRequests", "message": reason},
+            "status": {"code": code.as_u16(), "reason": reason, "message": message},
         }),
         Answer::Failed(reason) => return Err((StatusCode::SERVICE_UNAVAILABLE, reason)),
     };

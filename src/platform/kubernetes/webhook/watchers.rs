@@ -1,10 +1,9 @@
-//! Remembers the `Group0Upgrade`s of ScyllaDB clusters, so that their pods stay guarded while the
-//! API server is slow.
+//! Remembers the `Group0Upgrade`s, so that their pods stay guarded while the API server is slow.
 
 use super::{ANSWER_MAX, reading};
 use crate::{
     model::{
-        crd::{Dialect, Group0Upgrade, Phase},
+        crd::{Group0Upgrade, Phase},
         error::api_error_text,
     },
     platform::kubernetes::namespace::namespace_of,
@@ -49,10 +48,8 @@ impl Watchers {
             Ok(Err(error)) => return Err(failure(&api_error_text(&error))),
             Err(_) => return Err(failure("no answer")),
         };
-        objects.retain(|object| {
-            object.spec.cluster_ref.dialect == Dialect::ScyllaDb
-                && object.metadata.deletion_timestamp.is_none()
-        });
+        objects.retain(|object| object.metadata.deletion_timestamp.is_none());
+        objects.iter_mut().for_each(add_unlisted);
 
         let mut known = self.known.lock().await;
         match namespace {
@@ -61,6 +58,11 @@ impl Watchers {
         }
         known.extend(objects);
         Ok(())
+    }
+
+    pub async fn all(&self, namespace: &str) -> Vec<Group0Upgrade> {
+        let known = self.known.lock().await;
+        known.iter().filter(|object| namespace_of(*object) == namespace).cloned().collect()
     }
 
     /// Returns the object that watches this pod. Of several for one StatefulSet, all but its owner
@@ -76,8 +78,27 @@ impl Watchers {
         let owner = candidates.min_by_key(|object| {
             let has_failed =
                 object.status.as_ref().is_none_or(|status| status.phase == Phase::Failed);
-            (has_failed, object.creation_timestamp())
+            (is_unlisted(object, pod), has_failed, object.creation_timestamp())
         });
         owner.cloned()
     }
+}
+
+/// The members decide which pods are judged, so the object gets the StatefulSets that it lacks.
+fn add_unlisted(object: &mut Group0Upgrade) {
+    let sets = &mut object.spec.cluster_ref.stateful_sets;
+
+    for set in object.status.iter().flat_map(|status| &status.unlisted_stateful_sets) {
+        if !sets.contains(set) {
+            sets.push(set.clone());
+        }
+    }
+}
+
+/// Whether this pod is judged only because it may run a member.
+pub(super) fn is_unlisted(object: &Group0Upgrade, pod: &str) -> bool {
+    let set = reading::rack(&object.spec.cluster_ref, pod);
+    let mut unlisted = object.status.iter().flat_map(|status| &status.unlisted_stateful_sets);
+
+    unlisted.any(|name| Some(name) == set)
 }

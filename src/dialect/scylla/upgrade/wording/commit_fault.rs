@@ -49,8 +49,8 @@ pub(crate) fn text(fault: &CommitFault, audience: Audience<'_>) -> String {
         }
         CommitFault::MemberWithoutPod(node) => format!(
             "the member {node} runs in none of the pods. If you have lowered replicas, raise it \
-             again, and decommission that node first. Otherwise, a rollout needs all data centres \
-             in the StatefulSets of one Group0Upgrade"
+             again, and decommission that node first. If it belongs to a new rack, add that to \
+             spec.clusterRef.statefulSets. A rollout needs all data centres in one Group0Upgrade"
         ),
         CommitFault::NeedsMoveFirst => format!(
             "{MOVE_FIRST} Revert the image, approve the move, and then commit the image again"

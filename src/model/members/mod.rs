@@ -1,0 +1,163 @@
+//! Compares the members of a cluster with its pods and volumes. Members come and go, so the nodes
+//! say who belongs to the cluster, and the StatefulSets do not.
+//!
+//! `status.members` remembers where each member last answered. [`faults`] names the members that
+//! have lost that place, and [`removal`] refuses the requests that would take it.
+
+pub(crate) mod faults;
+pub(crate) mod removal;
+
+use super::{
+    crd::{Dialect, MAX_NODES, MemberStatus, MemberVolume},
+    observe::{HostId, NodeFacts, Observation, PodName},
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::IpAddr,
+};
+use uuid::Uuid;
+
+/// The limit of `status.members`.
+const MEMBERS_MAX: usize = 2 * MAX_NODES;
+/// The limit of a member's volumes in that list.
+pub(crate) const VOLUMES_MAX: usize = 4;
+
+/// All that Kubernetes shows about the places of the members.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Places {
+    pub dialect: Dialect,
+    /// The name of the `Group0Upgrade`.
+    pub object: String,
+    /// The hosts of `status.members`.
+    pub last_members: BTreeSet<HostId>,
+    /// These and the former members, with the present reclaim policy of each volume that exists.
+    pub remembered: BTreeMap<HostId, MemberStatus>,
+    /// Those of them whose claim may still be bound to their volume.
+    pub claimed: BTreeSet<HostId>,
+    /// The volumes to which the claims of each pod are bound, as far as they can be read.
+    pub volumes: BTreeMap<PodName, Vec<MemberVolume>>,
+    /// The members of which a volume was deleted together with its data.
+    pub wiped: BTreeSet<HostId>,
+    /// The pods that may run a node, in StatefulSets that no `Group0Upgrade` has.
+    pub neighbours: BTreeMap<String, Neighbour>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Neighbour {
+    pub set: String,
+    /// Those of the pod, and of the Service of its name.
+    pub addresses: Vec<IpAddr>,
+    /// Whether its StatefulSet has the governing Service of a listed one.
+    pub shares_service: bool,
+}
+
+/// The members at one moment.
+pub(crate) struct Census<'a, N> {
+    observed: &'a Observation<N>,
+    places: &'a Places,
+    /// The members that some node sees up.
+    seen_up: BTreeSet<HostId>,
+    pub members: BTreeMap<HostId, MemberStatus>,
+}
+
+impl<'a, N: NodeFacts> Census<'a, N> {
+    /// Returns `None` outside of Kubernetes. Unless `own_hosts` is empty, a node that it lacks has
+    /// founded another cluster.
+    pub fn of(
+        observed: &'a Observation<N>,
+        removed: &BTreeSet<HostId>,
+        own_hosts: &BTreeSet<Uuid>,
+    ) -> Option<Self> {
+        let places = observed.reach.hosting.places()?;
+        let is_witness = |node: &&N| {
+            let is_own = own_hosts.is_empty() || own_hosts.contains(&node.host().0);
+            is_own && node.has_joined() && !removed.contains(&node.host())
+        };
+
+        let mut hosts = BTreeSet::new();
+        let mut seen_up = BTreeSet::new();
+        for node in observed.answers().filter(is_witness) {
+            hosts.extend(node.peers().map(|(host, _)| host).chain(node.voters()));
+            hosts.insert(node.host());
+            seen_up.extend(node.peers().filter(|(_, is_up)| *is_up).map(|(host, _)| host));
+        }
+
+        // Without a witness, nobody is known to have left.
+        if hosts.is_empty() {
+            hosts.clone_from(&places.last_members);
+        }
+
+        let hosts = hosts.difference(removed).take(MEMBERS_MAX);
+        let mut members: BTreeMap<_, _> = hosts.map(|host| (*host, places.silent(*host))).collect();
+        for (pod, view) in &observed.nodes {
+            if let Some(member) = view.node.known().and_then(|node| members.get_mut(&node.host())) {
+                member.pod_name = Some(pod.name.clone());
+                member.answers = true;
+                if let Some(volumes) = places.volumes.get(pod) {
+                    member.volumes.clone_from(volumes);
+                }
+            }
+        }
+
+        Some(Self { observed, places, seen_up, members })
+    }
+
+    /// Returns the hosts that have left, and whose data a new pod would find.
+    pub fn former_members(&self) -> impl Iterator<Item = MemberStatus> {
+        let volumes = self.members.values().flat_map(|member| &member.volumes);
+        let used: BTreeSet<_> = volumes.map(|volume| &volume.uid).collect();
+
+        let gone = self.places.claimed.iter().filter(|host| !self.members.contains_key(host));
+        gone.map(|host| self.places.silent(*host))
+            .filter(move |former| former.volumes.iter().all(|volume| !used.contains(&volume.uid)))
+            .take(MEMBERS_MAX)
+    }
+
+    /// Returns the StatefulSets that run members, although the object does not list them.
+    pub fn unlisted_sets(&self) -> BTreeSet<&'a str> {
+        self.members.iter().flat_map(|(host, member)| self.sets_of(*host, member)).collect()
+    }
+
+    /// Returns the unlisted StatefulSets in which this member may run.
+    fn sets_of(&self, host: HostId, member: &MemberStatus) -> Vec<&'a str> {
+        let neighbours = &self.places.neighbours;
+        if member.answers {
+            return Vec::new();
+        }
+        if let Some(pod) = &member.pod_name {
+            return Vec::from_iter(neighbours.get(pod).map(|neighbour| neighbour.set.as_str()));
+        }
+
+        let address = self.observed.reach.remote.get(&host).map(|node| node.address.parse());
+        let is_elsewhere = self.seen_up.contains(&host) && self.all_pods_answer();
+        let may_have_it = |neighbour: &&Neighbour| match &address {
+            Some(Ok(address)) => neighbour.addresses.contains(address),
+            // A `group0-node` does not report the addresses of its peers.
+            _ => is_elsewhere && neighbour.shares_service,
+        };
+
+        neighbours.values().filter(may_have_it).map(|neighbour| neighbour.set.as_str()).collect()
+    }
+
+    fn all_pods_answer(&self) -> bool {
+        self.observed.nodes.values().all(|view| view.node.known().is_some())
+    }
+}
+
+impl Places {
+    /// Returns the record of a member that does not answer.
+    fn silent(&self, host: HostId) -> MemberStatus {
+        match self.remembered.get(&host) {
+            Some(member) => MemberStatus { answers: false, ..member.clone() },
+            None => MemberStatus { host_id: host.to_string(), ..MemberStatus::default() },
+        }
+    }
+}
+
+/// Returns the page that says how to add, remove and replace a node.
+const fn runbook(dialect: Dialect) -> &'static str {
+    match dialect {
+        Dialect::Group0 => "node/members",
+        Dialect::ScyllaDb => "scylladb/members",
+    }
+}
