@@ -186,7 +186,8 @@ spec:
                   statefulSets:
                     description: |-
                       The StatefulSets that together form the cluster: one, or one for each rack. They must be in
-                      the namespace of this Group0Upgrade.
+                      the namespace of this Group0Upgrade. The list may change as long as one name stays, except
+                      during a recovery, or during the upgrade of the dialect Group0.
                     items:
                       maxLength: 63
                       minLength: 1
@@ -195,8 +196,8 @@ spec:
                     minItems: 1
                     type: array
                     x-kubernetes-validations:
-                    - message: "statefulSets cannot be changed: create another Group0Upgrade for another cluster"
-                      rule: self == oldSelf
+                    - message: "statefulSets cannot be changed as a whole: keep one of them, or create another Group0Upgrade for another cluster"
+                      rule: self.exists(name, name in oldSelf)
                     - message: a StatefulSet is named twice
                       rule: self.all(a, self.exists_one(b, a == b))
                   tlsSecretRef:
@@ -660,7 +661,7 @@ spec:
                 description: |-
                   The conditions. Each is always present, except ActionRequired, Healthy, ReadyForNextRelease,
                   RecoveryPossible, RestoreNeeded, MetadataKept and FieldsWithoutEffect, which only ScyllaDB
-                  clusters have.
+                  clusters have, and RacksUnlisted, which is present only while it is true.
                   Ready, Reconciling and Stalled follow the conventions of kstatus.
                 items:
                   description: >-
@@ -756,6 +757,63 @@ spec:
                   - message
                   type: object
                 maxItems: 16
+                type: array
+              formerMembers:
+                description: >-
+                  The hosts that have left the cluster, as long as a claim is bound to one of
+                  their volumes.
+                items:
+                  description: A member of the cluster, and the place in which it last answered.
+                  properties:
+                    answers:
+                      description: Whether it answers in that pod now.
+                      type: boolean
+                    hostID:
+                      description: Its host id.
+                      maxLength: 36
+                      type: string
+                    podName:
+                      description: >-
+                        Its pod, which may be gone. Absent if it has never answered in a pod of the
+                        StatefulSets.
+                      maxLength: 253
+                      nullable: true
+                      type: string
+                    volumes:
+                      description: The PersistentVolumes that the pod had then.
+                      items:
+                        description: A PersistentVolume of one member.
+                        properties:
+                          claim:
+                            description: The name of its PersistentVolumeClaim.
+                            maxLength: 253
+                            type: string
+                          name:
+                            description: Its name.
+                            maxLength: 253
+                            type: string
+                          retained:
+                            description: >-
+                              Whether its reclaim policy keeps the data. The deletion of such a volume proves
+                              no loss.
+                            type: boolean
+                          uid:
+                            description: Its UID.
+                            maxLength: 64
+                            type: string
+                        required:
+                        - claim
+                        - name
+                        - retained
+                        - uid
+                        type: object
+                      maxItems: 4
+                      type: array
+                  required:
+                  - answers
+                  - hostID
+                  type: object
+                maxItems: 200
                 type: array
               gateHeldSince:
                 description: |-
@@ -1004,6 +1062,63 @@ spec:
                 maxLength: 253
                 nullable: true
                 type: string
+              members:
+                description: |-
+                  In Kubernetes: the members of the cluster, each with the pod and the volumes in which it last
+                  answered.
+                items:
+                  description: A member of the cluster, and the place in which it last answered.
+                  properties:
+                    answers:
+                      description: Whether it answers in that pod now.
+                      type: boolean
+                    hostID:
+                      description: Its host id.
+                      maxLength: 36
+                      type: string
+                    podName:
+                      description: >-
+                        Its pod, which may be gone. Absent if it has never answered in a pod of the
+                        StatefulSets.
+                      maxLength: 253
+                      nullable: true
+                      type: string
+                    volumes:
+                      description: The PersistentVolumes that the pod had then.
+                      items:
+                        description: A PersistentVolume of one member.
+                        properties:
+                          claim:
+                            description: The name of its PersistentVolumeClaim.
+                            maxLength: 253
+                            type: string
+                          name:
+                            description: Its name.
+                            maxLength: 253
+                            type: string
+                          retained:
+                            description: >-
+                              Whether its reclaim policy keeps the data. The deletion of such a volume proves
+                              no loss.
+                            type: boolean
+                          uid:
+                            description: Its UID.
+                            maxLength: 64
+                            type: string
+                        required:
+                        - claim
+                        - name
+                        - retained
+                        - uid
+                        type: object
+                      maxItems: 4
+                      type: array
+                  required:
+                  - answers
+                  - hostID
+                  type: object
+                maxItems: 200
+                type: array
               message:
                 default: ""
                 description: |-
@@ -1713,6 +1828,15 @@ spec:
                 - action
                 - why
                 type: object
+              unlistedStatefulSets:
+                description: |-
+                  The StatefulSets that run members, and that spec.clusterRef.statefulSets lacks. The webhook
+                  judges their pods, but no run includes them.
+                items:
+                  maxLength: 253
+                  type: string
+                maxItems: 16
+                type: array
               unwatched:
                 description: "With spec.rollout: why no client tests the present change, once a pod has passed with it."
                 maxLength: 1024
@@ -1723,6 +1847,13 @@ spec:
         - spec
         title: Group0Upgrade
         type: object
+        x-kubernetes-validations:
+        - message: "spec.clusterRef.statefulSets cannot be changed during a recovery, or during the upgrade of group0-node: let it end, or cancel it"
+          rule: >-
+            self.spec.clusterRef.statefulSets == oldSelf.spec.clusterRef.statefulSets ||
+            !has(oldSelf.status) || (oldSelf.status.phase != 'Recovering' &&
+            (self.spec.clusterRef.dialect == 'ScyllaDB' || !has(oldSelf.status.preflightPassedAt) ||
+            has(oldSelf.status.completedAt) || has(oldSelf.status.cancelledAt)))
     served: true
     storage: true
     subresources:
