@@ -456,6 +456,11 @@ spec:
                       then starts a new member in place of that host. In mode Automatic, this also applies to a
                       lost host that was removed without a recovery.
                     type: boolean
+                  replaceMinority:
+                    description: |-
+                      For ScyllaDB clusters only: if group 0 has its majority, make a plan that replaces or removes the
+                      hosts of confirmDead. That plan restarts no other node, and needs an approval like any other.
+                    type: boolean
                   skipRepair:
                     description: "For ScyllaDB clusters only: leave the final repair to another tool, such as ScyllaDB Manager."
                     type: boolean
@@ -1601,6 +1606,11 @@ spec:
                     - text
                     - trigger
                     type: object
+                  keepsGroup:
+                    description: |-
+                      For ScyllaDB clusters only: whether the plan keeps group 0, and only replaces or removes a lost
+                      minority.
+                    type: boolean
                   plan:
                     default: []
                     description: |-

@@ -8,3 +8,5 @@ scylla:
 evictionWebhook:
   # A drain then evicts a pod only if its node may stop.
   enabled: true
+  # A scale-down then removes a pod only after its node has left.
+  guardMembers: true

@@ -82,7 +82,7 @@ pub enum Command {
     OkToRemove(RemoveArguments),
     /// Say whether nodes may be stopped now. Changes nothing.
     OkToStop(StopArguments),
-    /// Recover a ScyllaDB cluster on machines that has permanently lost the majority of its voters.
+    /// Recover a ScyllaDB cluster on machines that has permanently lost a node, or its majority.
     Recover(RecoverArguments),
     /// Print the commands of a recovery by hand, for a cluster that `recover` cannot reach. Changes nothing.
     RecoveryPlan(RecoveryPlanArguments),

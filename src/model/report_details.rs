@@ -38,6 +38,8 @@ pub(crate) struct ForStatus {
     /// The lines of `status.protection`.
     pub protection: Vec<Protection>,
     pub pods: BTreeMap<PodName, RolloutPod>,
+    /// The value of `status.recovery.keepsGroup`.
+    pub keeps_group: bool,
 }
 
 /// One pod on the screen of a rollout.

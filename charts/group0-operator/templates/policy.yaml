@@ -90,7 +90,7 @@ spec:
         variables.spec.?recovery.?mode.orValue('') == 'Automatic' &&
         duration(variables.spec.recovery.deadAfter) < duration(variables.old.?recovery.?deadAfter.orValue('0s'))
         ? 'recovery.deadAfter' : '',
-        {{- range $field := list "carryOut" "deleteLostClaims" "addNodes" "skipRepair" "skipSnapshot" "allowNewerRelease" "despiteDryRun" }}
+        {{- range $field := list "carryOut" "deleteLostClaims" "addNodes" "skipRepair" "skipSnapshot" "replaceMinority" "allowNewerRelease" "despiteDryRun" }}
         variables.spec.?recovery.?{{ $field }}.orValue(false) && !variables.old.?recovery.?{{ $field }}.orValue(false)
         ? 'recovery.{{ $field }}' : '',
         {{- end }}

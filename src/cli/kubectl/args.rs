@@ -5,7 +5,7 @@ use crate::{
     cli::{
         health::args::{GATE_EXIT_CODES, HEALTH_EXIT_CODES, HealthOptions, Remove, Stop, formats},
         help,
-        recover::args::{LITTLE_SPACE, NEWER_RELEASE, NO_SNAPSHOT, UNDOCUMENTED},
+        recover::args::{LITTLE_SPACE, LIVING_MAJORITY, NEWER_RELEASE, NO_SNAPSHOT, UNDOCUMENTED},
         terminal::{Output, WIDTH},
     },
     model::{crd::Dialect, request},
@@ -77,7 +77,7 @@ pub enum PluginCommand {
     Cancel(ChangeArguments),
     /// Begin again after a run was cancelled, or after its first restarted pod has failed.
     Retry(ChangeArguments),
-    /// Recover a ScyllaDB cluster that has permanently lost its majority.
+    /// Recover a ScyllaDB cluster that has permanently lost a node, or its majority.
     Recover(RecoverArguments),
     /// Declare that a host is permanently lost. It can then never return.
     ConfirmDead(ConfirmDeadArguments),
@@ -156,7 +156,7 @@ pub struct RecoverArguments {
     /// The Group0Upgrade. If there is none: the ScyllaCluster or the StatefulSet. It may be left out
     /// if the namespace has only one.
     pub(super) name: Option<String>,
-    /// The lost pods, or their host ids. The default is all that the survivors see down.
+    /// The lost pods, or their host ids. Without a majority, the default is all that the survivors see down.
     #[arg(long, value_name = "POD", value_delimiter = ',')]
     pub(super) lost: Vec<String>,
     /// Approve without a question.
@@ -169,7 +169,7 @@ pub struct RecoverArguments {
     #[arg(long)]
     pub(super) dry_run: bool,
     /// Go on in spite of a risk that a refusal has named.
-    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [LITTLE_SPACE, NEWER_RELEASE, NO_SNAPSHOT, UNDOCUMENTED])]
+    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [LITTLE_SPACE, LIVING_MAJORITY, NEWER_RELEASE, NO_SNAPSHOT, UNDOCUMENTED])]
     pub(super) accept: Vec<String>,
     /// Let the survivors rejoin with this release, whose image you have committed. ScyllaDB does not
     /// document this way, so it needs --accept undocumented.

@@ -9,10 +9,14 @@ use crate::{
     platform::machines::host::hooks::Hooks,
 };
 use clap::Args;
-use std::path::PathBuf;
+use std::{
+    io::{self, IsTerminal as _},
+    path::PathBuf,
+};
 use uuid::Uuid;
 
 pub(in crate::cli) const LITTLE_SPACE: &str = "little-space";
+pub(in crate::cli) const LIVING_MAJORITY: &str = "living-majority";
 pub(in crate::cli) const NEWER_RELEASE: &str = "newer-release";
 pub(in crate::cli) const NO_SNAPSHOT: &str = "no-snapshot";
 pub(in crate::cli) const UNDOCUMENTED: &str = "undocumented";
@@ -61,7 +65,7 @@ pub struct RecoverArguments {
     #[arg(long, value_name = "NUMBER", overrides_with = "retry")]
     pub(super) retry: Option<u32>,
     /// Go on in spite of a risk that a refusal has named.
-    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [LITTLE_SPACE, NEWER_RELEASE, NO_SNAPSHOT, UNDOCUMENTED])]
+    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [LITTLE_SPACE, LIVING_MAJORITY, NEWER_RELEASE, NO_SNAPSHOT, UNDOCUMENTED])]
     pub(super) accept: Vec<String>,
     /// Let the survivors rejoin with this release, such as 2026.1. That recovers 2025.1 with tablets.
     /// ScyllaDB does not document this way, so it needs --accept undocumented.
@@ -98,4 +102,14 @@ impl RecoverArguments {
     pub(super) fn accepts(&self, risk: &str) -> bool {
         self.accept.iter().any(|accepted| accepted == risk)
     }
+
+    pub(super) fn replaces_minority(&self) -> bool {
+        replaces_minority(&self.accept, !self.yes && !self.dry_run)
+    }
+}
+
+/// Whether lost nodes get a plan beside a living majority. Scripts rely on `recover` to change
+/// nothing then, so that needs its consent, or a person who answers the question.
+pub(in crate::cli) fn replaces_minority(accepted: &[String], asks: bool) -> bool {
+    accepted.iter().any(|risk| risk == LIVING_MAJORITY) || (asks && io::stdin().is_terminal())
 }

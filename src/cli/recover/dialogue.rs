@@ -58,12 +58,13 @@ pub(in crate::cli) struct Conclusion {
 /// `health` is the command that shows the cluster.
 pub(in crate::cli) fn conclude(
     outcome: RecoveryOutcome,
+    keeps_group: bool,
     mut ending: Vec<Section>,
     health: &str,
 ) -> Conclusion {
     let result = match outcome {
         RecoveryOutcome::Complete => "The recovery is complete.",
-        RecoveryOutcome::Incomplete => text::INCOMPLETE,
+        RecoveryOutcome::Incomplete => text::incomplete(keeps_group),
     };
 
     // The status has no headline, so its ending says the same.

@@ -57,6 +57,7 @@ pub(in crate::cli) fn declared(
     spec.carry_out = true;
     spec.skip_repair = arguments.skip_repair;
     spec.skip_snapshot = arguments.accepts(NO_SNAPSHOT);
+    spec.replace_minority = arguments.replaces_minority();
     spec.add_nodes = arguments.add_nodes;
     spec.allow_newer_release |= arguments.accepts(NEWER_RELEASE) || arguments.allow_newer_release;
     if let Some(target) = arguments.to {

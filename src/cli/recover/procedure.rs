@@ -55,8 +55,10 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
         let sections = &plan.report.guidance.terminal.recovery;
 
         let state = plan.journal.recovery_state();
-        if let Some(outcome) = state.as_ref().and_then(RecoveryState::outcome) {
-            return Ok(Some(conclude(events, outcome, sections)));
+        if let Some(ended) = &state
+            && let Some(outcome) = ended.outcome()
+        {
+            return Ok(Some(conclude(events, outcome, ended.keeps_group(), sections)));
         }
 
         if let Some(begun) = &state {
@@ -171,9 +173,14 @@ impl Dialogue for Terminal<'_> {
     }
 }
 
-fn conclude(events: &Events, outcome: RecoveryOutcome, ending: &[Section]) -> End {
+fn conclude(
+    events: &Events,
+    outcome: RecoveryOutcome,
+    keeps_group: bool,
+    ending: &[Section],
+) -> End {
     let Conclusion { headline, left } =
-        dialogue::conclude(outcome, ending.to_vec(), "group0-operator health");
+        dialogue::conclude(outcome, keeps_group, ending.to_vec(), "group0-operator health");
     events.say(headline);
     events.show(left);
 

@@ -132,6 +132,7 @@ impl Review<'_> {
         situation.wishes.release = arguments.to.or(approved_release);
         situation.wishes.skips_repair = arguments.skip_repair;
         situation.wishes.skips_snapshots = arguments.accepts(NO_SNAPSHOT);
+        situation.wishes.replaces_minority = arguments.replaces_minority();
         situation.wishes.to_replace = self.to_replace(&situation)?;
 
         Ok(situation)

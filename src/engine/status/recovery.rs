@@ -39,6 +39,7 @@ pub(super) fn shown(plan: &Plan, cluster: &ClusterReport) -> Option<RecoveryStat
     };
     Some(RecoveryStatus {
         running,
+        keeps_group: plan.report.guidance.status.keeps_group,
         step: recovery.step.clone(),
         plan: lines,
         plan_hash: recovery.hash.clone(),

@@ -380,6 +380,10 @@ pub struct Recovery {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = RELEASE), length(max = 14))]
     pub to_release: Option<String>,
+    /// For ScyllaDB clusters only: if group 0 has its majority, make a plan that replaces or removes the
+    /// hosts of confirmDead. That plan restarts no other node, and needs an approval like any other.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub replace_minority: bool,
 }
 
 impl Default for Recovery {
@@ -398,6 +402,7 @@ impl Default for Recovery {
             allow_newer_release: false,
             despite_dry_run: false,
             to_release: None,
+            replace_minority: false,
         }
     }
 }

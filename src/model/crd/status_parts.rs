@@ -211,6 +211,10 @@ pub struct RecoveryStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 1024))]
     pub running: Option<String>,
+    /// For ScyllaDB clusters only: whether the plan keeps group 0, and only replaces or removes a lost
+    /// minority.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_group: bool,
 }
 
 /// A command that the operator leaves to a person.

@@ -27,6 +27,8 @@ pub(crate) enum Mark {
         host: HostId,
         started: i64,
     },
+    /// This host was one of the living majority when the replacement of a minority was approved.
+    InMajority(HostId),
     /// The replacement of this host was begun.
     Replacement(HostId),
     /// The new node of this host may have started without `replace_node_first_boot`.
@@ -137,6 +139,7 @@ impl Mark {
             ["interrupted", host, started] => {
                 Self::InterruptedJoin { host: host.parse().ok()?, started: started.parse().ok()? }
             }
+            ["majority", "with", host] => Self::InMajority(host.parse().ok()?),
             ["replacement", "of", host] => Self::Replacement(host.parse().ok()?),
             ["repair", "of", "tablets"] => Self::TabletRepair,
             ["snapshot", "of", node] => Self::Snapshot { tag: None, node: node.into() },
@@ -162,6 +165,7 @@ impl fmt::Display for Mark {
             }
             Self::KeyRestart { pod, change, uid } => write!(f, "{pod} {change:?} {uid}"),
             Self::InterruptedJoin { host, started } => write!(f, "interrupted {host} {started}"),
+            Self::InMajority(host) => write!(f, "majority with {host}"),
             Self::Replacement(host) => write!(f, "replacement of {host}"),
             Self::RevertedKey(host) => write!(f, "{REVERTED_KEY}{host}"),
             Self::Refill { node } => write!(f, "{node} refill"),
@@ -203,6 +207,7 @@ mod tests {
             ("db-0 recovery_leader=".into(), Mark::setting("db-0", "recovery_leader", None)),
             ("db-0 ClearLeader u".into(), restart),
             (format!("interrupted {id} 17"), Mark::InterruptedJoin { host, started: 17 }),
+            (format!("majority with {id}"), Mark::InMajority(host)),
             (format!("replacement of {id}"), Mark::Replacement(host)),
             (format!("revert of replace_node_first_boot={id}"), Mark::RevertedKey(host)),
             ("dropped refill".into(), Mark::Refill { node: "dropped".into() }),

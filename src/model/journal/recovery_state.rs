@@ -332,7 +332,10 @@ impl RecoveryState {
             self.jump.is_some() && self.jump != former.jump && !former.is_irreversible();
         let still_holds = |mark: &&Mark| match mark {
             Mark::Snapshot { .. } => !repeats_snapshots,
-            Mark::Replacement(_) | Mark::Dropped { .. } | Mark::Truncated { .. } => true,
+            Mark::InMajority(_)
+            | Mark::Replacement(_)
+            | Mark::Dropped { .. }
+            | Mark::Truncated { .. } => true,
             _ => false,
         };
         self.marks.extend(former.marks.iter().filter(still_holds).cloned());
@@ -413,6 +416,11 @@ impl RecoveryState {
     pub fn replacing(&self) -> Option<(HostId, &LastTask)> {
         let last = self.last.as_ref()?;
         if let DatabaseTask::Replace { host, .. } = last.task { Some((host, last)) } else { None }
+    }
+
+    /// Whether it only replaces or removes a minority. `group` then stays, and its leader founds none.
+    pub fn keeps_group(&self) -> bool {
+        self.marks().any(|mark| matches!(mark, Mark::InMajority(_)))
     }
 
     pub fn has_begun_replacements(&self) -> bool {

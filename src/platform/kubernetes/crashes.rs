@@ -111,7 +111,12 @@ pub(super) async fn add_errors(
         let is_restarted = recovery.and_then(|it| it.last.as_ref()).is_some_and(|last| {
             last.node == *name && matches!(last.task, DatabaseTask::RestartPod { .. })
         });
-        let rejoins = is_restarted || recovery.is_some_and(|it| it.without_group.contains(name));
+        let is_replaced = recovery.and_then(|it| it.last.as_ref()).is_some_and(|last| {
+            last.node == *name && matches!(last.task, DatabaseTask::Replace { .. })
+        });
+        let rejoins = is_restarted
+            || is_replaced
+            || recovery.is_some_and(|it| it.without_group.contains(name));
 
         let pod = nodes.get(name).and_then(|view| view.pod.known());
         let stops = is_restarted && pod.is_some_and(|pod| pod.state == PodState::Ending);

@@ -65,6 +65,7 @@ recovery.despiteDryRun: {needs: [approve], to: true}
 recovery.mode: {needs: [approve], to: Automatic}
 recovery.replaceLostNodes: {needs: [approve], to: true, from: {recovery: {replaceLostNodes: false}}}
 recovery.skipRepair: {needs: [approve], to: true}
+recovery.replaceMinority: {needs: [approve], to: true}
 recovery.skipSnapshot: {needs: [approve], to: true}
 recovery.toRelease: {needs: [approve], to: "2026.1"}
 rollout.accept: {needs: [approve], to: [crash@run], from: *rollout}

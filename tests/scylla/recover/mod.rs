@@ -48,3 +48,8 @@ fn a_newer_release_needs_its_option() {
 fn a_run_without_journal_and_ssh_names_the_loss_and_the_repair() {
     tell("without_journal");
 }
+
+#[test]
+fn a_script_replaces_a_lost_minority_only_with_its_consent() {
+    tell("minority");
+}

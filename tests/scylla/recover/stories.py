@@ -113,4 +113,27 @@ def newer():
     is_whole(*run([*RECOVER, "--allow-newer-release", "--skip-repair"]))
 
 
+def minority():
+    """Three nodes live. One lost host is replaced, and the other one is removed."""
+    cluster.founded, cluster.former = cluster.former, None
+    vars(cluster.members()[2]).update(serves=True, lives=True)
+    cluster.open_ports()
+    line = [",".join(cluster.hosts[3:]) if cluster.hosts[2] in it else it for it in RECOVER]
+
+    for options in [], ["--dry-run"]:
+        code, events = run([*line, *options])
+        assert code == 1 and "--accept living-majority" in str(events) and not cluster.writes, code
+
+    consent = ["--accept", "living-majority", "--remove-host", cluster.hosts[4]]
+    code, events = run([*line, *consent, "--dry-run"])
+    assert code == 0 and "no other node restarts" in str(events) and not cluster.writes, code
+
+    # The approval in the journal needs no second consent.
+    assert run([*line, *consent], lambda write: write[1] == "replace")[0] == -9
+    code, events = run(line)
+    assert code == 0 and len(cluster.members()) == 4 and "Restore shop.b" in str(events[-1]), code
+    assert {it[1] for it in cluster.writes} == {"exclude_node", "replace", "remove_node", "repair"}
+    assert count("replace").total() == 1 and run([*line, *consent])[0] == 1
+
+
 globals()[STORY](*ARGUMENTS)

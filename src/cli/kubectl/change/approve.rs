@@ -29,12 +29,19 @@ fn plan(upgrade: &Upgrade<'_>, recovery: &RecoveryStatus) -> Result<Change, Chan
         return Err(already(upgrade, "the plan of the recovery"));
     }
     let first = profile(upgrade.object.spec.cluster_ref.dialect).before_recovery;
-    let follows = [
-        "The operator removes the lost hosts permanently: none of them can ever return. Schema \
+    let follows = if recovery.keeps_group {
+        [
+            "The operator replaces or removes the lost hosts: none of them can ever return.",
+            "No other node restarts. Rollouts and evictions wait until the data is repaired.",
+        ]
+    } else {
+        [
+            "The operator removes the lost hosts permanently: none of them can ever return. Schema \
          changes that exist only on these hosts are lost.",
-        "The operator restarts the surviving nodes, one at a time. Schema changes may fail until \
+            "The operator restarts the surviving nodes, one at a time. Schema changes may fail until \
          the recovery ends.",
-    ];
+        ]
+    };
     Ok(Change {
         subject: hash.clone(),
         summary: format!("approve the recovery plan with the hash {hash}"),

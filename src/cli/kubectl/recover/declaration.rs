@@ -19,6 +19,7 @@ impl Run<'_> {
             "addNodes": spec.recovery.add_nodes.then_some(true),
             "allowNewerRelease": spec.recovery.allow_newer_release.then_some(true),
             "skipSnapshot": spec.recovery.skip_snapshot.then_some(true),
+            "replaceMinority": spec.recovery.replace_minority.then_some(true),
             "toRelease": spec.recovery.to_release,
             "carryOut": spec.recovery.carry_out,
             "despiteDryRun": spec.recovery.despite_dry_run,

@@ -1,7 +1,8 @@
-//! `kubectl group0 recover`: leads from a lost majority to a whole cluster. The operator plans and keeps the
+//! `kubectl group0 recover`: leads from lost nodes to a whole cluster. The operator plans and keeps the
 //! journal. This command declares the loss, asks, and does what the operator has no right to do.
 
 mod declaration;
+mod minority;
 mod next;
 mod object;
 mod question;
@@ -17,7 +18,7 @@ use super::{
 use crate::{
     cli::{
         recover::{
-            args::UNDOCUMENTED,
+            args::{UNDOCUMENTED, replaces_minority},
             dialogue::{self, Answer, Conclusion, Terms},
         },
         terminal::{self, text_width},
@@ -26,7 +27,7 @@ use crate::{
         blocker::BlockerKind,
         crd::{DueCommand, Group0Upgrade, Group0UpgradeStatus},
         error::Error,
-        journal::RecoveryOutcome,
+        journal::{RecoveryOutcome, RecoveryState},
         outline::{Entry, Section},
         text::printable,
     },
@@ -105,6 +106,8 @@ struct Run<'a> {
 
 impl Run<'_> {
     async fn follow(&mut self) -> Result<u8, Error> {
+        let RecoverArguments { accept, yes, dry_run, lost, add_nodes, .. } = self.arguments;
+        let mut may_replace = replaces_minority(accept, !yes && !dry_run);
         let mut checked_at = None::<Instant>;
 
         loop {
@@ -116,7 +119,17 @@ impl Run<'_> {
             }
             self.accept_risks().await?;
 
-            let next = next::of(&self.object, &self.arguments.lost, self.arguments.add_nodes);
+            // After this recovery, the name of a lost pod means its new node.
+            may_replace &= !self.object.status.as_ref().is_some_and(next::is_active);
+
+            let mut next = next::of(&self.object, lost, *add_nodes);
+            if matches!(next, Next::Done | Next::NotNeeded)
+                && may_replace
+                && let Some(replacement) = minority::next(&self.object, lost)
+            {
+                next = replacement;
+            }
+
             let next = next::with_release(next, &self.object, self.arguments.to);
             if self.arguments.dry_run
                 && let Some(code) = self.end_dry_run(&next).await?
@@ -149,6 +162,7 @@ impl Run<'_> {
             self.has_followed = true;
         }
         let waited = self.advanced_at.elapsed();
+        let offer = minority::offer(&self.object, &status);
 
         match next {
             Next::Unseen if waited > PATIENCE => return Err(Error::failure(NO_OPERATOR)),
@@ -213,12 +227,18 @@ impl Run<'_> {
             {
                 self.say("a pod does not answer: waiting whether the others see it down");
             }
-            Next::Done => return Ok(Some(self.conclude(&status, &recovery.plan))),
+            Next::Done => {
+                let code = self.conclude(&status, &recovery.plan);
+                if !offer.is_empty() {
+                    self.say(&format!("That recovery does not cover a later loss.{offer}"));
+                }
+                return Ok(Some(code));
+            }
             Next::NotNeeded => {
                 let health = command(&self.object, "health");
                 return Ok(self.end(
                     &format!(
-                        "Group 0 has its majority, so it needs no recovery. `{health}` says more."
+                        "Group 0 has its majority, so it needs no recovery. `{health}` says more.{offer}"
                     ),
                     0,
                 ));
@@ -283,11 +303,16 @@ impl Run<'_> {
 
     fn conclude(&mut self, status: &Group0UpgradeStatus, ending: &[String]) -> u8 {
         let state = status.journal.as_ref().and_then(|journal| journal.recovery_state());
+        let keeps_group = state.as_ref().is_some_and(RecoveryState::keeps_group);
         let outcome =
             state.and_then(|state| state.outcome()).unwrap_or(RecoveryOutcome::Incomplete);
 
-        let Conclusion { headline, mut left } =
-            dialogue::conclude(outcome, Section::read(ending), &command(&self.object, "health"));
+        let Conclusion { headline, mut left } = dialogue::conclude(
+            outcome,
+            keeps_group,
+            Section::read(ending),
+            &command(&self.object, "health"),
+        );
         for writer in &status.other_writers {
             left.push(Section::new(writer.text(), writer.command.clone().map(Entry::Command)));
         }

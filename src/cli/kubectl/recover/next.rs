@@ -64,9 +64,9 @@ pub(super) fn of(object: &Group0Upgrade, named: &[String], adds_nodes: bool) -> 
     }
 
     let recovery = status.recovery.clone().unwrap_or_default();
-    let is_active =
-        status.journal.as_ref().is_some_and(|journal| journal.active_database_recovery().is_some());
-    if !is_active && !lacks_quorum(status) && recovery.plan_hash.is_empty() {
+    let is_active = is_active(status);
+    let plans_new_group = !recovery.plan_hash.is_empty() && !recovery.keeps_group;
+    if !is_active && !lacks_quorum(status) && !plans_new_group {
         return match status
             .conditions
             .iter()
@@ -84,6 +84,17 @@ pub(super) fn of(object: &Group0Upgrade, named: &[String], adds_nodes: bool) -> 
     if adds_nodes && !is_active && !object.spec.recovery.add_nodes {
         return Next::AddNodes;
     }
+
+    after_declaration(status)
+}
+
+pub(super) fn is_active(status: &Group0UpgradeStatus) -> bool {
+    status.journal.as_ref().is_some_and(|journal| journal.active_database_recovery().is_some())
+}
+
+pub(super) fn after_declaration(status: &Group0UpgradeStatus) -> Next {
+    let recovery = status.recovery.clone().unwrap_or_default();
+    let is_active = is_active(status);
 
     match (recovery.due.first(), Kind::of(&status.blocked_by)) {
         (_, Some(Kind::RecoveryStepFailed)) => Next::Failed,
@@ -108,7 +119,7 @@ pub(super) fn of(object: &Group0Upgrade, named: &[String], adds_nodes: bool) -> 
 }
 
 /// During a recovery, survivors and new nodes are silent, too. So only a host id declares a further loss.
-fn declaration(
+pub(super) fn declaration(
     object: &Group0Upgrade,
     status: &Group0UpgradeStatus,
     named: &[String],

@@ -76,11 +76,18 @@ impl Question<'_> {
         let mut sentences = vec![
             "You vouch that the lost nodes are off or isolated, and stay so.".to_owned(),
             "The operator deletes the PVCs that the plan names, with their data.".into(),
+        ];
+
+        let recovery = self.object.status.as_ref().and_then(|status| status.recovery.as_ref());
+        let restarts = !recovery.is_some_and(|recovery| recovery.keeps_group);
+        if restarts {
+            sentences.extend([
             "This command may restart containers, and take a label from the pods of cleanup jobs."
                 .into(),
             "The survivors restart several times, and serve no clients meanwhile.".into(),
-        ];
-        if restart::is_forbidden(self.cluster).await {
+            ]);
+        }
+        if restarts && restart::is_forbidden(self.cluster).await {
             sentences.push(
                 "You lack the permission for pods/exec. If a container must restart in its pod, \
                  somebody with that permission has to continue."

@@ -36,6 +36,7 @@ pub(super) async fn check(
         // The operator has judged the pods, and knows more about them.
         let mut situation = situation::of(database, Some(&lost));
         situation.obstacles.clear();
+        situation.wishes.replaces_minority = spec.replace_minority;
         situation.wishes.release = spec.to_release.as_ref().and_then(|text| text.parse().ok());
 
         match situation.plan() {

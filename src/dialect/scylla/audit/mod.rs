@@ -3,6 +3,7 @@
 mod completion;
 mod leader;
 pub(super) mod maintenance;
+mod minority;
 pub(super) mod recovery;
 pub(super) mod roll;
 mod rollout;

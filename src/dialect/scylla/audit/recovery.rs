@@ -52,6 +52,9 @@ pub(in crate::dialect::scylla) fn audit(
         return audit.approved().into_iter().chain(audit.lost_are_silent()).collect();
     }
     let harmless = match &recovery.led {
+        Some(led) if recovery.keeps_group() => {
+            super::minority::is_harmless(spec, observed, (recovery, led), node, task)
+        }
         Some(led) => super::leader::is_harmless(spec, observed, (recovery, led), node, task),
         None => audit.is_harmless(node, task),
     };
@@ -60,7 +63,7 @@ pub(in crate::dialect::scylla) fn audit(
         .then(|| format!("to carry out this step although {node} is not ready for it: {action}"));
     [
         audit.approved(),
-        audit.without_majority(),
+        if recovery.keeps_group() { None } else { audit.without_majority() },
         audit.lost_are_silent(),
         audit.has_witness(),
         audit.all_survivors_answer(task),

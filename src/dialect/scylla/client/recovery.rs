@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        cluster::release::Behavior,
+        cluster::{facts::Migration, quorum, release::Behavior},
         procedure::writes::{exclusion_path, is_in_recovery_mode, removal_path},
     },
     model::{
@@ -35,7 +35,10 @@ impl Access {
             DatabaseTask::Write { write, group } => session.write(*write, group.0).await,
             DatabaseTask::RemoveHost { host, ignore } => {
                 let facts = session.facts().await.map_err(|why| refused(why.to_string()))?;
-                if !is_in_recovery_mode(&facts) {
+                let is_left = |voter| voter != host.0 && ignore.iter().all(|lost| lost.0 != voter);
+                let has_quorum =
+                    facts.schema == Migration::Raft && quorum::count(&facts, is_left).is_majority();
+                if !is_in_recovery_mode(&facts) && !has_quorum {
                     // Without a quorum, the request would hang, and block all later ones.
                     return Err(refused("the node does not run in recovery mode".into()));
                 }

@@ -146,6 +146,15 @@ impl Facts {
         self.in_topology.contains(&host) && self.in_group().all(|member| *member != host)
     }
 
+    /// Whether this host has neither been removed nor replaced, wherever the topology is stored.
+    pub(crate) fn has_member(&self, host: Uuid) -> bool {
+        if self.is_on_gossip() {
+            self.member_ids().any(|member| member == host)
+        } else {
+            self.in_topology.contains(&host)
+        }
+    }
+
     /// Returns the other lost hosts that the removal or the replacement of this one must name.
     pub(crate) fn to_ignore(&self, host: Uuid) -> Vec<Uuid> {
         if self.has(Behavior::ExcludeNode) {

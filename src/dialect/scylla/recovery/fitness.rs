@@ -149,6 +149,16 @@ impl SafetyChecks<'_> {
         .collect()
     }
 
+    /// The same beside a living majority, which ends such a change by itself.
+    pub(super) fn changing(&self) -> Option<Objection> {
+        let nodes: Vec<_> =
+            self.unsteady(false).into_iter().flat_map(|refusal| refusal.nodes).collect();
+        let message = "The node starts, stops, joins or leaves. Try again when that has ended. If it \
+                       does not end, `health` says what it waits for.";
+
+        (!nodes.is_empty()).then(|| Objection::new(RefusalCode::SurvivorUnstable, nodes, message))
+    }
+
     /// Refuses the first write if a survivor would not return from its restart.
     pub(super) fn without_return(&self) -> Vec<Objection> {
         let Some(view) = View::of(self.situation.survey).filter(|_| self.is_untouched()) else {

@@ -50,7 +50,7 @@ pub(crate) fn of(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Secti
         }
         items.extend(of_own_keyspaces(&ranges, newest));
     }
-    if plan.led.is_some() {
+    if plan.led.is_some() && !plan.keeps_group() {
         items.extend(of_requests(survey));
     }
     items.extend(of_arbiters(plan, newest));

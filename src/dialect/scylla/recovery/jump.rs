@@ -29,6 +29,10 @@ pub(crate) fn lacks(facts: &Facts, target: Target) -> bool {
 impl Situation<'_> {
     /// Returns the release with which the survivors rejoin, unless each keeps its own.
     pub fn jump(&self) -> Option<Target> {
+        if self.keeps_group() {
+            return None;
+        }
+
         let is_due =
             |target: &Target| self.survivors().iter().any(|node| lacks(node.facts, *target));
         self.final_jump().or_else(|| self.wishes.release.filter(is_due))

@@ -8,6 +8,7 @@
 //! - A [`situation`] has all facts, and the [`policy`] of its platform. [`survivors`] reads the progress of each node.
 //! - [`planner`] is the one place that plans. [`safety`] finds each [`refusal`], and [`procedure`] chooses one of two.
 //! - [`steps`] and [`leader`] list the steps of these two. A [`jump`] adds a newer release.
+//! - A lost [`minority`] gets only the last steps of the latter, and group 0 stays.
 //! - [`losses`] and [`exposure`] say which data is gone.
 //! - Each survivor gets a snapshot as a [`net`]. [`dropped`] finds the rows that need it, and the [`forecast`] names them.
 //! - [`snapshot`] is the way on where no procedure fits, and [`remaining`] lists the work after a recovery.
@@ -22,6 +23,7 @@ mod input;
 pub(crate) mod jump;
 pub(crate) mod leader;
 pub mod losses;
+mod minority;
 pub(crate) mod net;
 mod plan;
 mod planner;

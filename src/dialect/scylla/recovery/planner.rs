@@ -15,7 +15,10 @@ use crate::{
         cluster::facts::Migration,
         placement::{AUTH, Location},
     },
-    model::{finding::RefusalCode, journal::TableLoss},
+    model::{
+        finding::RefusalCode,
+        journal::{RecoveryState, TableLoss},
+    },
 };
 use std::collections::BTreeMap;
 use uuid::Uuid;
@@ -28,6 +31,10 @@ impl Situation<'_> {
             return Err(vec![self.no_survivor()]);
         };
         leader::is_present(self, survivors)?;
+
+        if self.keeps_group() {
+            return self.plan_for_minority(survivors);
+        }
 
         let jump = self.jump();
         if let Some(recovery) = LeaderRecovery::begun(self, survivors, jump) {
@@ -48,8 +55,35 @@ impl Situation<'_> {
         Ok(WithoutLeader { situation: self, survivors, newest, members }.plan(procedure))
     }
 
-    /// Whether a recovery with a leader is past its first deletion.
+    fn plan_for_minority(
+        &self,
+        survivors: &[Survivor<'_>],
+    ) -> Result<RecoveryPlan, Vec<Objection>> {
+        let Some(recovery) = LeaderRecovery::of_minority(self, survivors) else {
+            return Err(vec![self.no_survivor()]);
+        };
+
+        let has_begun = self.has_begun_with_leader();
+        let objections =
+            if has_begun { recovery.objections() } else { safety::of_minority(self, survivors) };
+        if !objections.is_empty() {
+            return Err(objections);
+        }
+
+        let plan = recovery.plan(has_begun);
+        match recovery.lacking_place(&plan) {
+            Some(objection) if !has_begun => Err(vec![objection]),
+            _ => Ok(plan),
+        }
+    }
+
+    /// Whether a recovery with a leader is past its first deletion, or that of a minority past its
+    /// first task.
     pub fn has_begun_with_leader(&self) -> bool {
+        if self.keeps_group() {
+            return self.begun.as_ref().is_some_and(RecoveryState::is_irreversible);
+        }
+
         LeaderRecovery::begun(self, &self.survivors(), self.final_jump()).is_some()
     }
 

@@ -40,11 +40,7 @@ pub(super) fn procedure(
     survivors: &[Survivor<'_>],
     members: &BTreeMap<Uuid, Location>,
 ) -> Result<Procedure, Vec<Objection>> {
-    // A node that lacks some other table still is a witness.
-    let is_witness = |node: &&Node| {
-        node.answer.as_ref().is_ok_and(|facts| !situation.lost.contains(&facts.host_id))
-    };
-    let witnesses = Survey::of(situation.nodes.iter().filter(is_witness).cloned().collect());
+    let witnesses = witnesses(situation);
     let view = View::of(&witnesses).ok_or_else(Vec::new)?;
     let judge = SafetyChecks { situation, survivors, members, jump: situation.jump(), view };
 
@@ -101,6 +97,41 @@ pub(super) fn procedure(
             Err(refusals)
         }
     }
+}
+
+/// Returns the reasons against the replacement of a lost minority.
+pub(super) fn of_minority(situation: &Situation<'_>, survivors: &[Survivor<'_>]) -> Vec<Objection> {
+    let witnesses = witnesses(situation);
+    let Some(view) = View::of(&witnesses) else { return vec![no_view(Vec::new())] };
+    let members = &survivors::members(survivors);
+    let judge = SafetyChecks { situation, survivors, members, jump: None, view };
+
+    let mut refusals = judge.silent();
+    refusals.extend(judge.unknown());
+    refusals.extend(judge.alive());
+    refusals.extend(judge.running());
+    refusals.extend(judge.unwitnessed());
+    refusals.extend(judge.leaderless());
+    match judge.changing() {
+        Some(refusal) => refusals.push(refusal),
+        None => refusals.extend(judge.survivors_in_order(false)),
+    }
+
+    // The advice of an obstacle can delete a disk, so the loss must be beyond doubt first.
+    if refusals.is_empty() {
+        refusals.extend(situation.obstacles.iter().map(Objection::of));
+    }
+
+    refusals
+}
+
+/// A node that lacks some other table still is a witness.
+fn witnesses(situation: &Situation<'_>) -> Survey {
+    let is_witness = |node: &&Node| {
+        node.answer.as_ref().is_ok_and(|facts| !situation.lost.contains(&facts.host_id))
+    };
+
+    Survey::of(situation.nodes.iter().filter(is_witness).cloned().collect())
 }
 
 pub(super) struct SafetyChecks<'a> {
@@ -402,8 +433,7 @@ impl SafetyChecks<'_> {
 
         let advice = match self.living().as_slice() {
             [] if have_joined => String::new(),
-            [] => " Start the nodes that are down. Replace or remove lost nodes in the usual way."
-                .into(),
+            [] => self.offer_for_minority(),
             living => format!(
                 " These hosts are declared lost, but answer or are seen up. Do not replace them: \
                  {}",
@@ -417,6 +447,18 @@ impl SafetyChecks<'_> {
              whenever these voters are up.{advice}"
         );
         self.leaderless().or(Some(Objection::new(RefusalCode::NotNeeded, vec![], message)))
+    }
+
+    /// Only a member that the survivors see down is offered as lost.
+    fn offer_for_minority(&self) -> String {
+        let is_dead = |host: &&Uuid| self.view.views.liveness(**host) == Liveness::Dead;
+        let dead: Vec<_> = self.members.keys().filter(is_dead).map(Uuid::to_string).collect();
+        let hosts = if dead.is_empty() { "HOST_ID".to_owned() } else { dead.join(",") };
+
+        format!(
+            " Start the nodes that are down. If their data is permanently lost, `recover` replaces \
+             or removes them with: --lost {hosts} --accept living-majority"
+        )
     }
 
     /// Refuses to continue if all survivors are in recovery mode although only a minority is lost.

@@ -77,6 +77,8 @@ pub(crate) struct Wishes {
     /// Whether another tool does the final repair.
     pub skips_repair: bool,
     pub skips_snapshots: bool,
+    /// Whether lost hosts get a plan although group 0 has its majority.
+    pub replaces_minority: bool,
 }
 
 impl<'a> Situation<'a> {

@@ -20,12 +20,21 @@ use crate::{
     },
 };
 
-/// Begins the ending of a recovery after which the cluster is not whole.
-pub(crate) const INCOMPLETE: &str = "Group 0 works again, but the recovery is NOT complete.";
+const OF_MINORITY: &str =
+    "Group 0 has its majority, and stays. Only the lost nodes change, and no other node restarts.";
 
 /// The number of keyspaces in one line. A line of the status has room for so many names of the
 /// maximum length.
 const NAMED_MAX: usize = 6;
+
+/// Begins the ending of a recovery after which the cluster is not whole.
+pub(crate) const fn incomplete(keeps_group: bool) -> &'static str {
+    if keeps_group {
+        "The recovery is NOT complete."
+    } else {
+        "Group 0 works again, but the recovery is NOT complete."
+    }
+}
 
 /// Returns the whole plan. `commands` writes the lines for one request. A step that is done has only
 /// its title. The `remarks` stand before the summary.
@@ -34,15 +43,19 @@ pub(crate) fn whole(
     remarks: &[Section],
     commands: impl Fn(&NodeRequest) -> Vec<String>,
 ) -> Vec<Section> {
-    let mut sections = vec![Section::text(introduction(plan.procedure))];
+    let mut sections = vec![Section::text(introduction(plan))];
     sections.extend(lost(plan));
 
-    if let Some(group) = plan.group.filter(|group| !group.is_nil()) {
+    if let Some(group) = plan.group.filter(|group| !group.is_nil())
+        && !plan.keeps_group()
+    {
         sections.push(Section::text(format!(
             "This plan is valid only for the former group 0 {group}."
         )));
     }
-    if let Some(led) = &plan.led {
+    if let Some(led) = &plan.led
+        && !plan.keeps_group()
+    {
         sections.push(Section::text(format!("The leader is host {}.", led.leader)));
     }
     sections.push(Section::text(
@@ -91,12 +104,14 @@ pub(crate) fn open(plan: &RecoveryPlan, remarks: &[Section], commands: &Commands
 
 /// Returns the plan for a person who lets the program run its commands. Only the first step is that person's.
 pub(super) fn brief(plan: &RecoveryPlan, remarks: &[Section], is_jump: bool) -> Vec<Section> {
-    let leader = plan.led.as_ref().map(|led| format!(" The leader is host {}.", led.leader));
-    let mut steps = Section::text(format!(
-        "The survivors form a new group 0 in these steps.{} --show-commands lists the \
-         commands for each node.",
-        leader.unwrap_or_default()
-    ));
+    let regroup = "The survivors form a new group 0 in these steps.";
+    let purpose = match &plan.led {
+        _ if plan.keeps_group() => OF_MINORITY,
+        Some(led) => &format!("{regroup} The leader is host {}.", led.leader),
+        None => regroup,
+    };
+    let mut steps =
+        Section::text(format!("{purpose} --show-commands lists the commands for each node."));
 
     let no_return = point_of_no_return(plan);
     for (index, step) in plan.steps.iter().enumerate() {
@@ -127,8 +142,9 @@ pub(super) fn brief(plan: &RecoveryPlan, remarks: &[Section], is_jump: bool) -> 
     sections
 }
 
-const fn introduction(procedure: Procedure) -> &'static str {
-    match procedure {
+fn introduction(plan: &RecoveryPlan) -> &'static str {
+    match plan.procedure {
+        _ if plan.keeps_group() => OF_MINORITY,
         Procedure::RecoveryState => {
             "Group 0 needs hosts that are lost. The survivors can form a new group 0: they enter \
              recovery mode, forget the former group, and leave recovery mode again."

@@ -31,6 +31,7 @@ pub(in crate::dialect::scylla) fn without_effect(spec: &Group0UpgradeSpec) -> Ve
                 delete_lost_claims: _,
                 skip_repair: _,
                 skip_snapshot: _,
+                replace_minority: _,
                 add_nodes: _,
                 allow_newer_release: _,
                 despite_dry_run: _,

@@ -35,6 +35,7 @@ pub(in crate::dialect::scylla) fn report(
         || {
             recovery.is_some()
                 && (input.spec.recovery.to_release.is_some()
+                    || report.guidance.status.keeps_group
                     || input.observed.answers().any(|it| it.facts.has(Behavior::RecoveryLeader)))
         },
         |it| it.led.is_some(),

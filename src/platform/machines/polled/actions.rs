@@ -46,7 +46,10 @@ impl Machines {
         let is_routine = is_told || matches!(task, Some(DatabaseTask::RepairTable { .. }));
 
         self.confirm(is_routine).await?;
-        if task.is_some_and(views::guards) {
+
+        // No restart has confirmed the loss of a minority, and a replacement may wipe its machine.
+        let replaces = !is_told && matches!(task, Some(DatabaseTask::Replace { .. }));
+        if task.is_some_and(views::guards) || (replaces && self.keeps_group()) {
             self.confirm_loss().await?;
         }
 
@@ -234,12 +237,21 @@ impl Machines {
             Some(own.peer.to_string())
         };
 
+        let ignored = match survivors.first() {
+            Some(node) if self.keeps_group() => {
+                let others = self.lost().into_iter().filter(|host| *host != lost);
+                others.filter(|host| node.facts.admits(*host)).collect()
+            }
+            Some(node) => node.facts.to_ignore(lost),
+            None => Vec::new(),
+        };
+
         Successor {
             lost,
             is_arbiter,
             seeds: survivors.iter().filter_map(own_address).collect::<Vec<_>>().join(","),
             release: releases.min().map(|release| release.to_string()).unwrap_or_default(),
-            ignored: survivors.first().map(|node| node.facts.to_ignore(lost)).unwrap_or_default(),
+            ignored,
         }
     }
 }

@@ -29,7 +29,10 @@ use crate::{
                 route::Route,
                 ssh::Ssh,
             },
-            cluster::addresses::addresses,
+            cluster::{
+                addresses::addresses,
+                identity::{belongs, main_cluster},
+            },
             procedure::commands::Commands,
         },
     },
@@ -258,7 +261,14 @@ impl Machines {
             }
         }
 
+        // A seed that has lost its disk founds a cluster of its own.
+        let cluster = main_cluster(survivors.iter().map(|node| &node.facts), &BTreeSet::new());
+        survivors.retain(|node| belongs(&node.facts, &cluster));
         survivors
+    }
+
+    fn keeps_group(&self) -> bool {
+        self.recovery().is_some_and(|state| state.keeps_group())
     }
 
     fn home(&self, name: &PodName, machine: &Machine, lost: &BTreeSet<Uuid>) -> Home {
@@ -326,9 +336,9 @@ impl Replacements for Machines {
         let is_known =
             |id| lost.contains(&id) || survivors.iter().any(|node| node.facts.host_id == id);
         !survivors.is_empty()
-            && survivors.iter().all(|node| {
-                node.facts.in_topology.contains(&host.0) && node.facts.member_ids().all(is_known)
-            })
+            && survivors
+                .iter()
+                .all(|node| node.facts.has_member(host.0) && node.facts.member_ids().all(is_known))
     }
 
     async fn last_error(&self, node: &str, since: Timestamp) -> Option<String> {

@@ -111,7 +111,7 @@ fn gaps(hooks: &Hooks, plan: &RecoveryPlan, has_ssh: bool) -> Vec<Entry> {
     let mut gaps = Vec::new();
 
     let reads_file = hooks.show_config.is_some() || (has_ssh && hooks.configure.is_none());
-    if plan.led.is_some() && !reads_file {
+    if plan.led.is_some() && !plan.keeps_group() && !reads_file {
         gaps.push(Entry::item(
             "not covered: whether another writer takes recovery_leader out of scylla.yaml again. \
              Suspend such tools, or give --show-config",

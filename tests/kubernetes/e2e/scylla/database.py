@@ -42,7 +42,7 @@ class Database:
     def __init__(self, namespace, image, program):
         self.namespace, self.image = namespace, image
         self.plugin = [program, "kubectl", "-n", namespace]
-        self.set = "db" if namespace.endswith(("plain", "seeded", "old", "usual", "lasting", "foreign", "jump", "jump5")) else "db-dc-a"
+        self.set = "db" if namespace.endswith(("plain", "seeded", "old", "members", "usual", "lasting", "foreign", "jump", "jump5")) else "db-dc-a"
         self.pods = [f"{self.set}-{ordinal}" for ordinal in range(5 if namespace.endswith(("five", "jump5")) else 3)]
         self.racks = "abc" if namespace.endswith("racks") else "a"
         if len(self.racks) > 1:
@@ -132,7 +132,7 @@ class Database:
 
     @contextlib.contextmanager
     def client(self, pod=None, limit=120):
-        if self.namespace.endswith(("usual", "foreign", "jump", "jump5")):
+        if self.namespace.endswith(("members", "usual", "foreign", "jump", "jump5")):
             # No port-forward reaches the pod's IP. This route is in the network namespace of kind's engine.
             status = self.get(f"pod/{pod or self.pods[2]}")["status"]
             run("ip", "route", "replace", status["podIP"], "via", status["hostIP"])

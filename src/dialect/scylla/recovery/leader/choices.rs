@@ -9,7 +9,7 @@ use crate::{
             placement::{INTERNAL, Replication},
         },
         placement::{AUTH, Location, WHOLE_CLUSTER},
-        procedure::writes::REPLACE_KEY,
+        procedure::{pods::is_pod, writes::REPLACE_KEY},
         recovery::{Procedure, RecoveryPlan, Situation, exposure, losses, survivors},
     },
     model::{
@@ -41,12 +41,15 @@ impl LeaderRecovery<'_> {
             Vec::new()
         };
 
+        let mut afterwards = afterwards(data.as_deref(), &led, situation.wishes.skips_repair);
+        afterwards.extend(situation.manual_tablet_repair());
+
         RecoveryPlan {
             procedure: Procedure::RecoveryLeader,
             group: Some(self.former),
             losses,
-            steps: self.steps(&led),
-            afterwards: afterwards(data.as_deref(), &led, situation.wishes.skips_repair),
+            steps: if self.keeps_group { self.steps_for_minority(&led) } else { self.steps(&led) },
+            afterwards,
             strangers: strangers(situation, &led),
             lost: situation
                 .lost
@@ -62,7 +65,7 @@ impl LeaderRecovery<'_> {
 
     /// Whether no replacement or removal has overwritten the evidence of the loss.
     fn is_intact(&self) -> bool {
-        self.situation.lost.is_subset(&self.leader.facts.in_topology)
+        self.situation.lost.iter().all(|host| self.is_member(*host))
     }
 
     /// Returns the choices of the journal, unless the user has changed one.
@@ -89,8 +92,7 @@ impl LeaderRecovery<'_> {
             }
         };
 
-        let mut open =
-            led.fates.iter().filter(|(host, _)| self.leader.facts.in_topology.contains(&host.0));
+        let mut open = led.fates.iter().filter(|(host, _)| self.is_member(host.0));
         (!open.any(is_changed)).then(|| led.clone())
     }
 
@@ -104,9 +106,15 @@ impl LeaderRecovery<'_> {
             return stored;
         }
 
-        let placement = survivors::placement(self.survivors, self.leader)?;
+        // In a group that works, the history of the leader is seldom that of the last reading.
+        let placement = if self.keeps_group {
+            self.placement()?
+        } else {
+            survivors::placement(self.survivors, self.leader)?
+        };
+
         let present = exposure::of(placement, members, &self.situation.lost);
-        if self.is_intact() {
+        if self.is_intact() || (self.keeps_group && stored.is_none()) {
             return Some(present);
         }
 
@@ -128,13 +136,15 @@ impl LeaderRecovery<'_> {
         for (&host, node) in situation.lost.iter().zip(situation.names_of_the_lost()) {
             let earlier = approved.and_then(|led| led.fates.get(&HostId(host)));
             if let Some(fate) = earlier
-                && !self.leader.facts.in_topology.contains(&host)
+                && !self.is_member(host)
             {
                 fates.insert(HostId(host), fate.clone());
                 continue;
             }
 
-            let is_replaced = situation.policy.keeps_places
+            // Beside a living majority, a member without a pod is what a scale-down has left.
+            let has_place = situation.policy.keeps_places && (!self.keeps_group || is_pod(&node));
+            let is_replaced = has_place
                 || situation.wishes.to_replace.contains(&host)
                 || owners.get(&host).is_some_and(|place| self.is_needed(host, place, &living));
             let claims = situation.claims.get(&host).cloned().unwrap_or_default();

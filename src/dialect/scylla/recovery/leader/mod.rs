@@ -2,11 +2,12 @@
 //! survivors show that, so the plan can be made anew at any point.
 //!
 //! [`choices`] decides the fate of each lost host. [`steps`] and [`refill`] list what is left, and
-//! [`objections`] say when a recovery that has begun must wait.
+//! [`objections`] say when a recovery that has begun must wait. A lost [`minority`] needs only the refill.
 
 pub(crate) mod choices;
 pub(crate) mod give_up;
 pub(super) mod jump;
+mod minority;
 mod objections;
 mod refill;
 pub(super) mod stall;
@@ -74,6 +75,8 @@ pub(super) struct LeaderRecovery<'a> {
     former: Uuid,
     /// The release with which the survivors rejoin, unless each keeps its own.
     jump: Option<Target>,
+    /// Whether the majority lives. The former group then stays, and the leader only takes the requests.
+    keeps_group: bool,
 }
 
 /// A member that is not lost, but does not answer.
@@ -91,7 +94,14 @@ impl<'a> LeaderRecovery<'a> {
         jump: Option<Target>,
     ) -> Option<Self> {
         let leader = choose(survivors)?;
-        Some(Self { situation, survivors, leader, former: leader.facts.group?, jump })
+        Some(Self {
+            situation,
+            survivors,
+            leader,
+            former: leader.facts.group?,
+            jump,
+            keeps_group: false,
+        })
     }
 
     /// Returns the recovery in which a survivor has forgotten the former group 0, if there is one.
@@ -108,7 +118,14 @@ impl<'a> LeaderRecovery<'a> {
             let former = begun.group.0;
 
             let has_left = survivors.iter().any(|node| node.facts.group != Some(former));
-            return has_left.then_some(Self { situation, survivors, leader, former, jump });
+            return has_left.then_some(Self {
+                situation,
+                survivors,
+                leader,
+                former,
+                jump,
+                keeps_group: false,
+            });
         }
 
         Self::without_journal(situation, survivors, jump)
@@ -161,6 +178,7 @@ impl<'a> LeaderRecovery<'a> {
             leader,
             former: former.unwrap_or_default(),
             jump,
+            keeps_group: false,
         })
     }
 
@@ -168,9 +186,23 @@ impl<'a> LeaderRecovery<'a> {
         self.situation.begun.as_ref()
     }
 
-    /// Returns the new group 0, once the leader has founded it.
+    /// Returns the new group 0, once the leader has founded it, or else the one that stays.
     fn new_group(&self) -> Option<Uuid> {
-        self.leader.facts.group.filter(|group| *group != self.former)
+        self.leader.facts.group.filter(|group| self.keeps_group || *group != self.former)
+    }
+
+    fn is_member(&self, host: Uuid) -> bool {
+        self.leader.facts.has_member(host)
+    }
+
+    /// Returns the lost hosts that have not left yet.
+    fn lost_members(&self) -> BTreeSet<Uuid> {
+        self.situation.lost.iter().copied().filter(|host| self.is_member(*host)).collect()
+    }
+
+    /// Whether the cluster can mark a host as permanently down.
+    fn can_exclude(&self) -> bool {
+        self.leader_has(Behavior::ExcludeNode) && !self.leader.facts.is_on_gossip()
     }
 
     fn has_joined(&self, node: &Survivor<'_>) -> bool {

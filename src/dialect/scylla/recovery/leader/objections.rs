@@ -77,7 +77,7 @@ impl LeaderRecovery<'_> {
 
     fn unwitnessed(&self, views: &Views) -> Option<Objection> {
         // Once the new group exists, ScyllaDB itself refuses to exclude or remove a host that lives.
-        if self.new_group().is_some() || self.situation.is_assumed_down {
+        if (self.new_group().is_some() && !self.keeps_group) || self.situation.is_assumed_down {
             return None;
         }
 
@@ -127,6 +127,7 @@ impl LeaderRecovery<'_> {
 
     fn of_release(&self) -> Option<Objection> {
         match self.jump {
+            None if self.keeps_group => None,
             None => jump::forgotten(self.survivors, self.situation.policy),
             Some(target) if self.survivors.iter().any(|node| self.jumps(node)) => {
                 jump::refusal(target, self.survivors)

@@ -7,7 +7,6 @@ use crate::{
         cluster::{
             facts::Member,
             liveness::{Liveness, Views},
-            release::Behavior,
             states::Standing,
         },
         placement::{Location, Placement},
@@ -22,13 +21,18 @@ use crate::{
             survivors::{self, Survivor},
         },
     },
-    model::{journal::LeaderPlan, observe::HostId, setback::Setback, text::listed},
+    model::{
+        journal::{LeaderPlan, Mark},
+        observe::HostId,
+        setback::Setback,
+        text::listed,
+    },
 };
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 impl LeaderRecovery<'_> {
-    fn placement(&self) -> Option<&Placement> {
+    pub(super) fn placement(&self) -> Option<&Placement> {
         self.all().find_map(|node| node.details.placement.as_deref())
     }
 
@@ -36,7 +40,7 @@ impl LeaderRecovery<'_> {
     pub(super) fn is_gone(&self, host: Uuid) -> bool {
         let is_unnamed = !self.leader.details.has_tablets
             || self.placement().is_some_and(|placement| !placement.names(host));
-        !self.leader.facts.in_topology.contains(&host) && is_unnamed
+        !self.is_member(host) && is_unnamed
     }
 
     pub(super) fn refill(&self, led: &LeaderPlan) -> [RecoveryStep; 3] {
@@ -45,11 +49,7 @@ impl LeaderRecovery<'_> {
         hosts.sort_by_key(|(_, fate)| (!fate.is_replaced, fate.node.len(), &fate.node));
 
         // Without the exclusion, each operation must be told of the lost hosts that are still members.
-        let mut others = if self.leader_has(Behavior::ExcludeNode) {
-            BTreeSet::new()
-        } else {
-            &self.situation.lost & &self.leader.facts.in_topology
-        };
+        let mut others = if self.can_exclude() { BTreeSet::new() } else { self.lost_members() };
 
         let mut replacements = self.refills(led);
         let mut removals = Vec::new();
@@ -98,7 +98,7 @@ impl LeaderRecovery<'_> {
         others: &BTreeSet<Uuid>,
         led: &LeaderPlan,
     ) -> Vec<NodeRequest> {
-        let has_left = !self.leader.facts.in_topology.contains(&host);
+        let has_left = !self.is_member(host);
         let mut orders = Vec::new();
 
         // The key names one lost host after the other.
@@ -157,7 +157,7 @@ impl LeaderRecovery<'_> {
         has_left: bool,
         led: &LeaderPlan,
     ) -> Option<NodeRequest> {
-        if self.leader_has(Behavior::ExcludeNode) {
+        if self.can_exclude() {
             return None;
         }
 
@@ -177,13 +177,13 @@ impl LeaderRecovery<'_> {
     /// the first host until that node has a successor.
     fn rebuilt(&self, host: Uuid, led: &LeaderPlan) -> NodeRequest {
         let facts = self.leader.facts;
-        let is_orphaned = !facts.in_topology.contains(&host)
+        let is_orphaned = !self.is_member(host)
             && facts.in_group().any(|member| self.situation.lost.contains(member));
         let named = Request::Cql(vec![
             "SELECT keyspace_name, table_name, replicas FROM system.tablets".into(),
         ]);
 
-        let is_stalled = !facts.in_topology.contains(&host) && !self.stalled().is_empty();
+        let is_stalled = !self.is_member(host) && !self.stalled().is_empty();
         let has_ended = self.is_gone(host) || is_orphaned || is_stalled;
         self.order(self.leader.name, named, has_ended && self.awaited().is_empty(), led)
     }
@@ -216,7 +216,7 @@ impl LeaderRecovery<'_> {
         let views = Views::of(self.survivors.iter().map(|node| node.facts));
         let awaited = self.awaited();
 
-        let mut replaced = self.situation.lost.difference(&facts.in_topology);
+        let mut replaced = self.situation.lost.iter().filter(|host| !self.is_member(**host));
         let is_rebuilding =
             self.placement().is_some_and(|placement| replaced.any(|host| placement.names(*host)));
         let has_ended = |host: Uuid| {
@@ -235,7 +235,7 @@ impl LeaderRecovery<'_> {
         }
 
         let (host, _) = begun.replacing()?;
-        if !awaited.is_empty() || !facts.in_topology.contains(&host.0) {
+        if !awaited.is_empty() || !self.is_member(host.0) {
             return None;
         }
         Some(Setback::ReplacementFailed { host, error: self.situation.rolled_back.clone()? })
@@ -258,11 +258,21 @@ impl LeaderRecovery<'_> {
         })
     }
 
-    /// Returns a repair for each new node that serves. A survivor has the log of the former group.
+    /// Whether this node has joined since the loss. Each other has the log of the former group, or its
+    /// mark in the journal.
+    fn is_replacement(&self, node: &Survivor<'_>) -> bool {
+        match self.journal() {
+            Some(begun) if self.keeps_group => {
+                !begun.has(&Mark::InMajority(HostId(node.facts.host_id)))
+            }
+            _ => !node.details.committed.contains_key(&self.former),
+        }
+    }
+
+    /// Returns a repair for each new node that serves.
     fn refills(&self, led: &LeaderPlan) -> Vec<NodeRequest> {
         let is_new = |node: &&Survivor<'_>| {
-            !node.details.committed.contains_key(&self.former)
-                && !node.details.without_tokens.contains(&node.facts.host_id)
+            self.is_replacement(node) && !node.details.without_tokens.contains(&node.facts.host_id)
         };
 
         // Only a journal shows that such a repair is done.
@@ -352,6 +362,12 @@ impl LeaderRecovery<'_> {
             format!("The data grows by about {}. ", listed(&growth))
         };
 
+        if self.keeps_group {
+            return growth
+                + "Check that their disks have room for that. A removal may take hours. New nodes \
+                   can join after the last removal.";
+        }
+
         growth
             + "Disk space is unchecked, because ScyllaDB reports it only with a majority: check \
                it, or choose a replacement with --replace-host HOST_ID. A removal may take hours. \
@@ -362,7 +378,8 @@ impl LeaderRecovery<'_> {
 
     fn repair(&self, led: &LeaderPlan) -> RecoveryStep {
         let leader = self.leader;
-        let is_over = !self.former.is_nil()
+        let is_over = !self.keeps_group
+            && !self.former.is_nil()
             && self.survivors.iter().all(|node| !node.details.committed.contains_key(&self.former));
 
         // One node repairs all tablets, and each node with tokens its own vnodes.
@@ -371,7 +388,9 @@ impl LeaderRecovery<'_> {
             let owners = self
                 .all()
                 .filter(|node| !leader.details.without_tokens.contains(&node.facts.host_id));
-            repairs.extend(leader.details.has_tablets.then_some((leader, true)));
+            if leader.details.has_tablets && self.situation.manual_tablet_repair().is_none() {
+                repairs.push((leader, true));
+            }
             repairs.extend(owners.map(|node| (node, false)));
         }
 

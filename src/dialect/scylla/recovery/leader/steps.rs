@@ -12,7 +12,7 @@
 use super::LeaderRecovery;
 use crate::{
     dialect::scylla::{
-        cluster::{interrupted_join::FINISH_JOIN, release::Behavior},
+        cluster::interrupted_join::FINISH_JOIN,
         procedure::{
             request::{NodeRequest, Request},
             writes::LEADER_KEY,
@@ -202,10 +202,6 @@ impl LeaderRecovery<'_> {
     /// Returns the steps that bring all survivors into a new group 0.
     fn regroup(&self, led: &LeaderPlan) -> [RecoveryStep; 6] {
         let (leader, former) = (self.leader, self.former);
-        let members: Vec<_> =
-            self.situation.lost.intersection(&leader.facts.in_topology).copied().collect();
-        let is_excluded = members.iter().all(|host| leader.facts.excluded.contains(host));
-        let exclude = self.order(leader.name, Request::Exclude(members), is_excluded, led);
         let join = |node| [self.forget(node), self.restart(node), self.compare(node)];
 
         let split = self.all().filter(|node| self.has_joined(node) && !self.compare(node).done);
@@ -266,12 +262,7 @@ impl LeaderRecovery<'_> {
                 vec![self.restart(leader), self.compare(leader)],
             ),
             self.finish_joins(),
-            RecoveryStep::new(
-                StepKind::ExcludeHosts,
-                "Exclude the lost nodes",
-                "A lost node that starts then ends by itself.",
-                self.leader_has(Behavior::ExcludeNode).then_some(exclude).into_iter().collect(),
-            ),
+            self.exclusion(led),
             RecoveryStep::new(
                 StepKind::Rejoin,
                 &format!(
@@ -291,12 +282,24 @@ impl LeaderRecovery<'_> {
         ]
     }
 
+    /// The step has no order if the cluster cannot exclude a host.
+    pub(super) fn exclusion(&self, led: &LeaderPlan) -> RecoveryStep {
+        let members = Vec::from_iter(self.lost_members());
+        let is_excluded = members.iter().all(|host| self.leader.facts.excluded.contains(host));
+        let exclude = self.order(self.leader.name, Request::Exclude(members), is_excluded, led);
+
+        RecoveryStep::new(
+            StepKind::ExcludeHosts,
+            "Exclude the lost nodes",
+            "A lost node that starts then ends by itself.",
+            self.can_exclude().then_some(exclude).into_iter().collect(),
+        )
+    }
+
     fn finish(&self, led: &LeaderPlan) -> [RecoveryStep; 2] {
         let delete = |node: &Survivor<'_>| {
             self.write(node, Write::DeleteLog, !node.details.committed.contains_key(&self.former))
         };
-        let is_whole = self.silent().is_empty() && self.all().all(|node| self.compare(node).done);
-        let is_over = is_whole && self.situation.lost.iter().all(|host| self.is_gone(*host));
 
         [
             RecoveryStep::new(
@@ -305,17 +308,19 @@ impl LeaderRecovery<'_> {
                 "",
                 self.all().filter(|_| !self.former.is_nil()).map(delete).collect(),
             ),
-            RecoveryStep::new(
-                StepKind::Verify,
-                "Verify the cluster",
-                "Every node must be up. `group0-operator health` says more.",
-                vec![self.order(
-                    self.leader.name,
-                    Request::Nodetool("status".into()),
-                    is_over,
-                    led,
-                )],
-            ),
+            self.verification(led),
         ]
+    }
+
+    pub(super) fn verification(&self, led: &LeaderPlan) -> RecoveryStep {
+        let is_whole = self.silent().is_empty() && self.all().all(|node| self.compare(node).done);
+        let is_over = is_whole && self.situation.lost.iter().all(|host| self.is_gone(*host));
+
+        RecoveryStep::new(
+            StepKind::Verify,
+            "Verify the cluster",
+            "Every node must be up. `group0-operator health` says more.",
+            vec![self.order(self.leader.name, Request::Nodetool("status".into()), is_over, led)],
+        )
     }
 }

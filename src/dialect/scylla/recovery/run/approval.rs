@@ -2,7 +2,7 @@
 
 use super::{
     context::Context,
-    due, ending, hash,
+    due, ending, hash, minority,
     outcome::Outcome,
     report::Report,
     steps::{self, has_founded},
@@ -22,7 +22,7 @@ use crate::{
     model::{
         blocker::{Approval, Blocker},
         crd::{DueCommand, Phase, RecoveryMode},
-        journal::{Fate, Journal, Milestone, RecoveryState},
+        journal::{Fate, Journal, Mark, Milestone, RecoveryState},
         observe::{GroupId, HostId},
         outline::Section,
         plan::Plan,
@@ -87,8 +87,11 @@ pub(super) fn follow(
     plan: &RecoveryPlan,
 ) -> Outcome {
     let proposal = Proposal::new(input, situation, plan);
-    let remarks: Vec<_> =
-        forecast::of(situation, plan).into_iter().chain(jump::warning(situation)).collect();
+    let remarks: Vec<_> = forecast::of(situation, plan)
+        .into_iter()
+        .chain(jump::warning(situation))
+        .chain(minority::warning(input, plan))
+        .collect();
     let mut report = proposal.report(&remarks);
     let leave = |blocker, report| {
         Outcome::without_recovery(input.journal.clone(), vec![blocker], Some(report))
@@ -109,10 +112,9 @@ pub(super) fn follow(
         Standing::ByHand(why) => return leave(Blocker::RecoveryByHand { why }, report),
         Standing::Unread => {
             report.hash = None;
-            input.wait(
-                Phase::Recovering,
-                vec![Blocker::RecoveryStepRunning { step: READING.into() }],
-            )
+            let step =
+                if plan.keeps_group() { "read which nodes have the replicas" } else { READING };
+            input.wait(Phase::Recovering, vec![Blocker::RecoveryStepRunning { step: step.into() }])
         }
         Standing::Unapproved => proposal.question(&remarks),
         Standing::Approved(group) => {
@@ -196,7 +198,8 @@ impl<'a> Proposal<'a> {
     fn only_by_hand(&self) -> Option<&'static str> {
         self.plan.led.as_ref()?;
 
-        if self.jump.is_none() && self.situation.answers().any(is_left_to_person) {
+        let founds_group = !self.plan.keeps_group();
+        if founds_group && self.jump.is_none() && self.situation.answers().any(is_left_to_person) {
             return Some(OLDER_RELEASE);
         }
 
@@ -205,6 +208,10 @@ impl<'a> Proposal<'a> {
             return Some(NEWER_RELEASE);
         }
 
+        // The obstacles of a minority name the files that it needs.
+        if !founds_group {
+            return None;
+        }
         self.input.observed.reach.hosting.homes.values().find_map(|home| home.fixed_settings)
     }
 
@@ -244,7 +251,8 @@ impl<'a> Proposal<'a> {
             return true;
         }
 
-        let is_rehearsed = self.input.observed.answers().all(|node| node.rehearsal.is_some());
+        let is_rehearsed = plan.keeps_group()
+            || self.input.observed.answers().all(|node| node.rehearsal.is_some());
         let is_at_rest =
             plan.steps.iter().all(|step| step.kind != StepKind::ConfirmLeader || step.is_done());
         let is_read = plan.data.is_some() && is_rehearsed && is_at_rest;
@@ -270,10 +278,12 @@ impl<'a> Proposal<'a> {
         let mut report = Report::new(kind.name(), active);
         report.sections = text::open(plan, remarks, &commands);
         report.hash = Some(self.hash.clone());
+        report.keeps_group = plan.keeps_group();
         if active.is_none() {
             let added = plan.completion.iter().flat_map(|work| work.pods.keys());
             report.due =
                 due::fences(input, fates().map(|fate| &fate.node).chain(added).map(String::as_str));
+            report.due.retain(|fence| !minority::is_needless(input, plan, fence));
         }
 
         report
@@ -317,6 +327,10 @@ impl<'a> Proposal<'a> {
         }
         if let Some(active) = self.active {
             state.inherit(active);
+        } else if plan.keeps_group() {
+            for node in self.situation.survivors() {
+                state.note(Mark::InMajority(HostId(node.facts.host_id)));
+            }
         }
 
         // A person dismisses the tables of a former recovery by withdrawing its declarations.

@@ -31,6 +31,7 @@ use crate::{
         plan::Plan,
     },
 };
+use uuid::Uuid;
 
 /// Ends a recovery with a leader, whose plan has no step left.
 pub(super) fn after_last_step(context: Context<'_>, situation: &Situation<'_>) -> Outcome {
@@ -103,6 +104,27 @@ pub(super) fn complete(input: &PlanInput<'_>, situation: &Situation<'_>) -> Outc
     end(input, situation, Some(ended))
 }
 
+/// Ends the replacement of a minority that has grown into a majority. The hosts that are still members
+/// stay declared, and so get the plan with a new group 0.
+pub(super) fn without_majority(context: Context<'_>, situation: &Situation<'_>) -> Outcome {
+    let is_member = |host: Uuid| situation.answers().any(|facts| facts.has_member(host));
+    let open: Vec<_> =
+        situation.lost.iter().filter(|host| is_member(**host)).map(Uuid::to_string).collect();
+
+    let mut state = context.state.clone();
+    state.lost.retain(|host| !is_member(host.0));
+    if let Some(led) = &mut state.led {
+        led.fates.retain(|host, _| !is_member(host.0));
+    }
+    state.note_gap(&format!(
+        "Group 0 has lost its majority meanwhile, so the survivors need a new one. For that plan, \
+         run `recover` with --lost {}",
+        open.join(",")
+    ));
+
+    end(context.input, situation, Some(state))
+}
+
 /// Records the end of the recovery, and reports the work that is left for people. There is no `state`
 /// if people have carried it out.
 pub(super) fn end(
@@ -119,7 +141,7 @@ pub(super) fn end(
     let mut report = Report::new(StepKind::Done.name(), Some(&state));
     report.to_restore = state.to_restore().into_iter().collect();
     if state.outcome() == Some(RecoveryOutcome::Incomplete) {
-        report.sections.push(Section::text(text::INCOMPLETE));
+        report.sections.push(Section::text(text::incomplete(state.keeps_group())));
     }
 
     let tasks = to_do(input, situation, &state);
@@ -140,6 +162,7 @@ fn to_do(input: &PlanInput<'_>, situation: &Situation<'_>, state: &RecoveryState
     if let Some(led) = &state.led {
         return afterwards(loss, led, situation.wishes.skips_repair)
             .into_iter()
+            .chain(situation.manual_tablet_repair())
             .map(Section::text)
             .collect();
     }

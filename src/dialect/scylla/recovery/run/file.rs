@@ -2,10 +2,7 @@
 
 use super::due;
 use crate::{
-    dialect::scylla::{
-        cluster::impediments::Impediment, node::PlanInput, procedure::pods::FILE_VOLUME,
-        recovery::refusal::Refusal,
-    },
+    dialect::scylla::{node::PlanInput, procedure::pods::FILE_VOLUME, recovery::refusal::Refusal},
     model::{
         finding::RefusalCode,
         observe::{FileSource, Layout, PodName},
@@ -18,14 +15,14 @@ const PATH: &str = "/etc/scylla/scylla.yaml";
 
 /// Each refusal ends with one command at most. A person runs these in their order. `survivor` has
 /// the file that all pods get.
-pub(super) fn refusals(input: &PlanInput<'_>, survivor: &PodName) -> Vec<Refusal> {
+pub(super) fn refusals(input: &PlanInput<'_>, survivor: &PodName, cause: &str) -> Vec<Refusal> {
     let layouts = input.observed.reach.hosting.layouts().into_iter().flat_map(|all| &all.pods);
     let fixed = layouts.filter(|(_, layout)| layout.file.is_fixed());
     let racks: BTreeMap<_, _> = fixed.map(|(name, layout)| (name.rack, layout)).collect();
 
     let mut refusals = Vec::new();
     for layout in racks.into_values() {
-        for step in steps(input, layout, survivor) {
+        for step in steps(input, layout, survivor, cause) {
             refusals.push(Refusal::new(RefusalCode::WriteRefused, vec![layout.set.clone()], step));
         }
     }
@@ -33,9 +30,7 @@ pub(super) fn refusals(input: &PlanInput<'_>, survivor: &PodName) -> Vec<Refusal
     refusals
 }
 
-fn steps(input: &PlanInput<'_>, layout: &Layout, survivor: &PodName) -> Vec<String> {
-    let cause = Impediment::FixedFile.cause();
-
+fn steps(input: &PlanInput<'_>, layout: &Layout, survivor: &PodName, cause: &str) -> Vec<String> {
     // A script may write the file, and then would fail at a mount, or give each pod its own values.
     let server = layout.next.as_ref().ok();
     let server = server.filter(|server| !server.has_command && layout.file == FileSource::Image);

@@ -8,7 +8,7 @@ use crate::{
         recovery::RecoveryPlan,
     },
     model::{
-        journal::{TableLoss, approval_hash},
+        journal::{Exposure, TableLoss, approval_hash},
         observe::{GroupId, HostId},
     },
 };
@@ -27,6 +27,9 @@ pub(super) fn of(
     let lost: Vec<_> = lost.iter().map(ToString::to_string).collect();
 
     let choices = match (&plan.led, &plan.completion) {
+        (Some(led), _) if plan.keeps_group() => {
+            format!(" kept {}", serde_json::json!([led, plan.data.as_deref().map(with_lost_rows)]))
+        }
         (Some(led), _) => {
             format!(" led {}", serde_json::json!([led, plan.data.as_deref().map(covered)]))
         }
@@ -45,4 +48,10 @@ fn covered(losses: &[TableLoss]) -> Vec<TableLoss> {
     let of_users =
         losses.iter().filter(|loss| loss.tables.iter().any(|table| keyspace_of(table) != AUDIT));
     of_users.map(|loss| TableLoss { views: Vec::new(), ..loss.clone() }).collect()
+}
+
+/// A group that works splits and moves tablets, and creates tables. So its plan covers no ranges.
+fn with_lost_rows(losses: &[TableLoss]) -> BTreeSet<&String> {
+    let lost = losses.iter().filter(|loss| loss.billionths.contains_key(&Exposure::Lost));
+    lost.flat_map(|loss| &loss.tables).collect()
 }

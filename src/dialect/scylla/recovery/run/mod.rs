@@ -14,6 +14,7 @@ mod file;
 mod hash;
 mod images;
 mod interrupted;
+mod minority;
 mod obstacles;
 mod outcome;
 mod pacing;
@@ -128,7 +129,7 @@ fn refreshed(input: &PlanInput<'_>, mut state: RecoveryState) -> RecoveryState {
         .contradiction
         .take_if(|contradiction| contradiction.generation != input.observed.object.generation);
 
-    if state.led.is_some() && state.ended_at().is_none() {
+    if state.led.is_some() && !state.keeps_group() && state.ended_at().is_none() {
         rescue::note(input, &mut state);
         interrupted::note(input, &mut state);
     }
@@ -141,6 +142,13 @@ fn proceed(input: &PlanInput<'_>, situation: &Situation<'_>) -> Outcome {
     if !unread.is_empty() {
         let reading = format!("read the keyspaces and the Raft log of {}", listed(&unread));
         return Outcome::waiting(input, vec![Blocker::RecoveryStepRunning { step: reading }]);
+    }
+
+    if let Some(state) = &situation.begun
+        && state.keeps_group()
+        && situation.has_lost_majority()
+    {
+        return ending::without_majority(Context { input, state }, situation);
     }
 
     match Stage::of(situation, input.journal.database_recovery.is_some()) {

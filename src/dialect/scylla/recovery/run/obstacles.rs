@@ -206,7 +206,11 @@ fn of_impediments(input: &PlanInput<'_>, is_led: bool, survivor: Option<&PodName
                 RefusalCode::WriteRefused
             }
             Impediment::FixedFile if writes => {
-                refusals.extend(survivor.into_iter().flat_map(|pod| file::refusals(input, pod)));
+                refusals.extend(
+                    survivor
+                        .into_iter()
+                        .flat_map(|pod| file::refusals(input, pod, &impediment.cause())),
+                );
                 continue;
             }
             Impediment::RefusedWrite(_) | Impediment::FixedFile | Impediment::ReplacedNodes(_) => {

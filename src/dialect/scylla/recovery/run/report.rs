@@ -18,6 +18,7 @@ pub(in crate::dialect::scylla) struct Report {
     pub since: Option<Timestamp>,
     pub due: Vec<DueCommand>,
     pub to_restore: Vec<String>,
+    pub keeps_group: bool,
 }
 
 impl Report {
@@ -29,11 +30,12 @@ impl Report {
             since: state.map(|state| state.began_at),
             due: Vec::new(),
             to_restore: Vec::new(),
+            keeps_group: state.is_some_and(RecoveryState::keeps_group),
         }
     }
 
     pub fn attach(self, plan: &mut Plan) {
-        let Self { step, sections, hash, since, due, to_restore } = self;
+        let Self { step, sections, hash, since, due, to_restore, keeps_group } = self;
 
         plan.report.database_recovery = Some(DatabaseRecoveryReport {
             step: step.into(),
@@ -44,6 +46,7 @@ impl Report {
             to_restore,
         });
         plan.report.guidance.terminal.recovery = sections;
+        plan.report.guidance.status.keeps_group = keeps_group;
     }
 
     pub(super) fn detach(plan: &mut Plan) {

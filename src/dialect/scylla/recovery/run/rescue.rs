@@ -27,7 +27,7 @@ const STARTS_MAX: u32 = 3;
 /// For so long, the repair of the key explains the silence of a pod.
 const REPAIR_SHOWN_FOR: SignedDuration = SignedDuration::from_mins(5);
 /// A new node usually asks for its replacement within this time after it has got its disk.
-const ASKS_WITHIN: SignedDuration = SignedDuration::from_secs(45);
+pub(super) const ASKS_WITHIN: SignedDuration = SignedDuration::from_secs(45);
 
 /// Records which survivors have no group id, as long as they can say so.
 pub(super) fn note(input: &PlanInput<'_>, state: &mut RecoveryState) {

@@ -48,7 +48,11 @@ pub(super) fn with_dropped(
     situation: &Situation<'_>,
 ) -> Option<RecoveryState> {
     let placement = context::placement(input)?;
-    let mut state = situation.begun.as_ref().filter(|state| state.led.is_some())?.clone();
+    let mut state = situation
+        .begun
+        .as_ref()
+        .filter(|state| state.led.is_some() && !state.keeps_group())?
+        .clone();
 
     for table in dropped::truncated(placement, situation.survey) {
         state.note(Mark::Truncated { table });

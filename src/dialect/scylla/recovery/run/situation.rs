@@ -1,6 +1,6 @@
 //! Turns an observation into the situation of the planner.
 
-use super::{context::Context, due, obstacles, rescue, supervisor};
+use super::{context::Context, due, minority, obstacles, rescue, supervisor};
 use crate::{
     dialect::scylla::{
         cluster::{states::Work, survey::Survey},
@@ -31,7 +31,9 @@ pub(super) fn of<'a>(
 
     let rolled_back = begun.as_ref().and_then(|state| {
         let context = Context { input, state };
-        rolled_back(context).or_else(|| rescue::unbegun_replacement(context))
+        rolled_back(context)
+            .or_else(|| rescue::unbegun_replacement(context))
+            .or_else(|| minority::failed_start(context))
     });
     let mut situation = Situation {
         begun,
@@ -48,7 +50,11 @@ pub(super) fn of<'a>(
         ..Situation::new(survey, details(input), lost, Policy::of(hosting))
     };
 
-    situation.obstacles = obstacles::of(input, &situation);
+    situation.obstacles = if situation.keeps_group() {
+        minority::obstacles(input, &situation)
+    } else {
+        obstacles::of(input, &situation)
+    };
     for (host, pod) in situation.lost.iter().zip(situation.names_of_the_lost()) {
         if let Some(home) = due::home(input, &pod) {
             situation.claims.insert(*host, home.claims.clone());
@@ -70,6 +76,7 @@ fn wishes(input: &PlanInput<'_>) -> Wishes {
         adds_nodes: spec.add_nodes,
         skips_repair: spec.skip_repair,
         skips_snapshots: spec.skip_snapshot,
+        replaces_minority: spec.replace_minority,
     }
 }
 

@@ -165,7 +165,7 @@ impl Context<'_> {
 
     /// Whether a recovery with a leader has run, which needs the topology on Raft.
     pub fn was_recovered_on_raft(self) -> bool {
-        let recovery = self.input.journal.database_recovery.as_ref();
-        recovery.is_some_and(|recovery| recovery.led.is_some())
+        let recovery = self.input.journal.recovery_state();
+        recovery.is_some_and(|recovery| recovery.led.is_some() && !recovery.keeps_group())
     }
 }

@@ -4,6 +4,7 @@
 mod answers;
 mod brakes;
 mod jumps;
+mod minority;
 mod reverts;
 mod tasks;
 

@@ -3,6 +3,7 @@
 use super::gates;
 use crate::{
     dialect::scylla::{
+        cluster::release::Behavior,
         procedure::{
             request::{NodeRequest, Request},
             writes::REPLACE_KEY,
@@ -25,7 +26,7 @@ use crate::{
             Action, Advance, DatabaseTask, KeyChange, LastTask, Mark, Milestone, RecoveryState,
             Write,
         },
-        observe::{Copied, PodName},
+        observe::{Copied, HostId, PodName},
         setback::Setback,
     },
 };
@@ -136,6 +137,18 @@ impl<'a> Planned<'a> {
             None if self.step.kind == StepKind::ReplaceHosts => "",
             None => return Err(running(&self.step.title)),
         };
+
+        // Without an exclusion, only the request tells a group that stays which hosts are lost.
+        if let Request::Remove { host, ignore } = request
+            && state.keeps_group()
+            && !input.node(node).is_some_and(|node| {
+                node.facts.has(Behavior::ExcludeNode) && node.facts.excluded.contains(host)
+            })
+        {
+            let ignore = ignore.iter().copied().map(HostId).collect();
+            return Ok(DatabaseTask::RemoveHost { host: HostId(*host), ignore });
+        }
+
         request.task(state.group, uid, state.led.as_ref()).ok_or_else(|| self.pending())
     }
 

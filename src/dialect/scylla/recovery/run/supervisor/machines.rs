@@ -29,6 +29,9 @@ impl Supervisor for Machines {
     fn can_inspect(&self, context: Context<'_>, machine: &PodName) -> bool {
         let is_change = |mark: &Mark| matches!(mark, Mark::Setting { node, key, .. } if *node == machine.name && key == LEADER_KEY);
 
+        if context.state.keeps_group() {
+            return false;
+        }
         !context.state.has_begun_replacements() || context.state.marks().any(is_change)
     }
 

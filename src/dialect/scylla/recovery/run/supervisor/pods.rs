@@ -152,12 +152,15 @@ fn of_stateful_sets(input: &PlanInput<'_>) -> Vec<String> {
 fn of_consents(input: &PlanInput<'_>) -> Option<Section> {
     let spec = &input.spec.recovery;
     let name = observation::commands(input).0.upgrade?;
-    if !spec.delete_lost_claims && !spec.skip_snapshot && spec.to_release.is_none() {
+    if !spec.delete_lost_claims
+        && !spec.skip_snapshot
+        && !spec.replace_minority
+        && spec.to_release.is_none()
+    {
         return None;
     }
 
-    let patch =
-        r#"{"spec":{"recovery":{"deleteLostClaims":null,"skipSnapshot":null,"toRelease":null}}}"#;
+    let patch = r#"{"spec":{"recovery":{"deleteLostClaims":null,"replaceMinority":null,"skipSnapshot":null,"toRelease":null}}}"#;
     let command = format!(
         "kubectl patch -n {} g0u/{} --field-manager {PERSON} --type merge -p '{patch}'",
         due::namespace(input),

@@ -1,0 +1,150 @@
+//! Decides what `recover` does about members that are down while group 0 has its majority.
+
+use super::next::{self, Next};
+use crate::{
+    cli::{kubectl::change::command, recover::args::LIVING_MAJORITY},
+    model::crd::{Group0Upgrade, Group0UpgradeStatus},
+};
+use serde_json::json;
+
+/// A member that the survivors see down.
+struct Down<'a> {
+    host: &'a String,
+    /// `None` if the operator has never seen it in a pod.
+    pod: Option<&'a String>,
+}
+
+/// Returns `None` if there is nothing to replace. A pod is down during each restart, so only `named`
+/// ones are declared lost.
+pub(super) fn next(object: &Group0Upgrade, named: &[String]) -> Option<Next> {
+    let status = object.status.as_ref()?;
+    let down = down(status);
+    if named.is_empty() || down.is_empty() {
+        return None;
+    }
+
+    let hosts: Vec<_> =
+        named.iter().map(|name| host_in(name, &down, status).unwrap_or(name).clone()).collect();
+    if let Some(next) = next::declaration(object, status, &hosts, false) {
+        return Some(next);
+    }
+    if !object.spec.recovery.replace_minority {
+        let recovery = json!({"replaceMinority": true, "approvedPlanHash": null});
+        return Some(Next::Declare(json!({"recovery": recovery})));
+    }
+
+    // An earlier declaration would become a part of the plan that `--yes` approves.
+    let is_unnamed = |member: &&Down<'_>| {
+        object.spec.recovery.confirm_dead.iter().any(|dead| dead.host_id == *member.host)
+            && !hosts.iter().any(|host| host.eq_ignore_ascii_case(member.host))
+    };
+    if let Some(Down { host, .. }) = down.iter().find(is_unnamed) {
+        return Some(Next::Refused(format!(
+            "host {host} is declared lost, too. Add it to --lost, or withdraw that: {}",
+            command(object, &format!("confirm-alive {host}"))
+        )));
+    }
+
+    Some(next::after_declaration(status))
+}
+
+/// Returns further sentences with the command for the members that are down, if there are any.
+pub(super) fn offer(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> String {
+    let down = down(status);
+    let names: Vec<_> =
+        down.iter().map(|member| member.pod.unwrap_or(member.host).as_str()).collect();
+    if names.is_empty() {
+        return String::new();
+    }
+
+    let words = format!("recover --lost {} --accept {LIVING_MAJORITY}", names.join(","));
+    format!(
+        " Start the nodes that are down. Only if their data is permanently lost, replace them:\n    {}",
+        command(object, &words)
+    )
+}
+
+fn down(status: &Group0UpgradeStatus) -> Vec<Down<'_>> {
+    let mut down = Vec::new();
+
+    for member in &status.members {
+        let silent = status.silent.iter().find(|silent| silent.host_id == member.host_id);
+        if let Some(silent) = silent.filter(|silent| silent.since.is_some()) {
+            let traced = Some(&silent.pod_name).filter(|pod| !pod.is_empty());
+            down.push(Down { host: &member.host_id, pod: member.pod_name.as_ref().or(traced) });
+        }
+    }
+
+    down
+}
+
+/// Returns the lost member of this pod. The only member without a pod belongs to the only pod without
+/// a member.
+fn host_in<'a>(
+    pod: &String,
+    down: &[Down<'a>],
+    status: &Group0UpgradeStatus,
+) -> Option<&'a String> {
+    if let Some(member) = down.iter().find(|member| member.pod == Some(pod)) {
+        return Some(member.host);
+    }
+
+    let is_vacant =
+        |pod: &&String| status.members.iter().all(|member| member.pod_name.as_ref() != Some(pod));
+    let vacant = status.nodes.iter().map(|node| &node.pod_name).filter(is_vacant);
+    match down {
+        [Down { host, pod: None }] if vacant.eq([pod]) => Some(host),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::crd::{NodeStatus, RecoveryStatus};
+    use serde_json::from_value;
+
+    /// Host `a` answers in `db-0`. Host `b` is down, and was never seen in `db-1`.
+    fn with_lost_host() -> Group0Upgrade {
+        let time = "2027-01-01T00:00:00Z";
+        let node = |pod: &str| NodeStatus { pod_name: pod.into(), ..NodeStatus::default() };
+        let members = json!([{"hostID": "a", "podName": "db-0", "answers": true}, {"hostID": "b", "answers": false}]);
+        let quorum = json!([{"type": "QuorumHealthy", "status": "True", "reason": "", "message": "", "lastTransitionTime": time}]);
+
+        let status = Group0UpgradeStatus {
+            nodes: vec![node("db-0"), node("db-1")],
+            members: from_value(members).unwrap(),
+            silent: from_value(json!([{"hostID": "b", "podName": "", "since": time}])).unwrap(),
+            conditions: from_value(quorum).unwrap(),
+            ..Group0UpgradeStatus::default()
+        };
+        let spec = from_value(json!({"clusterRef": {"statefulSets": ["db"]}})).unwrap();
+        Group0Upgrade { status: Some(status), ..Group0Upgrade::new("db", spec) }
+    }
+
+    #[test]
+    fn only_a_named_pod_without_its_member_is_declared_lost() {
+        let object = with_lost_host();
+
+        assert_eq!(next(&object, &[]), None);
+        assert!(matches!(next(&object, &["db-0".into()]), Some(Next::Refused(_))));
+        assert!(matches!(
+            next(&object, &["db-1".into()]),
+            Some(Next::Declare(patch)) if patch["recovery"]["confirmDead"][0]["hostID"] == "b"
+        ));
+    }
+
+    #[test]
+    fn a_script_without_the_consent_approves_no_plan_of_a_colleague() {
+        let mut object = with_lost_host();
+        let status = object.status.as_mut().unwrap();
+        status.blocked_by = "AwaitingApproval".into();
+        status.recovery = Some(RecoveryStatus {
+            plan_hash: "1".into(),
+            keeps_group: true,
+            ..RecoveryStatus::default()
+        });
+
+        assert_eq!(next::of(&object, &["b".into()], false), Next::NotNeeded);
+    }
+}

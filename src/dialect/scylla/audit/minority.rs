@@ -1,0 +1,73 @@
+//! Checks the tasks that replace or remove a lost minority. None of them may restart a survivor, or
+//! write to its system tables.
+
+use crate::{
+    dialect::scylla::{
+        node::{Observation, ScyllaNode},
+        procedure::writes::{IGNORE_KEY, REPLACE_KEY},
+    },
+    model::{
+        crd::Group0UpgradeSpec,
+        journal::{DatabaseTask, LeaderPlan, RecoveryState},
+        observe::{HostId, PodName},
+    },
+};
+
+/// Whether this task on this node can do no harm now.
+pub(super) fn is_harmless(
+    spec: &Group0UpgradeSpec,
+    observed: &Observation,
+    (recovery, led): (&RecoveryState, &LeaderPlan),
+    node: &PodName,
+    task: &DatabaseTask,
+) -> bool {
+    if !observed.answers().any(|witness| has_majority(observed, recovery, witness)) {
+        return false;
+    }
+
+    let answers = observed.nodes.get(node).is_some_and(|view| view.node.known().is_some());
+    let mut replaced_here =
+        led.fates.iter().filter(|(_, fate)| fate.is_replaced && fate.node == node.name);
+    let are_lost = |hosts: &[HostId]| hosts.iter().all(|host| recovery.lost.contains(host));
+    let is_removed = |host| led.fates.get(host).is_some_and(|fate| !fate.is_replaced);
+
+    match task {
+        DatabaseTask::Configure { key, value: None } => key == REPLACE_KEY || key == IGNORE_KEY,
+        DatabaseTask::Configure { key, value: Some(hosts) } if key == IGNORE_KEY => {
+            hosts.split(',').all(|host| host.parse().is_ok_and(|host| are_lost(&[host])))
+        }
+        DatabaseTask::Configure { key, value: Some(value) } => {
+            key == REPLACE_KEY && replaced_here.any(|(host, _)| host.to_string() == *value)
+        }
+
+        DatabaseTask::Replace { host, claims } => {
+            let fate = replaced_here.find(|(lost, _)| *lost == host);
+            let is_approved = fate.is_some_and(|(_, fate)| {
+                claims.is_empty() || (fate.claims == *claims && spec.recovery.delete_lost_claims)
+            });
+            is_approved && !answers
+        }
+        DatabaseTask::RestartPod { uid } => {
+            !answers && recovery.restarted.get(node) == Some(uid) && replaced_here.next().is_some()
+        }
+
+        DatabaseTask::Exclude { hosts } => answers && are_lost(hosts),
+        DatabaseTask::RemoveExcluded { host } => answers && is_removed(host),
+        DatabaseTask::RemoveHost { host, ignore } => {
+            answers && is_removed(host) && are_lost(ignore)
+        }
+        DatabaseTask::Repair { .. }
+        | DatabaseTask::RepairTable { .. }
+        | DatabaseTask::Refill { .. } => answers,
+
+        DatabaseTask::Write { .. } | DatabaseTask::AddNode { .. } => false,
+    }
+}
+
+/// Whether this node is in the approved group, and most of the voters that it knows answer.
+fn has_majority(observed: &Observation, recovery: &RecoveryState, witness: &ScyllaNode) -> bool {
+    let voters = &witness.facts.voters;
+    let answering = observed.answers().filter(|node| voters.contains(&node.facts.host_id));
+
+    witness.facts.group == Some(recovery.group.0) && answering.count() * 2 > voters.len()
+}
