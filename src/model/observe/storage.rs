@@ -1,5 +1,6 @@
 //! Where a pod keeps its files. `--save` writes this, so a field must keep its name.
 
+use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -34,6 +35,9 @@ pub(crate) enum Backing {
 pub(crate) struct Storage {
     /// Those of the pod's claims that exist, by their names.
     pub claims: Result<BTreeMap<String, ClaimState>, String>,
+    /// When the newest of them was created.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub claimed_at: Option<Timestamp>,
     /// The pod's Kubernetes node, if that is about to be deleted.
     pub going_machine: Option<String>,
     /// Whether a person vouches that the successor finds the data, whatever the template shows.

@@ -300,6 +300,9 @@ impl<'a> Judge<'a> {
             (Some(Mode::Bootstrapping), _) => State::Joining,
             (Some(Mode::Maintenance), _) => State::Down,
             (_, Liveness::Dead) if survey.crash(&member.node).is_some() => State::Down,
+            (_, Liveness::Dead) if survey.emptied_pod(&member.node, member.heard).is_some() => {
+                State::Down
+            }
             (Some(Mode::Starting), _) if is_prompt && self.is_within(Some(began), START_MAX) => {
                 State::Restarting
             }

@@ -265,6 +265,22 @@ impl Survey {
         self.pods.get(pod)?.crash.as_ref()
     }
 
+    /// Returns the pod of a silent member, if that has got a new claim since the member was last heard.
+    /// A member that is known only by its address may belong to any pod without a host.
+    pub(crate) fn emptied_pod(&self, member: &str, heard: Option<Timestamp>) -> Option<&String> {
+        let is_vacant = |pod: &String| {
+            self.nodes.iter().any(|node| node.name == *pod && node.host_id.is_none())
+        };
+        let is_its_place =
+            |pod: &String| pod == member || (!self.pods.contains_key(member) && is_vacant(pod));
+
+        let heard = heard?;
+        self.pods.iter().filter(|(pod, _)| is_its_place(pod)).find_map(|(pod, facts)| {
+            let claimed_at = facts.layout.as_ref()?.storage.as_ref()?.claimed_at?;
+            (claimed_at > heard).then_some(pod)
+        })
+    }
+
     /// Whether an unfinished run has stopped this host, or declared it lost.
     pub fn is_held(&self, host: Uuid) -> bool {
         self.runs.iter().any(|it| it.held.contains(&host))

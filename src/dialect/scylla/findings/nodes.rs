@@ -29,6 +29,9 @@ enum Absence {
     Off,
     Starts,
     Crashed,
+    /// Its pod has a claim that is newer than its last sign of life.
+    Emptied,
+    WithoutPod,
     Drains,
     /// A start could run it between two packages, or bring a lost host back.
     Held,
@@ -122,8 +125,10 @@ impl Cluster<'_> {
                 }
                 (State::Excluded, _) => Absence::LeftBehind,
                 (State::Down, Some(Mode::Maintenance)) => Absence::Maintenance,
+                (State::Down, _) if self.emptied_pod(member).is_some() => Absence::Emptied,
                 (State::Down, _) if self.survey.is_held(member.host_id) => Absence::Held,
                 (State::Down, _) if self.survey.crash(&member.node).is_some() => Absence::Crashed,
+                (State::Down, None) if self.lacks_pod(member) => Absence::WithoutPod,
                 (State::Down, None) => Absence::Off,
                 (State::Down, Some(Mode::Draining)) => Absence::Drains,
                 (State::Down, Some(Mode::Starting)) => Absence::Starts,
@@ -134,6 +139,18 @@ impl Cluster<'_> {
             kinds.entry(kind).or_default().push(member);
         }
         kinds.into_iter().filter_map(|(kind, members)| self.of_absence(kind, &members))
+    }
+
+    fn emptied_pod(&self, member: &Member) -> Option<&String> {
+        self.survey.emptied_pod(&member.node, member.heard)
+    }
+
+    /// Whether each pod runs another member.
+    fn lacks_pod(&self, member: &Member) -> bool {
+        let pods = &self.survey.pods;
+        let is_taken = |pod: &String| self.members.iter().any(|other| other.node == *pod);
+
+        !pods.is_empty() && !pods.contains_key(&member.node) && pods.keys().all(is_taken)
     }
 
     fn of_absence(&self, kind: Absence, members: &[&Member]) -> Option<ExplainedFinding> {
@@ -177,6 +194,25 @@ impl Cluster<'_> {
             Absence::Crashed => down(
                 "The node's server has crashed, although its container runs.",
                 &format!("Read its log. If it is permanently lost, {if_lost}"),
+                Remedy::Log,
+            ),
+            Absence::Emptied => down(
+                &format!(
+                    "The node is down, and {} has had a new volume claim since it last ran.",
+                    listed(&Vec::from_iter(members.iter().filter_map(|it| self.emptied_pod(it))))
+                ),
+                &format!(
+                    "If its former volume is retained, give it back to the pod. If its data is \
+                     lost, {if_lost}"
+                ),
+                Remedy::Log,
+            ),
+            Absence::WithoutPod => down(
+                "The node is down, and has no pod here.",
+                &format!(
+                    "If you have lowered replicas, raise it again, and decommission the node \
+                     first. If it runs elsewhere, start it. If it is permanently lost, {if_lost}"
+                ),
                 Remedy::Log,
             ),
             Absence::Starts => down(
@@ -237,9 +273,21 @@ impl Cluster<'_> {
             return "only a recovery ends the move to Raft: see `group0-operator recover`.".into();
         }
 
-        let mut advice = "replace it, or ask `group0-operator ok-to-remove HOST`. After either it \
-                          can never return."
-            .to_owned();
+        let replacement = if self.reference.is_group0_node() {
+            "replace it, or ask `group0-operator ok-to-remove HOST`"
+        } else if self.survey.pods.is_empty() {
+            "let `group0-operator recover --lost HOST` replace or remove it"
+        } else {
+            let name = |member: &&Member| match self.emptied_pod(member) {
+                Some(pod) => pod.clone(),
+                None if self.survey.pods.contains_key(&member.node) => member.node.clone(),
+                None => member.host_id.to_string(),
+            };
+            let names: Vec<_> = members.iter().map(name).collect();
+            &format!("let `kubectl group0 recover --lost {}` replace or remove it", names.join(","))
+        };
+
+        let mut advice = format!("{replacement}. After either it can never return.");
         if members.iter().any(|member| self.is_arbiter(member.host_id)) {
             advice += " The replacement of an arbiter needs join_ring: false.";
         }

@@ -198,8 +198,8 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         Not ready: something is left to do on this release.
         - 127.0.77.3: The node cannot be read: port 9042: connection refused. The node is down. Until it
           is back, no node can join or leave, and no tablet can migrate. Start it. If it is permanently
-          lost, replace it, or ask `group0-operator ok-to-remove HOST`. After either it can never
-          return.
+          lost, let `group0-operator recover --lost HOST` replace or remove it. After either it can
+          never return.
         - 127.0.77.3: At least one node does not see this node up and NORMAL. Check again in a minute.
           If nothing has changed by then, start the nodes that are down, or repair the network between
           the nodes.

@@ -219,7 +219,7 @@ impl<'a> Chooser<'a> {
             };
             let message = format!(
                 "{} belongs to the roll, and cannot be read{cause}. Bring it back: no other \
-                 node stops before that.",
+                 node stops before that. If it is permanently lost, `recover --lost` replaces it.",
                 turn.node
             );
             ruling.object(Ground::Unhealthy, message);

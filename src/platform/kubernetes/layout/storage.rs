@@ -187,8 +187,12 @@ impl Disks {
             own.map(|(name, claim)| (name.clone(), self.state(claim, pod))).collect()
         });
 
+        let own =
+            self.claims.iter().flat_map(|all| claim_names(pod).filter_map(|name| all.get(name)));
+
         Storage {
             claims,
+            claimed_at: own.filter_map(|claim| Some(claim.creation_timestamp()?.0)).max(),
             going_machine: self.going_machine(pod).cloned(),
             is_vouched: set.annotations().get(LASTING_DATA).is_some_and(|value| value == "true"),
         }

@@ -67,7 +67,8 @@ impl<'a> LeaderRecovery<'a> {
 
         let message = "The replicas of this host need a new node, but no pod is known to be its \
                        place. If you have lowered replicas, raise it again. If its StatefulSet is \
-                       not in spec.clusterRef.statefulSets, add it. To remove the host instead, \
+                       not in spec.clusterRef.statefulSets, add it. If a further pod still \
+                       waits for its first join, remove that pod first. To remove the host instead, \
                        first lower the replication of the keyspaces.";
         Some(Objection::new(RefusalCode::UnknownState, hosts, message))
     }

@@ -35,10 +35,8 @@ impl LeaderRecovery<'_> {
             .iter()
             .any(|node| !self.has_joined(node) || node.facts.recovery_leader.is_some());
         let is_of_restarts = |code| {
-            matches!(
-                code,
-                RefusalCode::TemplatePending | RefusalCode::OrderedPods | RefusalCode::NoSeed
-            )
+            matches!(code, RefusalCode::TemplatePending | RefusalCode::NoSeed)
+                || (code == RefusalCode::OrderedPods && !self.keeps_group)
         };
         let obstacles = self
             .situation

@@ -22,6 +22,7 @@ use crate::{
     model::{
         blocker::{Approval, Blocker},
         crd::{DueCommand, Phase, RecoveryMode},
+        finding::RefusalCode,
         journal::{Fate, Journal, Mark, Milestone, RecoveryState},
         observe::{GroupId, HostId},
         outline::Section,
@@ -40,6 +41,9 @@ const READING: &str = "read which nodes have the replicas, check the permission 
                        until the logs of the survivors are at rest";
 const REMOTE_SURVIVOR: &str =
     "the operator cannot carry out this plan, because a survivor runs in none of its pods";
+const UNLISTED_MEMBER: &str = "The operator cannot carry out this plan, because a member runs in none \
+                               of its pods. If that belongs to a new rack, add the rack to \
+                               spec.clusterRef.statefulSets. Otherwise follow status.recovery.plan by hand.";
 const BEGUN_BY_HAND: &str = "the operator cannot carry out this plan, because the survivors have \
                              already deleted the id of the old group 0";
 const SCHEMA_MOVES: &str =
@@ -108,6 +112,10 @@ pub(super) fn follow(
         }
         Standing::OnlyByHand(why) => {
             return leave(Blocker::RecoveryByHand { why }, Report { hash: None, ..report });
+        }
+        Standing::ByHand(_) if plan.keeps_group() => {
+            let (code, why) = (RefusalCode::UnknownState, UNLISTED_MEMBER.into());
+            return leave(Blocker::RecoveryRefused { code, nodes: Vec::new(), why }, report);
         }
         Standing::ByHand(why) => return leave(Blocker::RecoveryByHand { why }, report),
         Standing::Unread => {

@@ -6,12 +6,13 @@ use crate::{
     dialect::scylla::{
         cluster::{impediments::Impediment, release::Release},
         node::PlanInput,
+        procedure::pods::parallel_start,
         recovery::{RecoveryPlan, Situation, refusal::Refusal},
     },
     model::{
         crd::{DueCommand, DueKind},
         finding::RefusalCode,
-        observe::{FileSource, Home, PodState},
+        observe::{FileSource, Home, PodName, PodState},
         outline::Section,
     },
 };
@@ -29,6 +30,7 @@ pub(super) fn obstacles(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec
 
     let mut refusals = seeds::refusals(input, situation, true);
     refusals.extend(pods.iter().filter_map(|(pod, home)| of_release(situation, pod, home)));
+    refusals.extend(of_order(input, situation));
 
     // A person who only wants the plan writes the file by other means.
     if !input.spec.recovery.carry_out {
@@ -58,6 +60,39 @@ fn of_scylla_operator(input: &PlanInput<'_>, pod: &str) -> Refusal {
     );
 
     Refusal::new(RefusalCode::NodesReplaced, vec![pod.into()], message)
+}
+
+/// Refuses while Kubernetes would not create a new pod, because an earlier survivor is not Ready.
+fn of_order(input: &PlanInput<'_>, situation: &Situation<'_>) -> Option<Refusal> {
+    let hosting = &input.observed.reach.hosting;
+    let (lost, pods) = (situation.names_of_the_lost(), || input.observed.nodes.keys());
+
+    let awaits_creation = |pod: &&PodName| {
+        let is_ordered = input.set_of(pod.rack).is_ok_and(|set| !set.parallel);
+        let is_due = !situation.has_begun_with_leader() || input.pod(pod).is_none();
+        is_ordered && is_due && lost.contains(&pod.name)
+    };
+    let holds_back = |other: &PodName, pod: &PodName| {
+        let is_unready = hosting.readiness(other).is_some_and(Result::is_err);
+        other.rack == pod.rack
+            && other.ordinal < pod.ordinal
+            && is_unready
+            && input.node(other).is_some()
+    };
+
+    let (pod, unready) = pods()
+        .filter(awaits_creation)
+        .find_map(|pod| Some((pod, pods().find(|other| holds_back(other, pod))?)))?;
+
+    let kubectl = format!("kubectl -n {}", due::namespace(input));
+    let message = format!(
+        "Kubernetes would not create the new pod, because {unready} is not Ready, and the \
+         StatefulSet has podManagementPolicy OrderedReady. Make that pod Ready. Or suspend Flux or \
+         Argo CD, put Parallel into Git, and recreate the StatefulSet, which keeps its pods and \
+         PVCs: {}",
+        parallel_start(&kubectl, &input.set_of(pod.rack).ok()?.name)
+    );
+    Some(Refusal::new(RefusalCode::OrderedPods, vec![pod.name.clone()], message))
 }
 
 /// Refuses a release that no rollout has checked on any pod.

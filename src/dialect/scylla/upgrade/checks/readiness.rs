@@ -14,7 +14,7 @@ use crate::{
     model::{
         coverage::Check,
         journal::{Turn, TurnStage},
-        observe::{PodName, PodState},
+        observe::{HostId, PodName, PodState},
     },
 };
 use uuid::Uuid;
@@ -53,6 +53,20 @@ pub(crate) fn has_failed(context: Context<'_>, name: &PodName) -> bool {
     }
 }
 
+/// Whether this pod has lost the volume of its member, so that no restart and no commit cures it.
+pub(crate) fn is_emptied(context: Context<'_>, name: &PodName) -> bool {
+    let Some(view) = context.view.filter(|_| context.input.node(name).is_none()) else {
+        return false;
+    };
+    let places = context.hosting().places();
+
+    view.members.iter().any(|member| {
+        let is_wiped = places.is_some_and(|places| places.wiped.contains(&HostId(member.host_id)));
+        (is_wiped && member.node == name.name)
+            || view.survey.emptied_pod(&member.node, member.heard) == Some(&name.name)
+    })
+}
+
 /// Returns the pods that are not Ready, in the order of their StatefulSets.
 pub(crate) fn unready(context: Context<'_>) -> Vec<UnreadyPod> {
     let mut pods = Vec::new();
@@ -63,6 +77,7 @@ pub(crate) fn unready(context: Context<'_>) -> Vec<UnreadyPod> {
                 name: name.clone(),
                 why: why.into(),
                 has_failed: has_failed(context, name),
+                is_emptied: is_emptied(context, name),
             });
         }
     }

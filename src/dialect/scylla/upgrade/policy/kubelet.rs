@@ -73,6 +73,9 @@ impl Supervisor for Kubelet {
         if let Some(change) = moved_tag(active, turn) {
             return HaltRemedy::PinTag(change);
         }
+        if context.node(turn.host).is_some_and(|pod| readiness::is_emptied(context, pod)) {
+            return HaltRemedy::Replace;
+        }
         if context.home(turn.host).is_some_and(|home| home.is_managed) {
             return HaltRemedy::DeletePod;
         }

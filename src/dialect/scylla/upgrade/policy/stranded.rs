@@ -32,8 +32,11 @@ pub(crate) fn in_pods(active: ActiveRoll<'_>) -> Batch {
     let has_failed =
         |host| context.node(host).is_some_and(|pod| readiness::has_failed(context, pod));
 
+    let mut outdated = &down(active, true, has_failed) & &active.job.chosen;
+    outdated
+        .retain(|host| !context.node(*host).is_some_and(|pod| readiness::is_emptied(context, pod)));
+
     // With `OrderedReady`, a pod returns only once those before it are Ready.
-    let outdated = &down(active, true, has_failed) & &active.job.chosen;
     if let Some(first) = outdated.into_iter().min_by_key(|host| context.node(*host)) {
         return [first].into();
     }

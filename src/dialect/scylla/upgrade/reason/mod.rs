@@ -128,6 +128,8 @@ pub(crate) enum HaltRemedy {
     /// scylla-operator cannot go back.
     DeletePod,
     PinTag(ReleaseChange),
+    /// The pod has lost the volume of its node.
+    Replace,
 }
 
 /// A release that nobody has asked for.

@@ -41,6 +41,8 @@ pub(crate) struct UnreadyPod {
     pub why: String,
     /// Whether its server has failed, or its container cannot start.
     pub has_failed: bool,
+    /// Whether it has lost the volume of its member.
+    pub is_emptied: bool,
 }
 
 /// A part of the set-up that a person must change first.

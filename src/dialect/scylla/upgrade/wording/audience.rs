@@ -52,6 +52,13 @@ impl Audience<'_> {
                  the cure, or remove the cause"
             }
             HaltRemedy::DeletePod => "Do not revert version. Remove the cause, and delete the pod",
+            HaltRemedy::Replace => {
+                return format!(
+                    "The pod has lost the volume of its node, so a revert does not help. If that \
+                     data is lost, run `kubectl group0 recover --lost {}`",
+                    failure.node
+                );
+            }
             HaltRemedy::PinTag(ReleaseChange { expected, running }) => {
                 return format!(
                     "The tag of the image has moved, so a revert does not help. Commit the tag \

@@ -51,6 +51,14 @@ pub(crate) fn of_pod(obstacle: &PodObstacle) -> String {
 /// Says why a pod is not Ready, and what to do.
 pub(super) fn of_unready(pod: &UnreadyPod) -> String {
     let why = &pod.why;
+    if pod.is_emptied {
+        return format!(
+            "{why}. It has lost the volume of its node, which no commit cures. If that data is \
+             lost, run `kubectl group0 recover -n {} --lost {}`",
+            shell_word(&pod.namespace),
+            pod.name
+        );
+    }
     if !pod.has_failed {
         return format!("{why}. If that lasts, remove the cause, or commit a correction");
     }

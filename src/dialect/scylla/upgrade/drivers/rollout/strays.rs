@@ -6,7 +6,10 @@ use crate::{
     dialect::scylla::upgrade::{
         checks::readiness,
         context::Context,
-        reason::{pod::PodObstacle, wait::Wait},
+        reason::{
+            pod::{PodObstacle, UnreadyPod},
+            wait::Wait,
+        },
     },
     model::observe::{Image, PodName},
 };
@@ -14,10 +17,9 @@ use crate::{
 /// Fails with the deletion that gives the first of these pods the change.
 pub(crate) fn check(context: Context<'_>, drift: &Drift) -> Result<(), Wait> {
     let pods = readiness::unready(context);
-    let Some(stray) = pods.iter().find(|pod| pod.has_failed && drift.strays.contains(&pod.name))
-    else {
-        return Ok(());
-    };
+    let is_stray =
+        |pod: &&UnreadyPod| pod.has_failed && !pod.is_emptied && drift.strays.contains(&pod.name);
+    let Some(stray) = pods.iter().find(is_stray) else { return Ok(()) };
 
     // The rollout first cures a pod behind which this one would not return.
     if pods.iter().any(|pod| readiness::holds_back(context, &pod.name, &stray.name)) {
