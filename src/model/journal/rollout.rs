@@ -242,7 +242,7 @@ impl Ledger {
         process: Option<Timestamp>,
         hash: &str,
     ) -> &mut Loaded {
-        let is_unchecked = self.guesses_files();
+        let is_unchecked = self.guesses_files() || !self.loaded.contains_key(name);
         let is_steady = self.files.get(name.rack).is_none_or(|last| last == hash);
         let loaded = self.loaded.entry(name.clone()).or_default();
 

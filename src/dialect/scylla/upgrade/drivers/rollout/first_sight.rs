@@ -28,7 +28,9 @@ pub(crate) fn compare(
             Some(loaded) if context.input.pod(name).is_some_and(|pod| pod.uid == loaded.pod) => {
                 loaded.is_unchecked
             }
-            _ => ledger.guesses_files(),
+            Some(_) => ledger.guesses_files(),
+            // A pod of a new rack has run before it was listed.
+            None => true,
         };
         is_unchecked
             && context.file_of_rack(name.rack).is_some()
