@@ -25,15 +25,17 @@ pub(super) fn add(
     status.unlisted_stateful_sets =
         census.unlisted_sets().into_iter().take(UNLISTED_MAX).map(String::from).collect();
 
-    // Without a majority, no member can be removed or replaced. The recovery then has the advice.
     let is = |kind: &str, value: &str| {
         status
             .conditions
             .iter()
             .any(|condition| condition.type_ == kind && condition.status == value)
     };
-    let needs_recovery =
-        is("QuorumHealthy", "False") || is("RecoveryRequired", "True") || is("Recovering", "True");
+    let needs_recovery = is("QuorumHealthy", "False") || is("RecoveryRequired", "True");
+
+    // A recovery has a plan of its own for pods and claims.
+    let homeless = census.homeless(needs_recovery);
+    let fault = homeless.or_else(|| census.leftover()).filter(|_| !is("Recovering", "True"));
 
     let mut set = |kind: &str, value: &str, fault: &Fault| {
         let old = before.conditions.iter().find(|old| old.type_ == kind && old.status == value);
@@ -52,7 +54,7 @@ pub(super) fn add(
         }
     };
 
-    if !needs_recovery && let Some(fault) = census.homeless().or_else(|| census.leftover()) {
+    if let Some(fault) = fault {
         set("Degraded", "True", &fault);
         set("Ready", "False", &fault);
     }

@@ -54,7 +54,8 @@ pub fn render<N: Rules>(
         of_report(plan, &N::report(plan, observed, now), &observed.object, before, now);
     status.operator_lease.clone_from(&observed.reach.hosting.lease);
 
-    if let Some(census) = Census::of(observed, &N::removed(observed), &plan.journal.own_hosts) {
+    if let Some(census) = Census::of(observed, &N::removed(observed), &plan.journal.own_hosts, now)
+    {
         members::add(&census, &mut status, before, now);
     }
 

@@ -24,11 +24,15 @@ const LEFT: &str = "ClaimOfRemovedHost";
 const UNLISTED: &str = "StatefulSetUnlisted";
 
 impl<N: NodeFacts> Census<'_, N> {
-    /// Returns the fault of the first member that no restart of a pod brings back.
-    pub fn homeless(&self) -> Option<Fault> {
+    /// Returns the fault of the first member that no restart of a pod brings back. A missing pod
+    /// comes first, because its return may restore the majority that each other cure needs.
+    pub fn homeless(&self, needs_recovery: bool) -> Option<Fault> {
         let silent = self.members.iter().filter(|(_, member)| !member.answers);
-        let mut faults = silent.filter_map(|(host, member)| self.fault(*host, member));
+        let mut faults: Vec<_> =
+            silent.filter_map(|(host, member)| self.fault(*host, member, needs_recovery)).collect();
+        faults.sort_by_key(|fault| fault.reason != WITHOUT_POD);
 
+        let mut faults = faults.into_iter();
         let mut first = faults.next()?;
         let others = match faults.count() {
             0 => String::new(),
@@ -84,7 +88,7 @@ impl<N: NodeFacts> Census<'_, N> {
         Some(Fault { reason: UNLISTED, message })
     }
 
-    fn fault(&self, host: HostId, member: &MemberStatus) -> Option<Fault> {
+    fn fault(&self, host: HostId, member: &MemberStatus, needs_recovery: bool) -> Option<Fault> {
         let Some(pod) = &member.pod_name else { return self.never_seen(host) };
         let Some((name, view)) = self.observed.nodes.iter().find(|(name, _)| name.name == *pod)
         else {
@@ -116,8 +120,12 @@ impl<N: NodeFacts> Census<'_, N> {
             "If that data is lost,".into()
         };
         let cure = match self.places.dialect {
-            Dialect::Group0 => "add the host to spec.recovery.confirmDead, and remove it",
-            Dialect::ScyllaDb => "let a new node replace the host",
+            Dialect::Group0 if needs_recovery => "follow the recovery in status.message".into(),
+            Dialect::Group0 => "add the host to spec.recovery.confirmDead, and remove it".into(),
+            Dialect::ScyllaDb => format!(
+                "replace the host with `kubectl group0 recover -n {} --lost {pod}`",
+                self.observed.object.namespace
+            ),
         };
 
         let message = format!(

@@ -8,9 +8,10 @@ pub(crate) mod faults;
 pub(crate) mod removal;
 
 use super::{
-    crd::{Dialect, MAX_NODES, MemberStatus, MemberVolume},
-    observe::{HostId, NodeFacts, Observation, PodName},
+    crd::{Dialect, Group0UpgradeStatus, MAX_NODES, MemberStatus, MemberVolume},
+    observe::{HostId, NodeFacts, NodeView, Observation, Part, PodName, PodState},
 };
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::IpAddr,
@@ -67,6 +68,7 @@ impl<'a, N: NodeFacts> Census<'a, N> {
         observed: &'a Observation<N>,
         removed: &BTreeSet<HostId>,
         own_hosts: &BTreeSet<Uuid>,
+        now: Timestamp,
     ) -> Option<Self> {
         let places = observed.reach.hosting.places()?;
         let is_witness = |node: &&N| {
@@ -90,13 +92,21 @@ impl<'a, N: NodeFacts> Census<'a, N> {
         let hosts = hosts.difference(removed).take(MEMBERS_MAX);
         let mut members: BTreeMap<_, _> = hosts.map(|host| (*host, places.silent(*host))).collect();
         for (pod, view) in &observed.nodes {
-            if let Some(member) = view.node.known().and_then(|node| members.get_mut(&node.host())) {
-                member.pod_name = Some(pod.name.clone());
-                member.answers = true;
-                if let Some(volumes) = places.volumes.get(pod) {
-                    member.volumes.clone_from(volumes);
-                }
+            let Some(member) = view.node.known().and_then(|node| members.get_mut(&node.host()))
+            else {
+                continue;
+            };
+
+            // The last answer of a host must not give it the empty volume of its pod's successor.
+            let volumes = places.volumes.get(pod).unwrap_or(&member.volumes).clone();
+            if volumes != member.volumes && !member.volumes.is_empty() && !is_of_this_pod(view, now)
+            {
+                continue;
             }
+
+            member.pod_name = Some(pod.name.clone());
+            member.answers = true;
+            member.volumes = volumes;
         }
 
         Some(Self { observed, places, seen_up, members })
@@ -145,6 +155,31 @@ impl<'a, N: NodeFacts> Census<'a, N> {
 }
 
 impl Places {
+    /// Adds the hosts that this status remembers. The functions say what has become of their volumes.
+    pub fn recall(
+        &mut self,
+        status: &Group0UpgradeStatus,
+        refreshed: impl Fn(&MemberStatus) -> MemberStatus,
+        is_claimed: impl Fn(&MemberVolume) -> bool,
+        is_wiped: impl Fn(&MemberVolume) -> bool,
+    ) {
+        let host_of = |member: &MemberStatus| member.host_id.parse().ok().map(HostId);
+        self.last_members = status.members.iter().filter_map(host_of).collect();
+
+        for member in status.members.iter().chain(&status.former_members) {
+            let Some(host) = host_of(member) else { continue };
+            let member = refreshed(member);
+
+            if member.volumes.iter().any(&is_claimed) {
+                self.claimed.insert(host);
+            }
+            if member.volumes.iter().any(&is_wiped) {
+                self.wiped.insert(host);
+            }
+            self.remembered.insert(host, member);
+        }
+    }
+
     /// Returns the record of a member that does not answer.
     fn silent(&self, host: HostId) -> MemberStatus {
         match self.remembered.get(&host) {
@@ -152,6 +187,14 @@ impl Places {
             None => MemberStatus { host_id: host.to_string(), ..MemberStatus::default() },
         }
     }
+}
+
+/// Whether the answer is younger than the start of the pod's container, whose time has whole seconds.
+fn is_of_this_pod<N>(view: &NodeView<N>, now: Timestamp) -> bool {
+    let (Part::Known { age, .. }, Some(pod)) = (&view.node, view.pod.known()) else { return false };
+
+    pod.state == PodState::Running
+        && now.duration_since(pod.since) > *age + SignedDuration::from_secs(1)
 }
 
 /// Returns the page that says how to add, remove and replace a node.

@@ -8,7 +8,6 @@ use super::{
 use crate::model::{
     crd::{Group0Upgrade, MemberStatus, MemberVolume},
     members::{Neighbour, Places, VOLUMES_MAX},
-    observe::HostId,
 };
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::PersistentVolume};
 use kube::ResourceExt as _;
@@ -33,27 +32,16 @@ pub(super) fn read(
         }
     }
 
-    let Some(status) = &object.status else { return places };
-    places.last_members = status.members.iter().filter_map(host_of).collect();
-
-    for member in status.members.iter().chain(&status.former_members) {
-        let Some(host) = host_of(member) else { continue };
-        let member = with_present_policies(reader, member.clone());
-
-        if member.volumes.iter().any(|volume| is_claimed(reader, volume)) {
-            places.claimed.insert(host);
-        }
-        if member.volumes.iter().any(|volume| is_wiped(reader, volume)) {
-            places.wiped.insert(host);
-        }
-        places.remembered.insert(host, member);
+    if let Some(status) = &object.status {
+        places.recall(
+            status,
+            |member| with_present_policies(reader, member.clone()),
+            |volume| is_claimed(reader, volume),
+            |volume| is_wiped(reader, volume),
+        );
     }
 
     places
-}
-
-fn host_of(member: &MemberStatus) -> Option<HostId> {
-    member.host_id.parse().ok().map(HostId)
 }
 
 /// Returns `None` unless the pod exists, and each of its own claims is bound to a known volume.
