@@ -77,6 +77,7 @@ impl Builder<Home> {
         host: Option<HostId>,
         pod_ip: Option<IpAddr>,
         claims: Vec<Claim>,
+        emptied_at: Option<Timestamp>,
         is_managed: bool,
         wants_replacement: bool,
         fence: Option<Fence>,

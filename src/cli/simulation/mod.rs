@@ -2,8 +2,10 @@
 //! Only the connections are left out. It is no part of the released API.
 
 mod operator;
+mod volumes;
 
 pub use operator::{Webhook, measurements};
+pub use volumes::{BoundClaim, Volumes};
 
 use super::{
     check::args::Lost,

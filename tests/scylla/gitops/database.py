@@ -18,6 +18,10 @@ def time_id() -> str:
     return str(uuid.uuid1(node=1))
 
 
+def settings_in(text: str) -> dict[str, str]:
+    return dict(re.findall(r"""^[ -]*(\w+): ["']?([^\s"']+)""", text, re.M))
+
+
 @dataclass
 class Node:
     address: str
@@ -75,6 +79,8 @@ class Database:
         if settings.get(REPLACE_KEY) and address in settings["seeds"].split(","):
             return "Cannot replace with a node that is a seed"
         if node:
+            if node.state == "left":
+                return "This node was decommissioned and will not rejoin the ring"
             if node.is_lost:
                 return "the disk is broken"
             return None if node.stored_group or LEADER_KEY in settings else "persistent group 0 ID is not present"
@@ -84,12 +90,25 @@ class Database:
             return f"A node with address {address} already exists, cancelling join"
         return None
 
-    def start(self, address: str, disk: str, text: str, release: str) -> Node | None:
-        settings = dict(re.findall(r"""^[ -]*(\w+): ["']?([^\s"']+)""", text, re.M))
+    def node_on(self, address: str, disk: str) -> Node | None:
+        """A founder gets the disk of its first start."""
         for founder in self.nodes:
             if founder.address == address and not founder.generation:
                 self.disks[disk] = founder
-        node = self.disks.get(disk)
+        return self.disks.get(disk)
+
+    def refuses(self, address: str, disk: str, text: str) -> bool:
+        """Whether the disk keeps this server from starting."""
+        node = self.node_on(address, disk)
+        is_sound = node and not node.is_lost and node.state != "left"
+        return not is_sound and bool(self.refusal(address, node, settings_in(text)))
+
+    def lose(self, disk: str) -> None:
+        if node := self.disks.get(disk):
+            node.runs, node.is_lost = False, True
+
+    def start(self, address: str, disk: str, text: str, release: str) -> Node | None:
+        settings, node = settings_in(text), self.node_on(address, disk)
         if why := self.refusal(address, node, settings):
             self.failed_starts.append(why)
             self.box.say(f"{address}: Startup failed: {why}")
@@ -113,7 +132,7 @@ class Database:
         node.logs.add(self.group)
 
     def join(self, address: str, replaced: str | None) -> Node:
-        self.demand(all(it.serves or it.host in self.excluded for it in self.members()), "a node joins while a member is down or joins")
+        self.demand(all(it.serves or it.host in (replaced, *self.excluded) for it in self.members()), "a node joins while a member is down or joins")
         self.demand(all(it.is_lost for it in self.nodes if it.host == replaced), "a living host is replaced")
         self.nodes.append(Node(address, self.group, self.group, {self.group}, "replacing" if replaced else "bootstrapping"))
         return self.nodes[-1]

@@ -24,7 +24,7 @@ class Stage:
         self.database = Database(box, on_gossip=False)
         self.servers = SimulatedServers(self.database)
         self.kubelet = UnsteadyKubelet(box, self.servers, played["seed"], played["start"].get("isSupervised"))
-        self.release, self.unready = Release(box), set()
+        self.release, self.unready = Release(box, bool(played["start"].get("guardsMembers"))), set()
 
     def pod(self, revision):
         mounts = [{"name": "settings", "mountPath": "/etc/scylla/scylla.yaml", "subPath": "scylla.yaml"}, {"name": "data", "mountPath": "/var/lib/scylla"}]
@@ -35,10 +35,18 @@ class Stage:
 
     def file(self, revision):
         lines = [f"{key}: {value}\n" for key, value in revision.settings().items()]
-        return f'cluster_name: test\nseed_provider:\n  - parameters:\n      - seeds: "{self.box.net}.1"\n{"".join(lines)}'
+        return f'cluster_name: test\nseed_provider:\n  - parameters:\n      - seeds: "db-seed"\n{"".join(lines)}'
 
     def kubectl(self, *words, stdin=""):
         return self.box.plane.run("kubectl", "-n", self.box.name, *words, stdin=stdin)
+
+    def refusal(self, *words):
+        result = self.box.plane.attempt("kubectl", "-n", self.box.name, *words)
+        return result.stderr if result.returncode else ""
+
+    def recover(self, *options):
+        result = self.box.plane.attempt("kubectl-group0", "-n", self.box.name, "recover", *options)
+        self.say(f"recover has exit code {result.returncode}: {result.stdout}{result.stderr}")
 
     def apply(self, objects):
         self.kubectl("apply", "--server-side", "--validate=false", "-f", "-", stdin=json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
@@ -61,6 +69,13 @@ class Stage:
 
     def serves(self, number):
         return self.kubelet.serves(f"db-{number}")
+
+    def is_member(self, number):
+        return any(it.address == self.kubelet.address(f"db-{number}") for it in self.database.members())
+
+    def lose_data(self, number):
+        with self.servers.changing() as database:
+            database.lose(self.kubelet.lives[f"db-{number}"].disk)
 
     def running(self, number):
         [node] = [it for it in self.database.members() if it.address == self.kubelet.address(f"db-{number}")]
@@ -96,4 +111,4 @@ def story_of(name, played):
 
 ALL = [story_of(name, played) for name, played in history.load().items()]
 # The others run when they are named, as by `run.py PROGRAM history`.
-STORIES = [it for it in ALL if it.__name__ in ("history_more_memory", "history_seed_00", "history_seed_01")]
+STORIES = [it for it in ALL if it.__name__ in ("history_more_memory", "history_lost_volume", "history_seed_01")]

@@ -55,7 +55,9 @@ class Kubelet:
         box.background(self.keep_nodes_ready)
 
     def address(self, pod: str) -> str:
-        return f"{self.box.net}.{int(pod.removeprefix('db-')) + 1}"
+        """The pod of the further rack db-b has the fourth address."""
+        number = 3 if pod.startswith("db-b-") else int(pod.removeprefix("db-"))
+        return f"{self.box.net}.{number + 1}"
 
     def notice(self, kind: str, pod: Json) -> None:
         if (name := pod["metadata"]["name"]).startswith("db-"):
@@ -108,9 +110,12 @@ class Kubelet:
                 {"name": "scylla", "image": "", "imageID": "", "ready": False, "restartCount": 0, "state": {"waiting": {"reason": "ErrImagePull"}}}]}})
             return
         self.running[name] = Container(uid, now())
-        self.launch(name, claim["metadata"]["uid"])
+        self.launch(name, self.disk(claim))
         self.starts.append(name)
         self.report(name, self.running[name])
+
+    def disk(self, claim: Json) -> str:
+        return str(claim["metadata"]["uid"])
 
     def launch(self, name: str, disk: str) -> None:
         self.servers.start(self.address(name), disk, self.settings(name), self.release(name))

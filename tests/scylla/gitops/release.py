@@ -30,12 +30,12 @@ class Replica:
 
 
 class Release:
-    def __init__(self, box: Sandbox) -> None:
+    def __init__(self, box: Sandbox, guards_members: bool = False) -> None:
         plane = box.plane
         self.box, self.namespace, self.host = box, f"{box.name}-system", f"{box.net}.252"
         self.replicas: list[Replica] = []
         plane.call("POST", "/api/v1/namespaces", {"metadata": {"name": self.namespace}})
-        values = f"crd.install=false,watchNamespaces={{{box.name}}}"
+        values = f"crd.install=false,watchNamespaces={{{box.name}}},evictionWebhook.guardMembers={json.dumps(guards_members)}"
         version = plane.call("GET", "/version")["gitVersion"]
         rendered = plane.run("helm", "template", box.name, str(CHART), "-n", self.namespace, "--kube-version", version, "-f", str(EXAMPLES / "values.yaml"), "--set", values)
         objects = json.loads(plane.run("kubectl", "apply", "--server-side", "--validate=false", "-o", "json", "-f", "-", stdin=rendered))["items"]
@@ -51,11 +51,16 @@ class Release:
         return f"https://{self.host}:{WEBHOOK_PORT + replica}/evictions"
 
     def webhook(self) -> Json:
-        [webhook] = self.box.plane.call("GET", f"{CONFIGURATIONS}/{self.configuration}")["webhooks"]
-        return dict(webhook)
+        return self.webhooks()[0]
+
+    def webhooks(self) -> list[Json]:
+        return list(self.box.plane.call("GET", f"{CONFIGURATIONS}/{self.configuration}")["webhooks"])
 
     def change_webhook(self, **fields: object) -> None:
-        self.box.plane.call("PATCH", f"{CONFIGURATIONS}/{self.configuration}", {"webhooks": [self.webhook() | fields]})
+        evictions, *removals = self.webhooks()
+        for webhook in removals:
+            webhook["clientConfig"] |= {"service": None, "url": self.url(0).replace("/evictions", "/removals")}
+        self.box.plane.call("PATCH", f"{CONFIGURATIONS}/{self.configuration}", {"webhooks": [evictions | fields, *removals]})
 
     def start(self, server: str = "") -> Replica:
         """`server` is another address of the API server."""

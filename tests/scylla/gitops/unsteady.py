@@ -7,6 +7,7 @@ from kubelet import Kubelet, now
 
 BACK_OFF_SECONDS = 4
 FAILS = "--no-such-option"
+VOLUMES = "/api/v1/persistentvolumes"
 
 
 @dataclass
@@ -23,6 +24,35 @@ class UnsteadyKubelet(Kubelet):
         self.dice, self.is_supervised = random.Random(seed), is_supervised
         self.lives, self.ends, self.unready, self.needed_memory = {}, {}, set(), {}
         super().__init__(box, servers)
+        box.background(self.reclaim)
+
+    def disk(self, claim):
+        """Provisions a volume, unless one waits for this claim."""
+        plane, name = self.box.plane, claim["metadata"]["name"]
+        for volume in self.volumes():
+            if volume["spec"]["claimRef"]["name"] == name and volume["spec"]["claimRef"].get("uid") in (None, claim["metadata"]["uid"]):
+                break
+        else:
+            spec = {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "persistentVolumeReclaimPolicy": "Delete",
+                    "csi": {"driver": "test", "volumeHandle": claim["metadata"]["uid"]},
+                    "claimRef": {"namespace": self.box.name, "name": name, "uid": claim["metadata"]["uid"]}}
+            metadata = {"name": f"pv-{claim['metadata']['uid']}", "labels": {"story": self.box.name}}
+            volume = plane.call("POST", VOLUMES, {"metadata": metadata, "spec": spec})
+
+        self.box.call("PATCH", f"persistentvolumeclaims/{name}", {"spec": {"volumeName": volume["metadata"]["name"]}})
+        return volume["metadata"]["name"]
+
+    def volumes(self):
+        return self.box.plane.call("GET", f"{VOLUMES}?labelSelector=story={self.box.name}")["items"]
+
+    def reclaim(self):
+        """Deletes each released volume, as its driver would."""
+        while not self.box.ended.wait(2):
+            for volume in self.volumes():
+                if volume["status"]["phase"] in ("Released", "Failed") and volume["spec"]["persistentVolumeReclaimPolicy"] == "Delete":
+                    self.box.plane.request("DELETE", f"{VOLUMES}/{volume['metadata']['name']}")
+                    with self.servers.changing() as database:
+                        database.lose(volume["metadata"]["name"])
 
     def launch(self, name, disk):
         self.lives[name] = Life(disk, self.settings(name), time.monotonic() + self.dice.uniform(1, 6))
@@ -61,6 +91,8 @@ class UnsteadyKubelet(Kubelet):
         is_new = all(it.address != address for it in database.members())
         if is_new and not all(it.serves for it in database.members()):
             return
+        if database.refuses(address, life.disk, life.settings):
+            return self.crash(name)
 
         life.next_start = None
         self.servers.start(address, life.disk, life.settings, self.release(name))

@@ -4,6 +4,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 FOUNDERS = 3
+# The StatefulSet of a further rack. Its only pod has the fourth node.
+RACK = "db-b"
 FIRST, PATCH, SERIES = range(3)
 SETTING_KEY, TIMEOUT_KEY = "compaction_static_shares", "write_request_timeout_in_ms"
 
@@ -16,6 +18,10 @@ def load():
             history = json.loads(line)
             histories[history.get("name") or f"seed-{history['seed']:02}"] = history
     return histories
+
+
+def number_of(pod):
+    return FOUNDERS if pod.startswith(f"{RACK}-") else int(pod.removeprefix("db-"))
 
 
 def parts(event):

@@ -6,7 +6,8 @@ import re
 import time
 from dataclasses import replace
 
-from history import FOUNDERS, Git, parts
+from history import RACK, Git, number_of, parts
+from members import Members
 from referee import Referee
 
 LABELS = {"app": "db"}
@@ -18,8 +19,8 @@ REST_SECONDS = 15
 class Player:
     def __init__(self, stage, history):
         self.stage, self.start, self.events = stage, history["start"], history["events"]
-        self.git, self.referee = Git(self.start.get("flaw")), Referee(self)
-        self.replicas, self.policy, self.needed_memory = FOUNDERS, "Parallel", 0
+        self.git, self.referee, self.members = Git(self.start.get("flaw")), Referee(self), Members(self)
+        self.policy, self.needed_memory = "Parallel", 0
         self.object, self.line, self.since, self.approved = {}, "", time.monotonic(), None
         # The steps that the person had to take.
         self.steps, self.has_overruled = [], False
@@ -43,13 +44,18 @@ class Player:
     def manifests(self):
         stage, head = self.stage, self.git.head
         claim = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
-        template = {"metadata": {"labels": LABELS, "annotations": {"commit": str(head.label)}}, "spec": stage.pod(head)}
+
+        def stateful_set(name, replicas):
+            labels = LABELS | {"rack": name}
+            template = {"metadata": {"labels": labels, "annotations": {"commit": str(head.label)}}, "spec": stage.pod(head)}
+            return {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": name}, "spec": {
+                "replicas": replicas, "serviceName": "db", "podManagementPolicy": self.policy, "selector": {"matchLabels": labels},
+                "updateStrategy": {"type": "OnDelete"}, "template": template, "volumeClaimTemplates": [claim]}}
 
         return [
             {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}, "data": {"scylla.yaml": stage.file(head)}},
-            {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"}, "spec": {
-                "replicas": self.replicas, "serviceName": "db", "podManagementPolicy": self.policy, "selector": {"matchLabels": LABELS},
-                "updateStrategy": {"type": "OnDelete"}, "template": template, "volumeClaimTemplates": [claim]}},
+            stateful_set("db", self.members.replicas),
+            *[stateful_set(RACK, 1)] * self.members.has_rack,
         ]
 
     def sync(self):
@@ -58,7 +64,7 @@ class Player:
 
     def create_object(self):
         rollout = {"enabled": True, "watchSeconds": self.stage.watch_seconds, "requireClients": bool(self.start.get("requiresClients"))}
-        spec = {"clusterRef": {"dialect": "ScyllaDB", "statefulSets": ["db"]}, "rollout": rollout} | self.stage.pace
+        spec = {"clusterRef": {"dialect": "ScyllaDB", "statefulSets": self.members.listed}, "rollout": rollout} | self.stage.pace
         self.stage.apply([{"apiVersion": "group0.dev/v1alpha1", "kind": "Group0Upgrade", "metadata": {"name": "db"}, "spec": spec}])
 
     def found(self):
@@ -70,9 +76,7 @@ class Player:
         stage.await_founders()
 
         if self.start.get("isOrdered"):
-            self.policy = "OrderedReady"
-            stage.kubectl("delete", "statefulset/db", "--cascade=orphan")
-            self.sync()
+            self.set_policy("OrderedReady")
         if self.start.get("hasBudget"):
             spec = {"maxUnavailable": 1, "selector": {"matchLabels": LABELS}}
             stage.apply([{"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "db"}, "spec": spec}])
@@ -82,6 +86,11 @@ class Player:
             self.happen("Starve", self.start["starved"])
         self.create_object()
         self.until("the first reading", lambda: self.status().get("journal", {}).get("rollout", {}).get("wanted"))
+
+    def set_policy(self, policy):
+        self.policy = policy
+        self.stage.kubectl("delete", "statefulset", "--all", "--cascade=orphan")
+        self.sync()
 
     def notice(self, kind, found):
         self.object = {} if kind == "DELETED" else found
@@ -135,11 +144,6 @@ class Player:
             case "Revert":
                 self.git.revert()
                 self.sync()
-            case "ScaleUp":
-                self.replicas = FOUNDERS + 1
-                self.sync()
-            case "ScaleDown":
-                self.scale_down()
             case "Drain":
                 self.drain(argument)
             case "Delete":
@@ -164,16 +168,8 @@ class Player:
                 self.approve()
             case "Hurry" if self.status():
                 self.accept(f"urgent@{self.status()['runID']}")
-
-    def scale_down(self):
-        if self.replicas == FOUNDERS or not all(map(self.stage.serves, range(self.replicas))):
-            return
-
-        self.referee.excused.add(self.referee.pods[FOUNDERS].uid)
-        self.stage.decommission(FOUNDERS)
-        self.replicas = FOUNDERS
-        self.sync()
-        self.stage.kubectl("delete", f"pvc/data-db-{FOUNDERS}", "--wait=false")
+            case _:
+                self.members.happen(kind, argument)
 
     def drain(self, number):
         pod = self.referee.pods[number]
@@ -184,7 +180,7 @@ class Player:
 
     def delete(self, number):
         self.referee.excused.add(self.referee.pods[number].uid)
-        self.stage.kubectl("delete", f"pod/db-{number}", "--wait=false", "--ignore-not-found")
+        self.stage.kubectl("delete", f"pod/{self.members.pod(number)}", "--wait=false", "--ignore-not-found")
 
     def patch(self, spec):
         self.stage.patch("group0upgrade/db", {"spec": spec})
@@ -198,9 +194,13 @@ class Player:
         self.has_overruled = True
         self.patch({"rollout": {"accept": [*self.object["spec"]["rollout"].get("accept", []), consent]}})
 
+    def is_healed(self):
+        status = self.status()
+        return status.get("phase") == "Complete" and not status.get("blockedBy") and self.rests_for(5) and self.members.is_sound(status)
+
     def heal(self):
         deadline = time.monotonic() + self.stage.heals_within
-        while not (self.status().get("phase") == "Complete" and not self.status().get("blockedBy") and self.rests_for(5)):
+        while not self.is_healed():
             assert time.monotonic() < deadline, f"breaks Heals: {self.line}"
             self.stage.check()
             time.sleep(0.5)
@@ -215,9 +215,11 @@ class Player:
     def follow(self, status):
         message, releases = status.get("message", ""), self.stage.releases
 
-        if deletion := re.search(r"`kubectl delete -n \S+ pod/db-(\d)`", message):
+        if step := self.members.cure(status):
+            self.take_step(step)
+        elif deletion := re.search(r"`kubectl delete -n \S+ pod/(db-\S+)`", message):
             self.take_step(deletion[0])
-            self.delete(int(deletion[1]))
+            self.delete(number_of(deletion[1]))
         elif consent := re.search(rf"([\w-]+)@{status.get('runID')}", message):
             self.referee.demand("NoFalseHalt", self.has_cause(consent[1]), message)
             self.take_step(f"accept {consent[1]}")
@@ -236,16 +238,17 @@ class Player:
         return {
             "client-errors": self.has("ClientsGo"),
             "unwatched": self.has("ClientsGo") or not self.start.get("hasClients"),
-            "crash": self.has("Crash") or self.has("Starve") or self.start.get("starved") is not None,
+            "crash": any(map(self.has, ["Crash", "Starve", "LoseVolume", "DeleteClaim"])) or self.start.get("starved") is not None,
             "earlier-patch": True,
         }.get(risk)
 
     def verify(self):
         """Complete means that each pod is Ready, and that its server runs what Git says."""
         head, demand = self.git.head, self.referee.demand
-        template = self.stage.kubectl("get", "statefulset/db", "-o", "jsonpath={.status.updateRevision}")
 
-        for number in range(self.replicas):
+        for number in self.members.wanted():
+            name = self.members.pod(number).rpartition("-")[0]
+            template = self.stage.kubectl("get", f"statefulset/{name}", "-o", "jsonpath={.status.updateRevision}")
             pod = self.referee.pods[number]
             demand("CompleteIsTrue", pod.is_available and pod.template == template, f"db-{number} is not Ready, or has another template")
             running = self.stage.running(number)

@@ -2,7 +2,7 @@
 import time
 from dataclasses import dataclass
 
-from history import FOUNDERS, Revision
+from history import FOUNDERS, RACK, Revision, number_of
 
 # The operator cannot know of a change that is younger than this.
 NOTICE_SECONDS = 5
@@ -40,7 +40,7 @@ class Referee:
         if not metadata["name"].startswith("db-"):
             return
 
-        number = int(metadata["name"].removeprefix("db-"))
+        number = number_of(metadata["name"])
         pod = self.pods.get(number)
         if not pod or pod.uid != metadata["uid"]:
             pod = Pod(metadata["uid"], self.player.git.head, metadata["labels"]["controller-revision-hash"], changed_at=time.monotonic())
@@ -65,11 +65,12 @@ class Referee:
     def judge_eviction(self, number):
         player, pod = self.player, self.pods[number]
         player.stage.say(f"operator: takes db-{number}")
-        others = [it for it in range(player.replicas) if it != number]
-        unready = [it for it in others if self.is_known_unready(it)]
+        others = [it for it in player.members.wanted() if it != number]
+        unready = [it for it in others if self.is_known_unready(it) and (it < FOUNDERS or player.members.is_listed())]
 
+        self.demand("KeepsData", number != player.members.damaged or not player.stage.serves(number), f"db-{number} ends with its deleted claim")
         self.demand("WaitsForReady", not (pod.is_available and unready), f"db-{number} is taken while {unready} are not Ready")
-        if player.start.get("isOrdered"):
+        if player.policy == "OrderedReady" and not player.members.pod(number).startswith(RACK):
             self.demand("PodReturns", all(it > number for it in unready), f"db-{number} is taken behind {unready}")
 
         head = player.git.head

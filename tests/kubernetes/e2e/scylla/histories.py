@@ -15,7 +15,9 @@ sys.path.append(str(ROOT / "tests/scylla/histories"))
 import history  # noqa: E402
 from player import LABELS, Player  # noqa: E402
 
-ALL = history.load()
+# members.py has the stories with racks and volumes.
+ELSEWHERE = {"AddRack", "Decommission", "Shrink", "LoseVolume", "DeleteClaim"}
+ALL = {name: it for name, it in history.load().items() if not ELSEWHERE & {history.parts(event)[0] for _, event in it["events"]}}
 GATE = "test.group0.dev/well"
 NEEDED = "/var/lib/scylla/needed-memory"
 # A pod whose volume asks for more memory than its template has, gets too little to start.
@@ -80,6 +82,13 @@ class Stage(contextlib.ExitStack):
     def kubectl(self, *words, given=None):
         return run("kubectl", "-n", self.namespace, *words, given=given and json.dumps(given))
 
+    def refusal(self, *words):
+        try:
+            self.kubectl(*words)
+        except OSError as refusal:
+            return str(refusal)
+        return ""
+
     def apply(self, objects):
         self.kubectl("apply", "--server-side", "--validate=false", "-f", "-", given={"apiVersion": "v1", "kind": "List", "items": objects})
 
@@ -142,6 +151,9 @@ class Stage(contextlib.ExitStack):
             return bool(self.connect(number, 5))
         except (OSError, KeyError):
             return False
+
+    def is_member(self, number):
+        return number in self.pods and self.serves(number)
 
     def await_founders(self):
         until("the founders", lambda: all(map(self.serves, range(history.FOUNDERS))), 1200)

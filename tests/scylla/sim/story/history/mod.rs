@@ -51,6 +51,10 @@ pub struct Team {
 
     set: StatefulSet,
     webhook: Webhook,
+    /// When the object was created.
+    object_since: Millis,
+    /// The reason of the condition that the members call for, and since when they do.
+    member_fault: (Option<&'static str>, Millis),
     /// The measurements that the next observation has.
     counted: Option<Duration>,
     inspected: BTreeSet<PodName>,
@@ -83,6 +87,8 @@ fn play(history: &History, is_in_pods: bool) -> World<Team> {
         oldest_release: Release::First,
         set: StatefulSet::founded(&git.head),
         webhook: Webhook::default(),
+        object_since: 0,
+        member_fault: (None, 0),
         counted: None,
         inspected: BTreeSet::new(),
         machines: vec![Machine::with(&git.head); FOUNDERS + 1],

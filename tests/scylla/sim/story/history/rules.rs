@@ -15,6 +15,10 @@ pub enum Rule {
     PodReturns,
     /// No stop of ours, and no drain that we permit, takes the quorum away.
     KeepsQuorum,
+    /// No act that we take or permit destroys the data of a member.
+    KeepsData,
+    /// A member without its pod or its volume, and an unlisted rack, have their condition.
+    NamesMembers,
     /// No node ends the rollback of a release without an approval.
     AsksBeforeNoReturn,
     /// A drain gives no pod a change.
@@ -88,7 +92,8 @@ impl World<Team> {
             "crash" => {
                 history.start.starved.is_some()
                     || history.has(|event| match event {
-                        Event::Crash(_) | Event::Starve(_) => true,
+                        Event::Crash(_) | Event::Starve(_) | Event::LoseVolume(_) => true,
+                        Event::DeleteClaim(_) => true,
                         // On machines, a restart by somebody else looks like a crash.
                         Event::Drain(_) | Event::Delete(_) => !self.story.is_in_pods,
                         _ => false,

@@ -14,6 +14,9 @@ pub struct History {
     pub start: Start,
     /// Each event follows the last one after so many seconds.
     pub events: Vec<(i64, Event)>,
+    /// Keeps the claims and the places of the members from the operator, to show that it needs them.
+    #[serde(skip)]
+    pub hides_volumes: bool,
 }
 
 /// The default is the plainest cluster, towards which a failure shrinks.
@@ -27,6 +30,8 @@ pub struct Start {
     /// Whether a container outlives its server, as that of the official image does.
     pub is_supervised: bool,
     pub patch_enables_feature: bool,
+    /// Whether the chart has `evictionWebhook.guardMembers`.
+    pub guards_members: bool,
     /// The flaw that all nodes have from the start.
     pub flaw: Option<Flaw>,
     /// The node that is down from the start, for lack of memory.
@@ -61,6 +66,16 @@ pub enum Event {
     ScaleUp,
     /// That node is decommissioned, and its pod is removed.
     ScaleDown,
+    /// That node joins in a StatefulSet of its own, which the object does not list.
+    AddRack,
+    /// That node is decommissioned, and its pod stays.
+    Decommission,
+    /// The first StatefulSet loses so many pods, and nobody has decommissioned their nodes.
+    Shrink(usize),
+    /// Its disk is destroyed, and its pod gets an empty one.
+    LoseVolume(usize),
+    /// Its claim is deleted, and lasts as long as its pod.
+    DeleteClaim(usize),
     Drain(usize),
     Delete(usize),
     /// Its pod fails a probe until the faults end.
@@ -110,7 +125,31 @@ impl History {
             (events[0].0, events[1].0) = (0, events[0].0);
         }
 
-        Self { seed, start, events }
+        let mut history = Self { seed, start, events, hides_volumes: false };
+        history.add_member_events(&mut Dice::of(seed, 92));
+        history
+    }
+
+    /// In every second history, the members change at any moment.
+    fn add_member_events(&mut self, dice: &mut Dice) {
+        if dice.coin() {
+            return;
+        }
+
+        self.start.guards_members = dice.coin();
+        for _ in 0..dice.within(1..4) {
+            let position = dice.index(self.events.len() + 1);
+            let pause = dice.pick(&[0, 5, 15, 30, 60, 120]);
+            let mut event = draw_member_event(dice);
+
+            // Only a fourth node can leave.
+            let joins = |(_, it): &(_, Event)| matches!(it, Event::ScaleUp | Event::AddRack);
+            let leaves = matches!(event, Event::ScaleDown | Event::Decommission);
+            if leaves && !self.events[..position].iter().any(joins) {
+                event = Event::ScaleUp;
+            }
+            self.events.insert(position, (pause, event));
+        }
     }
 
     pub fn has(&self, is_meant: impl Fn(Event) -> bool) -> bool {
@@ -153,6 +192,7 @@ impl History {
         add(&|history| history.start.requires_clients = false);
         add(&|history| history.start.is_supervised = false);
         add(&|history| history.start.patch_enables_feature = false);
+        add(&|history| history.start.guards_members = false);
 
         for index in 0..self.events.len() {
             add(&|history| history.events[index].0 = 0);
@@ -201,6 +241,20 @@ fn draw_event(dice: &mut Dice) -> Event {
         22 => Event::ClientsGo,
         23 | 24 => Event::Approve,
         _ => Event::Hurry,
+    }
+}
+
+fn draw_member_event(dice: &mut Dice) -> Event {
+    let node = dice.index(FOUNDERS);
+
+    match dice.index(12) {
+        0 => Event::ScaleUp,
+        1 | 2 => Event::AddRack,
+        3 => Event::ScaleDown,
+        4 | 5 => Event::Decommission,
+        6 | 7 => Event::Shrink(dice.pick(&[1, 1, 2])),
+        8 | 9 => Event::LoseVolume(node),
+        _ => Event::DeleteClaim(node),
     }
 }
 

@@ -32,6 +32,19 @@ pub struct Server {
     pub revision: Revision,
     pub needed_memory: u32,
     pub crashed_at: Option<Millis>,
+    pub data: Data,
+}
+
+/// The content of a node's disk.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Data {
+    /// That of its member, or nothing if it has none yet.
+    #[default]
+    Own,
+    /// Nothing, although its host is still a member.
+    Lost,
+    /// That of a host that was decommissioned.
+    Retired,
 }
 
 pub fn new_cluster() -> Cluster {
@@ -61,10 +74,12 @@ impl World<Team> {
     }
 
     /// Starts a stopped server, or lets a new one join. Fails with the error of its start.
+    /// `replaces` is the value of `replace_node_first_boot`.
     pub(super) fn start_server(
         &mut self,
         of: usize,
         revision: &Revision,
+        replaces: Option<Uuid>,
     ) -> Result<(), &'static str> {
         let is_new = of == self.cluster.hosts.len();
 
@@ -77,18 +92,17 @@ impl World<Team> {
         if revision.release < self.story.oldest_release {
             return Err("a feature was previously enabled");
         }
-        if is_new && !self.all_serve() {
-            return Err("a join needs every node");
-        }
 
-        if is_new {
-            let mut host = Host::member(FOUNDERS + self.story.joins);
-            (host.log.committed, host.log.applied) = (70, 70);
-            (host.ended, host.joined) = (Some(self.now), None);
-            host.machine.is_non_voter = true;
-
-            self.story.joins += 1;
-            self.cluster.hosts.push(host);
+        match self.story.servers[of].data {
+            Data::Retired => return Err("this node was decommissioned, and will not rejoin"),
+            Data::Lost => self.replace(of, replaces)?,
+            Data::Own if is_new && !self.all_serve() => return Err("a join needs every node"),
+            Data::Own if is_new => {
+                let mut host = self.new_host();
+                host.machine.is_non_voter = true;
+                self.cluster.hosts.push(host);
+            }
+            Data::Own => {}
         }
 
         let takes = self.dice.signed(5..25) * SECOND;
@@ -98,6 +112,51 @@ impl World<Team> {
         self.story.servers[of].revision = revision.clone();
 
         Ok(())
+    }
+
+    /// Returns a host that has never run.
+    fn new_host(&mut self) -> Host {
+        let mut host = Host::member(FOUNDERS + self.story.joins);
+        (host.log.committed, host.log.applied) = (70, 70);
+        (host.ended, host.joined) = (Some(self.now), None);
+
+        self.story.joins += 1;
+        host
+    }
+
+    /// An empty node takes the place of the host that has lost this disk.
+    fn replace(&mut self, of: usize, named: Option<Uuid>) -> Result<(), &'static str> {
+        let lost = self.cluster.hosts[of].id;
+        let is_required = |other: &usize| *other != of;
+
+        if named != Some(lost) {
+            return Err("a join needs every node");
+        }
+        if !(0..self.cluster.hosts.len()).filter(is_required).all(|other| self.serves(other)) {
+            return Err("a replacement needs every other node");
+        }
+
+        let host = self.new_host();
+        for replica in self.cluster.tablets.iter_mut().flatten().filter(|it| **it == lost) {
+            *replica = host.id;
+        }
+        self.cluster.hosts[of] = host;
+        self.cluster.excluded.remove(&lost);
+        self.story.servers[of].data = Data::Own;
+
+        Ok(())
+    }
+
+    /// Whether the history may still destroy a disk. The loss of a second one would need a recovery.
+    pub(super) fn has_all_data(&self) -> bool {
+        let has_joined = |of: usize| self.cluster.hosts[of].joined.is_some();
+
+        (0..FOUNDERS).all(|of| self.story.servers[of].data == Data::Own && has_joined(of))
+    }
+
+    pub(super) fn lose_data(&mut self, of: usize) {
+        self.stop_server(of, false);
+        self.story.servers[of].data = Data::Lost;
     }
 
     pub(super) fn stop_server(&mut self, of: usize, is_orderly: bool) {

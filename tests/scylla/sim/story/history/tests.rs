@@ -1,12 +1,14 @@
 //! Plays drawn histories, and the short ones that have once broken a rule.
 
-use super::{play, rules::Rule, script::History};
+use super::{
+    play,
+    rules::{Rule, Violation},
+    script::{Event, History, Start},
+};
 use std::{collections::BTreeMap, env, fmt::Write as _};
 
 /// The lines of a log that a report shows.
 const LOG_LINES: usize = 40;
-/// A report shrinks so many histories for each broken rule.
-const EXAMPLES: usize = 3;
 
 fn broken_rule(history: &History, is_in_pods: bool) -> Option<Rule> {
     play(history, is_in_pods).story.violation.map(|violation| violation.rule)
@@ -30,16 +32,21 @@ fn assert_drawn_histories_hold(is_in_pods: bool) {
     let number = |name, usual: u64| env::var(name).map_or(usual, |text| text.parse().unwrap());
     let first = number("GROUP0_SCYLLA_FIRST_SEED", 0);
     let count = number("GROUP0_SCYLLA_SEEDS", 150);
+    // A report shrinks so many histories for each broken rule.
+    let examples = number("GROUP0_SCYLLA_EXAMPLES", 3).try_into().unwrap();
 
     let mut failures = BTreeMap::<Rule, Vec<u64>>::new();
     for seed in first..first + count {
-        if let Some(rule) = broken_rule(&History::draw(seed), is_in_pods) {
+        if let Some(Violation { rule, evidence }) =
+            play(&History::draw(seed), is_in_pods).story.violation
+        {
+            println!("{seed} breaks {rule:?}: {evidence}");
             failures.entry(rule).or_default().push(seed);
         }
     }
 
     for (rule, seeds) in &failures {
-        for seed in seeds.iter().take(EXAMPLES) {
+        for seed in seeds.iter().take(examples) {
             let fails = |history: &History| broken_rule(history, is_in_pods) == Some(*rule);
             println!("{}", told(&History::draw(*seed).shrunk(fails), is_in_pods));
         }
@@ -75,6 +82,20 @@ fn tell_one_history() {
     for is_in_pods in [true, false] {
         println!("{}", told(&history, is_in_pods));
     }
+}
+
+#[test]
+fn without_the_volumes_and_the_places_of_the_members_rules_break() {
+    let blind = |events: &[(i64, Event)]| {
+        let start = Start { has_clients: true, ..Start::default() };
+        let history = History { seed: 0, start, events: events.into(), hides_volumes: true };
+        broken_rule(&history, true)
+    };
+
+    for event in [Event::Shrink(1), Event::LoseVolume(1), Event::AddRack] {
+        assert_eq!(blind(&[(0, event), (120, Event::EndFaults)]), Some(Rule::NamesMembers));
+    }
+    assert_eq!(blind(&[(0, Event::DeleteClaim(1)), (5, Event::Drain(1))]), Some(Rule::KeepsData));
 }
 
 #[test]

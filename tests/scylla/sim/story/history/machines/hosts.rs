@@ -9,8 +9,9 @@ use crate::sim::{
     story::history::{
         Team,
         git::{Release, Revision, SETTING, TIMEOUT},
+        rules::Rule,
         script::Flaw,
-        servers::timestamp,
+        servers::{Data, timestamp},
     },
     world::World,
 };
@@ -21,13 +22,14 @@ use group0_operator::{
     model::{
         act::Failure,
         builders::{self, Builder},
-        journal::{Action, Install, MaintenanceTask},
+        journal::{Action, DatabaseTask, Install, MaintenanceTask},
         observe::{Home, HostId, Inspection, Part, PodName, Service},
     },
 };
 use k8s_openapi::jiff::Timestamp;
 use serde_json::Value;
 use std::{collections::BTreeMap, future::pending, time::Duration};
+use uuid::Uuid;
 
 /// Stands for the memory of a server. A value of 0 lets none start.
 const MEMORY: &str = "memtable_total_space_in_mb";
@@ -43,6 +45,8 @@ pub struct Machine {
     /// When and why its server has ended, unless it was stopped in order.
     pub failure: Option<(Millis, &'static str)>,
     pub refuses_ssh: bool,
+    /// The lost host whose place its empty node takes.
+    replaces: Option<Uuid>,
     /// The restarts by a command.
     turns: u32,
 }
@@ -95,8 +99,8 @@ impl World<Team> {
                 continue;
             }
 
-            let revision = machine.revision();
-            let outcome = self.start_server(of, &revision);
+            let (revision, replaces) = (machine.revision(), machine.replaces);
+            let outcome = self.start_server(of, &revision, replaces);
 
             let machine = &mut self.story.machines[of];
             machine.failure = outcome.err().map(|error| (self.now, error));
@@ -113,6 +117,18 @@ impl World<Team> {
         let machine = &mut self.story.machines[of];
         machine.failure = None;
         machine.next_start = Some(self.now + 2 * SECOND);
+    }
+
+    /// The person starts a copy of the survivor with the oldest release.
+    fn replace_machine(&mut self, of: usize, host: Uuid) {
+        let survivors = (0..self.cluster.hosts.len()).filter(|other| self.serves(*other));
+        let model =
+            survivors.map(|other| &self.story.machines[other]).min_by_key(|it| it.installed);
+
+        if let Some(model) = model.filter(|_| self.cluster.hosts[of].id == host) {
+            self.story.machines[of] = Machine { replaces: Some(host), ..model.clone() };
+            self.restart_service(of);
+        }
     }
 
     fn precondition_of(&self, of: usize) -> String {
@@ -229,6 +245,11 @@ impl simulation::World for World<Team> {
                         install.as_deref(),
                     );
                 }
+            }
+            Action::RecoverDatabase { task: DatabaseTask::Replace { host, .. }, .. } => {
+                let is_empty = self.story.servers[of].data == Data::Lost;
+                self.demand(Rule::KeepsData, is_empty, || format!("db-{of} loses its data"));
+                self.replace_machine(of, host.0);
             }
             _ => {}
         }

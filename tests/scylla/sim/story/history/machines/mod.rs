@@ -1,7 +1,8 @@
 //! Plays a history on machines. Each commit is a command, which ends the one before it.
 //!
 //! A drain is a restart by somebody else, and a deletion is a stop until the faults end. An unready
-//! node refuses ssh. A new object is a colleague without the journal.
+//! node refuses ssh. A new object is a colleague without the journal. A scale-down without a
+//! decommission is such a stop, too, and a machine is lost with its volume or its claim.
 
 mod hosts;
 
@@ -12,6 +13,7 @@ use super::{
     git::Release,
     rules::Rule,
     script::{Change, Event, FOUNDERS, Flaw},
+    servers::Data,
 };
 use crate::sim::{server::SECOND, world::World};
 use futures::FutureExt as _;
@@ -20,7 +22,8 @@ use hosts::file_of;
 use serde_json::Value;
 use std::sync::mpsc::channel;
 
-const OPTIONS: &str = "--yes --pause 10s --wait 1m --return-within 3m --hosts db-0 --ssh";
+const OPTIONS: &str = "--yes --hosts db-0 --ssh";
+const PACE: &str = "--pause 10s --wait 1m --return-within 3m";
 /// The person gives up after so many commands.
 const COMMANDS_MAX: usize = 15;
 
@@ -100,14 +103,25 @@ impl World<Team> {
                 self.story.has_overruled = true;
                 self.type_command(last.map(|line| format!("{line} --accept urgent")));
             }
-            Event::ScaleUp if self.cluster.hosts.len() == FOUNDERS => {
+            Event::ScaleUp | Event::AddRack if self.cluster.hosts.len() == FOUNDERS => {
                 // The new machine is a copy of the first.
                 self.story.machines[FOUNDERS] = self.story.machines[0].clone();
                 self.restart_service(FOUNDERS);
             }
-            Event::ScaleDown => drop(self.decommission()),
+            Event::ScaleDown | Event::Decommission => drop(self.decommission()),
             Event::Drain(of) if self.serves(of) => self.restart_service(of),
             Event::Delete(of) if self.serves(of) => self.stop_server(of, true),
+            Event::Shrink(count) => {
+                for of in self.cluster.hosts.len() - count..self.cluster.hosts.len() {
+                    self.happen_on_machines(Event::Delete(of));
+                }
+            }
+            Event::LoseVolume(of) | Event::DeleteClaim(of) if self.has_all_data() => {
+                self.lose_data(of);
+
+                let machine = &mut self.story.machines[of];
+                (machine.next_start, machine.refuses_ssh) = (None, true);
+            }
             Event::Unready(of) => self.story.machines[of].refuses_ssh = true,
             Event::Crash(of) | Event::Starve(of) if self.serves(of) => {
                 if event == Event::Starve(of) {
@@ -123,6 +137,10 @@ impl World<Team> {
 
     fn end_faults_of_machines(&mut self) {
         for of in 0..self.cluster.hosts.len() {
+            if self.story.servers[of].data == Data::Lost {
+                continue;
+            }
+
             let machine = &mut self.story.machines[of];
             machine.refuses_ssh = false;
 
@@ -140,7 +158,10 @@ impl World<Team> {
         self.story.terminal.last = Some(line.into());
         let events_left = self.plan.len();
 
-        let words: Vec<_> = line.split(' ').chain(OPTIONS.split(' ')).collect();
+        let mut words: Vec<_> = line.split(' ').chain(OPTIONS.split(' ')).collect();
+        if !line.starts_with("recover") {
+            words.extend(PACE.split(' '));
+        }
         let (sender, events) = channel();
         let journal = self.story.terminal.journal.clone();
         let outcome = Box::pin(simulation::run(&words, journal, self, sender)).now_or_never();
@@ -211,6 +232,10 @@ impl World<Team> {
                 return;
             }
 
+            if self.replace_lost_machine(&last_text) {
+                continue;
+            }
+
             // Without advice, the person tries the other change first.
             let line = advised.take().unwrap_or_else(|| due[failures % due.len()].clone());
             let (code, text) = self.run_command(&line);
@@ -222,6 +247,22 @@ impl World<Team> {
         }
 
         self.demand(Rule::Heals, self.due_commands().is_empty(), || last_text);
+    }
+
+    /// Follows the runbook, once a command has named it, and the other nodes serve.
+    fn replace_lost_machine(&mut self, advice: &str) -> bool {
+        let down: Vec<_> = (0..self.cluster.hosts.len()).filter(|of| !self.serves(*of)).collect();
+        let [of] = down[..] else { return false };
+        if self.story.servers[of].data != Data::Lost || !advice.contains("recover --lost") {
+            return false;
+        }
+
+        // This command has a journal of its own.
+        let journal = self.story.terminal.journal.take();
+        let host = self.cluster.hosts[of].id;
+        self.run_command(&format!("recover --lost {host} --add-nodes --accept living-majority"));
+        self.story.terminal.journal = journal;
+        true
     }
 
     fn start_all_with_the_cure(&mut self) {

@@ -1,5 +1,6 @@
 //! Plays a history in Kubernetes. The operator works, and a person follows its status at the end.
 
+mod members;
 mod platform;
 mod statefulset;
 
@@ -59,7 +60,11 @@ impl World<Team> {
         spec["pacing"]["bakeSeconds"] = 10.into();
         spec["deadlines"]["podReady"] = "60s".into();
 
+        // Git keeps the list of the StatefulSets.
+        spec["clusterRef"]["statefulSets"] = json!(self.api.object.spec.cluster_ref.stateful_sets);
+
         *self.api.edit() = serde_json::from_value(spec).unwrap();
+        self.story.object_since = self.now;
         self.api.object.status = None;
     }
 
@@ -91,11 +96,12 @@ impl World<Team> {
         self.demand(Rule::PassesAudit, status.blocked_by != "AuditFailed", || {
             status.message.clone()
         });
+        self.demand_named_members(status);
         if status.phase != Phase::Complete {
             return;
         }
 
-        let wrong = (0..self.story.set.replicas).find(|of| !self.is_as_in_git(*of));
+        let wrong = self.listed().find(|of| !self.is_as_in_git(*of));
         self.demand(Rule::CompleteIsTrue, wrong.is_none(), || {
             format!("db-{} is not Ready, or differs from Git", wrong.unwrap())
         });
@@ -126,8 +132,6 @@ impl World<Team> {
 
     pub(super) fn happen_in_pods(&mut self, event: Event) {
         match event {
-            Event::ScaleUp => self.story.set.replicas = FOUNDERS + 1,
-            Event::ScaleDown => self.scale_down(),
             Event::Drain(of) => self.drain(of),
             Event::Delete(of) => self.delete_pod(of),
             Event::Unready(of) => drop(self.story.set.unready.insert(of)),
@@ -148,14 +152,7 @@ impl World<Team> {
                     self.accept(format!("urgent@{}", status.run_id));
                 }
             }
-            _ => {}
-        }
-    }
-
-    fn scale_down(&mut self) {
-        if self.cluster.hosts.len() == FOUNDERS || self.decommission() {
-            self.story.set.replicas = FOUNDERS;
-            self.story.set.pods.remove(&FOUNDERS);
+            _ => self.change_members(event),
         }
     }
 
@@ -163,6 +160,9 @@ impl World<Team> {
         if let Some(status) = self.api.object.status.clone()
             && status.blocked_by == "AwaitingApproval"
         {
+            if status.recovery.is_some_and(|recovery| !recovery.plan_hash.is_empty()) {
+                self.api.approve_recovery();
+            }
             self.api.edit().approved_run_id = Some(status.run_id);
         }
     }
@@ -179,7 +179,8 @@ impl World<Team> {
 
         while self.now < deadline && self.story.violation.is_none() {
             let Some(status) = self.tend() else { continue };
-            if status.phase == Phase::Complete && status.blocked_by.is_empty() {
+            let is_complete = status.phase == Phase::Complete && status.blocked_by.is_empty();
+            if is_complete && self.has_sound_members() {
                 return;
             }
 
@@ -198,14 +199,20 @@ impl World<Team> {
 
     /// Does what the status prints. Returns `false` if it has nothing to do.
     fn follow(&mut self, status: &Group0UpgradeStatus) -> bool {
-        let message = &status.message;
+        if self.cure_members(status) {
+            return true;
+        }
 
-        let deletes = |of: &usize| message.contains(&format!("delete -n {NAMESPACE} pod/db-{of}"));
+        let (message, set) = (&status.message, &self.story.set);
+        let deletes = |of: &usize| {
+            message.contains(&format!("delete -n {NAMESPACE} pod/{}", set.name(*of).name))
+        };
         if let Some(of) = (0..=FOUNDERS).find(deletes) {
             self.note(format!("person: delete db-{of}"));
             if !message.contains("may end the rollback") {
                 self.demand_approval(of);
             }
+            self.demand_lasting_data(of);
             self.delete_pod(of);
             return true;
         }

@@ -1,23 +1,30 @@
 //! Shows the pods to the operator, and judges each eviction.
 
-use super::statefulset::Pod;
+use super::statefulset::{Pod, RACK};
 use crate::sim::{
-    kubernetes::pod_name,
     server::{Millis, SECOND, machine::inspection},
-    story::history::{Team, rules::Rule, script::Flaw, servers::timestamp},
+    story::history::{
+        Team,
+        rules::Rule,
+        script::{FOUNDERS, Flaw},
+        servers::timestamp,
+    },
     world::World,
 };
 use group0_operator::{
-    dialect::Observed,
+    cli::simulation::{BoundClaim, Volumes},
+    dialect::{Observed, scylla::NodeView},
     engine::act::Platform as _,
     model::{
         act::Failure,
         builders::{self, Builder},
+        crd::Group0Upgrade,
         journal::Action,
-        observe::{self, Home, Part, PodState, Reach},
+        observe::{self, Home, HostId, Part, PodState, Reach, RemoteNode, Set},
     },
 };
-use group0_testkit::observed::new_pod;
+use group0_testkit::observed::{known, new_pod};
+use std::iter::empty;
 
 pub const NAMESPACE: &str = "shop";
 /// The platform reads so much of the log of a pod.
@@ -25,29 +32,70 @@ const CRASH_SHOWS_FOR: Millis = 300 * SECOND;
 
 impl World<Team> {
     pub(in crate::sim::story::history) fn observe_statefulset(&self) -> Observed {
-        let set = &self.story.set;
-        let ordinals = 0..set.replicas;
+        self.observe_sets(&self.api.object)
+    }
 
-        let homes = ordinals.clone().map(|of| (pod_name(of), self.home(of)));
-        let probes = ordinals.clone().map(|of| (pod_name(of), self.readiness(of)));
-        let reach = Reach {
+    /// Reads the pods of the StatefulSets that this object lists.
+    fn observe_sets(&self, object: &Group0Upgrade) -> Observed {
+        let set = &self.story.set;
+        let lists_rack = object.spec.cluster_ref.stateful_sets.iter().any(|name| name == RACK);
+        let listed = set.wanted().filter(|of| lists_rack || !set.is_in_rack(*of));
+
+        let homes = listed.clone().map(|of| (set.name(of), self.home(of)));
+        let probes = listed.clone().map(|of| (set.name(of), self.readiness(of)));
+        let mut reach = Reach {
             hosting: builders::hosting(homes).readiness(probes).build(),
             ..Reach::default()
         };
-        let pods = ordinals.map(|of| (of, self.api.pod(of), self.answer(of)));
-        let mut observed = self.api.observe(pods, reach, &self.story.git.head.template());
-
-        if let Observed::Scylla(observation) = &mut observed {
-            observation.object.namespace = NAMESPACE.into();
-            for (of, view) in observation.nodes.values_mut().enumerate() {
-                view.pod = match set.pods.get(&of) {
-                    Some(pod) => group0_testkit::observed::known(self.shown_pod(of, pod)),
-                    None => Part::Unknown("its pod does not exist".into()),
-                };
+        for (of, host) in self.cluster.hosts.iter().enumerate() {
+            if listed.clone().all(|other| other != of) {
+                let node =
+                    RemoteNode { address: host.address(), node: self.answer(of), refuses: false };
+                reach.remote.insert(HostId(host.id), node);
             }
         }
 
+        let mut observed = self.api.observe(empty(), reach, &self.story.git.head.template());
+        if let Observed::Scylla(observation) = &mut observed {
+            observation.object.namespace = NAMESPACE.into();
+            observation.nodes = listed.map(|of| (set.name(of), self.view(of))).collect();
+
+            if lists_rack && let Part::Known { value, .. } = &observation.sets[0] {
+                observation.sets.push(known(Set { name: RACK.into(), ..value.clone() }));
+            }
+        }
+
+        if !self.story.history.hides_volumes {
+            self.volumes(lists_rack).show(object, &mut observed);
+        }
         observed
+    }
+
+    fn view(&self, of: usize) -> NodeView {
+        let pod = match self.story.set.pods.get(&of) {
+            Some(pod) => known(self.shown_pod(of, pod)),
+            None => Part::Unknown("its pod does not exist".into()),
+        };
+
+        NodeView { pod, node: self.answer(of) }
+    }
+
+    pub(super) fn volumes(&self, lists_rack: bool) -> Volumes {
+        let set = &self.story.set;
+        let mut volumes = Volumes::default();
+
+        for (of, claim) in &set.claims {
+            let volume = format!("volume-{}", claim.uid);
+            volumes
+                .claims
+                .insert(set.name(*of).name, BoundClaim { volume, is_deleted: claim.is_deleted });
+        }
+        if let Some(host) = self.cluster.hosts.get(FOUNDERS).filter(|_| set.has_rack && !lists_rack)
+        {
+            volumes.neighbours.insert(set.name(FOUNDERS).name, host.address().parse().unwrap());
+        }
+
+        volumes
     }
 
     fn shown_pod(&self, of: usize, pod: &Pod) -> observe::Pod {
@@ -74,8 +122,13 @@ impl World<Team> {
         let head = &team.git.head;
         let pod = team.set.pods.get(&of);
 
-        let mut inspection = Builder::extending(inspection(&head.file()));
-        if self.serves(of) && team.inspected.contains(&pod_name(of)) {
+        let mut file = head.file();
+        file.extend(
+            self.cluster.settings.iter().map(|(key, host)| (key.clone(), host.to_string())),
+        );
+
+        let mut inspection = Builder::extending(inspection(&file));
+        if self.serves(of) && team.inspected.contains(&team.set.name(of)) {
             inspection = self.with_settings(inspection, of, &team.servers[of].revision.file());
         }
         if pod.is_some() && !self.serves(of) {
@@ -86,6 +139,8 @@ impl World<Team> {
         }
 
         builders::home()
+            .claims(Vec::from_iter(self.live_claim(of)))
+            .emptied_at(team.set.claims.get(&of).map(|claim| timestamp(claim.since)))
             .images(pod.map_or(head, |pod| &pod.revision).tag(), head.tag())
             .traffic(team.counted.map(|length| self.traffic(of, length)))
             .inspection(inspection.build())
@@ -96,19 +151,29 @@ impl World<Team> {
         &mut self,
         action: &Action,
     ) -> Option<Result<(), Failure>> {
-        let of = action.pod()?.ordinal as usize;
+        let of = self.story.set.number(&action.pod()?.name)?;
         self.note(format!("operator: {action}"));
 
         Some(match action {
             Action::Recreate { uid, .. } => self.evict(of, uid).map_err(Failure::Refused),
             Action::Maintain { .. } => Ok(()),
+            Action::RecoverDatabase { task, .. } => {
+                self.carry_out(of, task);
+                Ok(())
+            }
             _ => return None,
         })
     }
 
     fn ask_webhook(&mut self, of: usize) -> Result<(), String> {
-        let (observed, now) = (self.observe_statefulset(), self.now());
-        self.story.webhook.judge(&self.api.object, &observed, &pod_name(of), now)
+        // The webhook also reads the StatefulSets that the status names as unlisted.
+        let mut object = self.api.object.clone();
+        let unlisted =
+            object.status.iter().flat_map(|status| status.unlisted_stateful_sets.clone());
+        object.spec.cluster_ref.stateful_sets.extend(unlisted);
+
+        let (observed, now) = (self.observe_sets(&object), self.now());
+        self.story.webhook.judge(&object, &observed, &self.story.set.name(of), now)
     }
 
     /// Evicts a pod for the operator.
@@ -126,7 +191,7 @@ impl World<Team> {
         }
         self.ask_webhook(of)?;
 
-        let unready = (0..self.story.set.replicas).find(|other| !self.is_available(*other));
+        let unready = self.listed().find(|other| !self.is_available(*other));
         self.demand(Rule::WaitsForReady, !self.is_available(of) || unready.is_none(), || {
             format!("db-{of} is taken while db-{} is not Ready", unready.unwrap())
         });
@@ -134,6 +199,7 @@ impl World<Team> {
             format!("db-{of} is taken behind a pod that is not Ready")
         });
         self.demand_quorum(of, |world, other| world.serves(other) && !world.is_ending(other));
+        self.demand_lasting_data(of);
         self.demand_approval(of);
         // A pod that is not Ready gets no new clients, and the change may be its cure.
         if self.is_available(of) {
@@ -196,6 +262,7 @@ impl World<Team> {
         self.demand(Rule::DrainChangesNothing, keeps_all || has_turn, || {
             format!("the drain changes db-{of}")
         });
+        self.demand_lasting_data(of);
         self.demand_quorum(of, |world, other| world.serves(other) && !world.is_ending(other));
 
         self.delete_pod(of);

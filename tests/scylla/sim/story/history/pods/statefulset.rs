@@ -2,15 +2,23 @@
 //! `tests/scylla/gitops` plays the same histories against the real controllers.
 
 use crate::sim::{
+    kubernetes::pod_name,
     server::{Millis, SECOND},
     story::history::{
         Team,
         git::Revision,
         script::{FOUNDERS, Flaw},
+        servers::Data,
     },
     world::World,
 };
+use group0_operator::model::observe::PodName;
 use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
+
+/// The StatefulSet of a new rack.
+pub const RACK: &str = "db-b";
+pub const REPLACE_KEY: &str = "replace_node_first_boot";
 
 const CREATION_TAKES: Millis = 3 * SECOND;
 const BACK_OFF: Millis = 10 * SECOND;
@@ -21,6 +29,8 @@ pub struct Pod {
     pub uid: u64,
     /// The template and the `scylla.yaml` at its creation.
     pub revision: Revision,
+    /// The host that this file names for a replacement.
+    replaces: Option<Uuid>,
     /// When it was created, or its container has last started.
     pub since: Millis,
     pub has_started: bool,
@@ -36,10 +46,22 @@ impl Pod {
     }
 }
 
+/// A claim with its volume.
+pub struct Claim {
+    pub uid: u64,
+    pub since: Millis,
+    /// Whether only its pod still keeps it.
+    pub is_deleted: bool,
+}
+
+/// Its pods and claims have the numbers of their nodes. That of the rack is the fourth.
 #[derive(Default)]
 pub struct StatefulSet {
     pub replicas: usize,
+    /// Whether the StatefulSet of a further rack exists, with one replica.
+    pub has_rack: bool,
     pub pods: BTreeMap<usize, Pod>,
+    pub claims: BTreeMap<usize, Claim>,
     /// The ordinals that fail a probe, for a cause outside of Git.
     pub unready: BTreeSet<usize>,
     created: u64,
@@ -56,11 +78,31 @@ impl StatefulSet {
         set
     }
 
+    /// Returns the nodes that should have a pod.
+    pub fn wanted(&self) -> impl Iterator<Item = usize> + Clone + use<> {
+        (0..self.replicas).chain(self.has_rack.then_some(FOUNDERS))
+    }
+
+    pub const fn is_in_rack(&self, of: usize) -> bool {
+        self.has_rack && of == FOUNDERS
+    }
+
+    pub fn name(&self, of: usize) -> PodName {
+        if self.is_in_rack(of) { PodName::new(1, RACK, 0) } else { pod_name(of) }
+    }
+
+    pub fn number(&self, pod: &str) -> Option<usize> {
+        (0..=FOUNDERS).find(|of| self.name(*of).name == pod)
+    }
+
     fn create(&mut self, of: usize, revision: &Revision, now: Millis) -> &mut Pod {
         self.created += 1;
+        self.claims.entry(of).or_insert(Claim { uid: self.created, since: now, is_deleted: false });
+
         self.pods.entry(of).or_insert(Pod {
             uid: self.created,
             revision: revision.clone(),
+            replaces: None,
             since: now,
             has_started: false,
             next_start: (!revision.has(Flaw::AbsentImage)).then_some(now + CREATION_TAKES),
@@ -95,14 +137,16 @@ impl World<Team> {
     }
 
     pub(super) fn would_create(&self, of: usize) -> bool {
-        !self.story.history.start.is_ordered || (0..of).all(|earlier| self.is_available(earlier))
+        let is_ordered = self.story.history.start.is_ordered && !self.story.set.is_in_rack(of);
+
+        !is_ordered || (0..of).all(|earlier| self.is_available(earlier))
     }
 
     /// The budget lets one pod be unavailable, and has the default policy for unhealthy pods.
     pub(super) fn budget_allows(&self, of: usize) -> bool {
         let set = &self.story.set;
         let is_pending = set.pods.get(&of).is_none_or(|pod| !pod.has_started);
-        let others = (0..set.replicas).filter(|other| *other != of);
+        let others = set.wanted().filter(|other| *other != of);
 
         !self.story.history.start.has_budget
             || is_pending
@@ -133,13 +177,28 @@ impl World<Team> {
 
     pub(super) fn run_statefulset(&mut self) {
         for of in 0..=FOUNDERS {
+            let is_wanted = self.story.set.wanted().any(|wanted| wanted == of);
+
             if self.story.set.pods.contains_key(&of) {
+                if !is_wanted && !self.is_ending(of) {
+                    self.delete_pod(of);
+                }
                 self.run_kubelet(of);
-            } else if of < self.story.set.replicas && self.would_create(of) {
-                self.story.set.create(of, &self.story.git.head, self.now);
+            } else if self.story.set.claims.get(&of).is_some_and(|claim| claim.is_deleted) {
+                self.remove_claim(of);
+            } else if is_wanted && self.would_create(of) {
+                let pod = self.story.set.create(of, &self.story.git.head, self.now);
+                pod.replaces = self.cluster.settings.get(REPLACE_KEY).copied();
                 self.story.servers[of].crashed_at = None;
             }
         }
+    }
+
+    pub(super) fn remove_claim(&mut self, of: usize) {
+        let is_member = of < self.cluster.hosts.len();
+
+        self.story.set.claims.remove(&of);
+        self.story.servers[of].data = if is_member { Data::Lost } else { Data::Own };
     }
 
     fn run_kubelet(&mut self, of: usize) {
@@ -165,8 +224,8 @@ impl World<Team> {
         }
         pod.has_started = true;
 
-        let revision = pod.revision.clone();
-        let outcome = self.start_server(of, &revision);
+        let (revision, replaces) = (pod.revision.clone(), pod.replaces);
+        let outcome = self.start_server(of, &revision, replaces);
         let pod = self.story.set.pods.get_mut(&of).unwrap();
         if outcome.is_ok() {
             pod.failed_starts = 0;

@@ -1,0 +1,163 @@
+//! Shows the claims of a simulated Kubernetes to the operator, and to the guard of the members.
+
+use crate::{
+    dialect::{Observed, scylla::cluster::storage::USUAL_FOLDER},
+    model::{
+        crd::{Group0Upgrade, MemberVolume},
+        members::{Neighbour, Places, removal::Removal},
+        observe::{
+            Arguments, Backing, ClaimState, FileSource, Home, Layout, Layouts, Mount, Observation,
+            PodName, SeedRole, Server, StopHook, Storage, Updater, User,
+        },
+    },
+};
+use std::{collections::BTreeMap, net::IpAddr, ops::Range};
+
+/// The claims of a namespace. Each pod has one, whose volume is deleted with it.
+#[derive(Clone, Debug, Default)]
+pub struct Volumes {
+    /// The claims by the names of their pods, which may be gone.
+    pub claims: BTreeMap<String, BoundClaim>,
+    /// The pods of the StatefulSets that the object does not list, with their addresses.
+    pub neighbours: BTreeMap<String, IpAddr>,
+}
+
+/// A claim, and its volume.
+#[derive(Clone, Debug)]
+pub struct BoundClaim {
+    /// The name and the UID of the volume.
+    pub volume: String,
+    /// Whether only its pod still keeps the claim.
+    pub is_deleted: bool,
+}
+
+fn claim_name(pod: &str) -> String {
+    format!("data-{pod}")
+}
+
+fn set_name(pod: &str) -> &str {
+    pod.rsplit_once('-').map_or(pod, |(set, _)| set)
+}
+
+impl Volumes {
+    /// Adds the places of the members, and the layouts of their pods.
+    pub fn show(&self, object: &Group0Upgrade, observed: &mut Observed) {
+        match observed {
+            Observed::Group0(observed) => self.add_places(object, observed),
+            Observed::Scylla(observed) => {
+                self.add_places(object, observed);
+                self.add_layouts(observed);
+            }
+        }
+    }
+
+    /// Fails with the guard's refusal to delete the claim of this pod.
+    pub fn judge_deletion(&self, object: &Group0Upgrade, pod: &str) -> Result<(), String> {
+        let Some(claim) = self.claims.get(pod) else { return Ok(()) };
+
+        Removal { object, namespace: "default" }.of_claim(&claim_name(pod), &claim.volume)
+    }
+
+    /// Fails with the guard's refusal to change the ordinals of this StatefulSet.
+    pub fn judge_scaling(
+        object: &Group0Upgrade,
+        set: &str,
+        before: &Range<u32>,
+        after: &Range<u32>,
+    ) -> Result<(), String> {
+        Removal { object, namespace: "default" }.of_pods(set, before, after)
+    }
+
+    fn add_places<N>(&self, object: &Group0Upgrade, observed: &mut Observation<N>) {
+        let mut places = Places {
+            dialect: object.spec.cluster_ref.dialect,
+            object: object.metadata.name.clone().unwrap_or_default(),
+            ..Places::default()
+        };
+
+        for (pod, address) in &self.neighbours {
+            let set = set_name(pod).into();
+            let neighbour = Neighbour { set, addresses: vec![*address], shares_service: true };
+            places.neighbours.insert(pod.clone(), neighbour);
+        }
+
+        for (pod, view) in &observed.nodes {
+            if let (Some(_), Some(claim)) = (view.pod.known(), self.claims.get(&pod.name)) {
+                let (name, uid) = (claim.volume.clone(), claim.volume.clone());
+                let volume =
+                    MemberVolume { name, uid, claim: claim_name(&pod.name), retained: false };
+                places.volumes.insert(pod.clone(), vec![volume]);
+            }
+        }
+
+        let exists =
+            |volume: &MemberVolume| self.claims.values().any(|it| it.volume == volume.name);
+        if let Some(status) = &object.status {
+            places.recall(status, Clone::clone, exists, |volume| !exists(volume));
+        }
+
+        observed.reach.hosting.workplace.get_or_insert_default().places = Some(places.into());
+    }
+
+    fn add_layouts<N>(&self, observed: &mut Observation<N>) {
+        let hosting = &mut observed.reach.hosting;
+
+        let mut layouts = Layouts::default();
+        for (pod, home) in &hosting.homes {
+            layouts.pods.insert(pod.clone(), self.layout(&observed.object.namespace, pod, home));
+        }
+
+        hosting.workplace.get_or_insert_default().layouts = Some(layouts.into());
+    }
+
+    fn layout(&self, namespace: &str, pod: &PodName, home: &Home) -> Layout {
+        let state = |claim: &BoundClaim| {
+            let state = if claim.is_deleted { ClaimState::Deleted } else { ClaimState::Lasting };
+            (claim_name(&pod.name), state)
+        };
+        let claims = Ok(self.claims.get(&pod.name).map(state).into_iter().collect());
+
+        Layout {
+            namespace: namespace.into(),
+            set: set_name(&pod.name).into(),
+            updater: Updater::Nobody,
+            next: Ok(server(pod, home.image.next_release.clone())),
+            present: Ok(server(pod, home.image.release.clone())),
+            is_outdated: Ok(home.image.changes),
+            file: FileSource::Mounted("the ConfigMap settings".into()),
+            unwatched: Vec::new(),
+            seed: Ok(SeedRole::None),
+            storage: Some(Storage {
+                claims,
+                claimed_at: home.emptied_at,
+                going_machine: None,
+                is_vouched: false,
+            }),
+        }
+    }
+}
+
+fn server(pod: &PodName, release: Option<String>) -> Server {
+    let mount = Mount {
+        volume: "data".into(),
+        path: USUAL_FOLDER.into(),
+        sub_path: String::new(),
+        backing: Backing::Claim(claim_name(&pod.name)),
+    };
+
+    Server {
+        container: "scylla".into(),
+        image: format!("scylla:{}", release.as_deref().unwrap_or("latest")),
+        release: release.ok_or_else(|| "its tag names no release".into()),
+        arguments: Arguments::default(),
+        has_command: false,
+        checksum: None,
+        revision: None,
+        stop_hook: Ok(StopHook::Harmless),
+        user: User::Id(999),
+        changes_owner: false,
+        new_owner: None,
+        data_mounts: vec![(mount.volume.clone(), mount.path.clone())],
+        mounts: vec![mount],
+    }
+}
