@@ -17,7 +17,7 @@ use group0_operator::{
     engine::act::Platform,
     model::{
         act::{Event, Failure, Order, Stored},
-        crd::Group0UpgradeStatus,
+        crd::{Group0Upgrade, Group0UpgradeStatus},
         journal::Action,
         observe::{Object, Part, PodName, Reach},
     },
@@ -125,13 +125,15 @@ impl Mailbox {
 /// The platform of one reconcile.
 #[derive(Debug)]
 pub struct SimPlatform {
+    /// The object that this reconcile has read.
+    object: Option<Group0Upgrade>,
     mailbox: Arc<Mutex<Mailbox>>,
 }
 
 impl SimPlatform {
     /// The platform that uses this mailbox.
     pub const fn new(mailbox: Arc<Mutex<Mailbox>>) -> Self {
-        Self { mailbox }
+        Self { object: None, mailbox }
     }
 
     fn lock(&self) -> MutexGuard<'_, Mailbox> {
@@ -206,6 +208,7 @@ impl Platform for SimPlatform {
             Reply::Object(stored) => {
                 let uid = stored.as_ref().and_then(|stored| stored.object.metadata.uid.clone());
                 self.lock().uid = uid.unwrap_or_default();
+                self.object = stored.as_ref().map(|stored| stored.object.clone());
                 Ok(stored.map(|stored| *stored))
             }
             other => Err(Failure::Unknown(format!("{other:?} is no object"))),
@@ -231,22 +234,23 @@ impl Platform for SimPlatform {
             Err(failure) => Err(failure.to_string()),
         };
         let mailbox = self.lock();
-        dialect::Observed::Group0(match seen {
-            Ok(Observed { object, sets, budgets, pods }) => {
-                let nodes = pods.into_iter().filter_map(|(name, pod)| {
-                    let node = mailbox.node(mailbox.pid(&name)?);
-                    Some((name, NodeView { pod, node }))
-                });
-                Observation {
-                    reach: Reach::default(),
-                    object,
-                    sets,
-                    budgets,
-                    nodes: nodes.collect(),
-                }
-            }
-            Err(why) => nothing(&mailbox, &why),
-        })
+        let Observed { object, sets, budgets, pods, volumes } = match seen {
+            Ok(seen) => seen,
+            Err(why) => return dialect::Observed::Group0(nothing(&mailbox, &why)),
+        };
+
+        let view = |(name, pod)| {
+            let node = mailbox.node(mailbox.pid(&name)?);
+            Some((name, NodeView { pod, node }))
+        };
+        let nodes = pods.into_iter().filter_map(view).collect();
+        let observation = Observation { reach: Reach::default(), object, sets, budgets, nodes };
+
+        let mut observed = dialect::Observed::Group0(observation);
+        if let Some(upgrade) = &self.object {
+            volumes.show(upgrade, &mut observed);
+        }
+        observed
     }
 
     async fn act(&mut self, action: &Action, order: &Order) -> Result<(), Failure> {

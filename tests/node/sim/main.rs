@@ -42,6 +42,7 @@ mod kubernetes;
 mod log;
 mod mailbox;
 mod maintenance;
+mod members;
 mod network;
 mod node;
 mod operator;

@@ -84,8 +84,10 @@ pub struct NodeProcess {
     fault_rates: FaultRates,
     lives: u32,
     life: Option<Life>,
-    /// Whether it has left the cluster and does not start any more.
+    /// Whether it has left the cluster and does not run any more.
     is_gone: bool,
+    /// Whether people remove its pod once it has left.
+    is_retired: bool,
     /// Whether it runs on an older copy of its disk. It then breaks the promises of a node, so the
     /// invariants no longer see its transactions.
     is_restored: bool,
@@ -160,6 +162,7 @@ impl NodeProcess {
             lives: 0,
             life: None,
             is_gone: false,
+            is_retired: setup.member_change() == Some(Fault::Retire),
             is_restored: false,
             former: None,
             last: None,
@@ -633,6 +636,7 @@ impl Process for NodeProcess {
     }
 
     fn crash(&mut self, moment: Moment<'_>, out: &mut Outbox) {
+        self.is_gone |= self.is_retired && self.has_left();
         if let Some(UnderWay { effects, changes, .. }) =
             self.life.as_mut().and_then(|life| life.under_way.take())
             && !effects.persist.writes.is_empty()

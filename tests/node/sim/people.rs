@@ -8,6 +8,7 @@ use crate::{
         api::{self, ManualChange, Reply, Request},
         names, set_name,
     },
+    members::{MemberChange, Step},
     process::{Answer, Arrival, Ask, Moment, Outbox, Parcel, Pid, Process},
     setup::{Disaster, Fault, Setup},
 };
@@ -61,6 +62,9 @@ pub struct People {
     lost_hosts: BTreeSet<String>,
     /// Further events after the loss, and when they will happen.
     follow_ups: Vec<(Duration, ManualChange)>,
+    member_change: Option<MemberChange>,
+    /// Whether they may delete the object, which then forgets the volumes.
+    recreates: bool,
     complete: Result<(), String>,
 }
 
@@ -97,6 +101,8 @@ impl People {
             lost: Vec::new(),
             lost_hosts: BTreeSet::new(),
             follow_ups: Vec::new(),
+            member_change: MemberChange::draw(setup),
+            recreates: setup.has(Fault::Recreate),
             complete,
         }
     }
@@ -163,6 +169,7 @@ impl People {
         if !self.follow_ups.is_empty() {
             self.complete = Err("more will come of what was lost".into());
         }
+        self.change_members(moment, &status, out);
         if status.history.iter().any(|run| run.result == "Recovered") {
             out.event("recovered by the operator");
         }
@@ -172,6 +179,32 @@ impl People {
             self.make_random_change(change, spec, out);
         } else if !moment.faults_occur || self.dice.chance(300_000) {
             self.repair(moment, spec, &status, out);
+        }
+    }
+
+    fn change_members(
+        &mut self,
+        moment: Moment<'_>,
+        status: &Group0UpgradeStatus,
+        out: &mut Outbox,
+    ) {
+        let Some(change) = self.member_change.as_mut().filter(|change| !change.is_over()) else {
+            return;
+        };
+        self.complete = Err(format!("the members still change: {}", status.message));
+
+        let step = change.next(moment.now, status);
+        if let Some(host) = change.wiped().filter(|_| self.recreates) {
+            self.lost_hosts.insert(host.clone());
+        }
+
+        match step {
+            Some(Step::Change(change)) => self.act(change, out),
+            Some(Step::Ask(pid, ask)) => {
+                self.token += 1;
+                out.ask(self.token, moment.addresses[pid], ask, TIMEOUT * 10);
+            }
+            None => {}
         }
     }
 
@@ -276,6 +309,12 @@ impl People {
         if self.follow_ups.iter().any(|(_, change)| matches!(change, ManualChange::Return(_))) {
             return;
         }
+
+        // The deletion of a volume is a proof, which needs no person.
+        if self.member_change.is_some() && !self.recreates {
+            return;
+        }
+
         let evidence = status
             .stall
             .as_ref()
@@ -362,7 +401,7 @@ impl People {
                     self.act(ManualChange::Discard(pid), out);
                 }
             }
-            (_, "ReplaceLost") => self.replace_lost(moment, status, out),
+            (_, "ReplaceLost" | "RemoveLost") => self.replace_lost(moment, status, out),
             (_, "AwaitingApproval") => spec.approved_run_id = Some(status.run_id.clone()),
             // Sometimes people delete the broken pod instead of correcting the template.
             (_, "PodBroken") if self.dice.chance(250_000) => {
@@ -405,7 +444,7 @@ fn spec(setup: &Setup) -> Group0UpgradeSpec {
     spec.pacing.min_seconds_between_nodes = setup.between;
     spec.deadlines.rpc = Duration::from_secs(2).into();
     spec.recovery.dead_after = Duration::from_secs(5).into();
-    if setup.up_to(Fault::Disaster, 100).is_multiple_of(3) {
+    if (setup.up_to(Fault::Disaster, 100) + setup.up_to(Fault::Wipe, 100)).is_multiple_of(3) {
         spec.recovery.mode = RecoveryMode::Automatic;
     }
     if setup.has(Fault::Supervised) {

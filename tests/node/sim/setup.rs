@@ -108,6 +108,12 @@ faults! {
     Disaster = "disaster",
     /// At the end, a node starts from an older copy of its disk.
     Restore = "restore",
+    /// People lower the replicas, and decommission no node.
+    Shrink = "shrink",
+    /// People delete the claim and the pod of a member.
+    Wipe = "wipe",
+    /// People decommission a node beside an operator.
+    Retire = "retire",
 }
 
 impl Fault {
@@ -271,7 +277,18 @@ impl Setup {
     /// uses the decommissioned node cannot make all its schema changes.
     pub fn leaver(&self) -> Option<usize> {
         let may = self.up_to(Fault::Leave, 100) > 50 && self.may_lose_one();
-        may.then(|| self.nodes - 1)
+        (may || self.member_change() == Some(Fault::Retire)).then(|| self.nodes - 1)
+    }
+
+    /// The change of the members in this world. It has at most one, and then no other loss or join.
+    pub fn member_change(&self) -> Option<Fault> {
+        if self.disaster().is_some() || self.has(Fault::Latecomer) {
+            return None;
+        }
+
+        let fits = |fault: &Fault| *fault != Fault::Retire || self.may_lose_one();
+        let changes = [Fault::Shrink, Fault::Wipe, Fault::Retire].into_iter().filter(fits);
+        changes.filter(|fault| self.is_strong(*fault)).max_by_key(|fault| self.faults[fault])
     }
 
     /// The loss of nodes in this world, if there is one.

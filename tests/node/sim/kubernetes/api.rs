@@ -4,6 +4,7 @@
 //! precondition.
 
 use crate::process::Pid;
+use group0_operator::cli::simulation::Volumes;
 use group0_operator::model::{
     act::Stored,
     crd::{Group0UpgradeSpec, Group0UpgradeStatus},
@@ -86,6 +87,10 @@ pub enum ManualChange {
     DeleteClaim(Pid),
     /// Scale each StatefulSet to all its pods.
     ScaleUp,
+    /// Lower the replicas until this pod goes.
+    ScaleDown(Pid),
+    /// Delete the first claim of this pod with its volume, and the pod.
+    Wipe(Pid),
     /// Let this number of disruption budgets select the pods.
     Budgets(usize),
     /// Create another upgrade object that owns the StatefulSets, or delete it.
@@ -120,4 +125,5 @@ pub struct Observed {
     pub sets: Vec<Part<Set>>,
     pub budgets: Part<Vec<String>>,
     pub pods: BTreeMap<PodName, Part<Pod>>,
+    pub volumes: Volumes,
 }

@@ -18,6 +18,7 @@ use crate::{
     setup::{Fault, Setup},
 };
 use api::{ManualChange, Observed, Reply, Request, SetChange};
+use group0_operator::cli::simulation::Volumes;
 use group0_operator::model::{
     crd::Group0Upgrade,
     observe::{Owner, Part, PodName, Set},
@@ -181,7 +182,17 @@ impl Kubernetes {
             )
         });
         let pods: BTreeMap<_, _> = pods.collect();
-        Observed { object: self.etcd.seen(), sets, budgets: known(self.budgets.clone()), pods }
+
+        let claims = self.pods.iter().map(|slot| (slot.name.name.clone(), slot.claim())).collect();
+        let volumes = Volumes { claims, ..Volumes::default() };
+
+        Observed {
+            object: self.etcd.seen(),
+            sets,
+            budgets: known(self.budgets.clone()),
+            pods,
+            volumes,
+        }
     }
 
     fn change(
@@ -255,6 +266,8 @@ impl Kubernetes {
             }
             ManualChange::DeleteClaim(pid) => self.delete_lost_pod(moment.now, pid),
             ManualChange::ScaleUp => self.scale_up(moment, out),
+            ManualChange::ScaleDown(pid) => self.scale_down(moment.now, pid, out),
+            ManualChange::Wipe(pid) => self.wipe(moment.now, pid, out),
             ManualChange::Budgets(count) => {
                 self.budgets = (1..=count).map(|number| format!("budget{number}")).collect();
             }

@@ -6,7 +6,10 @@ use crate::{
     invariants::Act,
     process::{Kubelet, Moment, Note, Order, Outbox, Pid},
 };
-use group0_operator::model::observe::{KubernetesNode, Pod, PodName, PodState, Set};
+use group0_operator::{
+    cli::simulation::BoundClaim,
+    model::observe::{KubernetesNode, Pod, PodName, PodState, Set},
+};
 use std::time::Duration;
 
 /// The maximum time after which a crashed process is started again.
@@ -30,6 +33,8 @@ pub struct Slot {
     destroyed: bool,
     /// Whether its claim is deleted. The next pod here gets a new volume.
     unclaimed: bool,
+    /// How often it has got a new volume.
+    renewals: u32,
     made: u32,
 }
 
@@ -44,6 +49,7 @@ impl Slot {
             terminating: false,
             destroyed: false,
             unclaimed: false,
+            renewals: 0,
             made: 0,
         }
     }
@@ -51,6 +57,13 @@ impl Slot {
     /// Whether the StatefulSet has enough replicas to include this pod.
     pub fn is_wanted(&self, sets: &[Past<Set>]) -> bool {
         self.name.ordinal < sets[self.name.rack].now().replicas
+    }
+
+    pub fn claim(&self) -> BoundClaim {
+        BoundClaim {
+            volume: format!("{}-{}", self.name, self.renewals),
+            is_deleted: self.unclaimed,
+        }
     }
 
     /// Whether the pod is ready and not terminating.
@@ -74,7 +87,9 @@ impl Kubernetes {
         for pid in 0..self.pods.len() {
             if self.pods[pid].due.is_some_and(|due| due <= moment.now) {
                 self.pods[pid].due = None;
-                self.make(moment, pid, MAKING, out);
+                if self.pods[pid].is_wanted(&self.sets) {
+                    self.make(moment, pid, MAKING, out);
+                }
             }
         }
     }
@@ -84,14 +99,41 @@ impl Kubernetes {
             if !self.pods[pid].is_wanted(&self.sets) {
                 let rack = self.pods[pid].name.rack;
                 self.change_set(moment.now, rack, |set| set.replicas += 1);
-                self.make(moment, pid, MAKING, out);
+
+                // A pod that still ends gets its successor afterwards.
+                if self.pods[pid].pod.now().is_none() && self.pods[pid].due.is_none() {
+                    self.make(moment, pid, MAKING, out);
+                }
             }
+        }
+    }
+
+    pub(super) fn scale_down(&mut self, now: Duration, pid: Pid, out: &mut Outbox) {
+        if self.pods[pid].is_wanted(&self.sets) {
+            let PodName { rack, ordinal, .. } = self.pods[pid].name;
+
+            out.event("pod removed by a scale-down");
+            self.change_set(now, rack, |set| set.replicas = ordinal);
+            self.remove(now, pid, out);
+        }
+    }
+
+    /// No pod shows this loss, because the StatefulSet makes a new claim at once.
+    pub(super) fn wipe(&mut self, now: Duration, pid: Pid, out: &mut Outbox) {
+        let slot = &mut self.pods[pid];
+        if slot.renewals == 0 && !slot.destroyed {
+            slot.destroyed = true;
+
+            out.event("claim of a member deleted");
+            out.orders.push(Order::Destroy { nodes: vec![pid] });
+            self.delete_lost_pod(now, pid);
         }
     }
 
     fn make(&mut self, moment: Moment<'_>, pid: Pid, longest: Duration, out: &mut Outbox) {
         let version = self.next_version();
         if self.pods[pid].destroyed || self.pods[pid].unclaimed {
+            self.pods[pid].renewals += 1;
             out.orders.push(Order::Renew { node: pid });
         }
         let slot = &mut self.pods[pid];
