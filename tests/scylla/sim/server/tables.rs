@@ -126,7 +126,7 @@ impl Cluster {
             .iter()
             .map(|id| json!({"group_id": group, "server_id": id, "can_vote": takes_part(id)}));
         let in_topology = self.members().filter(|(_, it)| state == Some("done") && !it.is_left_out);
-        let excluded = (group != FORMER).then_some(&self.excluded);
+        let excluded = (group != FORMER || self.founded.is_none()).then_some(&self.excluded);
         let copies = |keyspace: &str, copies: usize| {
             let class = "org.apache.cassandra.locator.SimpleStrategy";
             let replication = json!({"class": class, "replication_factor": copies.to_string()});

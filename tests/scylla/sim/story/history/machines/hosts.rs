@@ -34,6 +34,8 @@ use uuid::Uuid;
 /// Stands for the memory of a server. A value of 0 lets none start.
 const MEMORY: &str = "memtable_total_space_in_mb";
 const LEAST_MEMORY: u32 = 100;
+/// No history lasts so long.
+const ENDS_WITHIN: Millis = 5 * 3_600 * SECOND;
 
 #[derive(Clone, Default)]
 pub struct Machine {
@@ -119,14 +121,16 @@ impl World<Team> {
         machine.next_start = Some(self.now + 2 * SECOND);
     }
 
-    /// The person starts a copy of the survivor with the oldest release.
+    /// The person starts a new machine with the settings that the survivor with the oldest release runs.
     fn replace_machine(&mut self, of: usize, host: Uuid) {
         let survivors = (0..self.cluster.hosts.len()).filter(|other| self.serves(*other));
         let model =
             survivors.map(|other| &self.story.machines[other]).min_by_key(|it| it.installed);
 
         if let Some(model) = model.filter(|_| self.cluster.hosts[of].id == host) {
-            self.story.machines[of] = Machine { replaces: Some(host), ..model.clone() };
+            let file = model.loaded.clone();
+            self.story.machines[of] = Machine { replaces: Some(host), file, ..model.clone() };
+            self.story.servers[of].needed_memory = 0;
             self.restart_service(of);
         }
     }
@@ -177,6 +181,13 @@ impl simulation::World for World<Team> {
     }
 
     fn wait(&mut self, pause: Duration) {
+        let last_lines = &self.story.log[self.story.log.len().saturating_sub(10)..];
+        assert!(
+            self.now < ENDS_WITHIN,
+            "a command never ends: {}{last_lines:#?}",
+            self.story.history
+        );
+
         let pause = Millis::try_from(pause.as_millis()).unwrap();
         self.pass(if pause < 100 { SECOND } else { pause.clamp(10 * SECOND, 30 * SECOND) });
     }
@@ -245,6 +256,9 @@ impl simulation::World for World<Team> {
                         install.as_deref(),
                     );
                 }
+            }
+            Action::RecoverDatabase { task: DatabaseTask::Exclude { hosts }, .. } => {
+                self.cluster.excluded.extend(hosts.iter().map(|host| host.0));
             }
             Action::RecoverDatabase { task: DatabaseTask::Replace { host, .. }, .. } => {
                 let is_empty = self.story.servers[of].data == Data::Lost;
