@@ -196,7 +196,11 @@ impl simulation::World for World<Team> {
         let mut nodes = BTreeMap::new();
         for (of, host) in self.cluster.hosts.iter().enumerate() {
             let traffic = self.traffic(of, Duration::from_secs(10));
-            let home = builders::home().host(HostId(host.id)).traffic(traffic).build();
+            let home = builders::home()
+                .host(HostId(host.id))
+                .wants_replacement(true)
+                .traffic(traffic)
+                .build();
             nodes.insert(pod_name(of), (self.answer(of), home));
         }
         nodes

@@ -253,7 +253,11 @@ impl World<Team> {
     fn replace_lost_machine(&mut self, advice: &str) -> bool {
         let down: Vec<_> = (0..self.cluster.hosts.len()).filter(|of| !self.serves(*of)).collect();
         let [of] = down[..] else { return false };
-        if self.story.servers[of].data != Data::Lost || !advice.contains("recover --lost") {
+
+        // A refusal for ssh names only the machine. `health` then names the command.
+        let is_named =
+            advice.contains("recover --lost") || advice.contains("ssh: connection refused");
+        if self.story.servers[of].data != Data::Lost || !is_named {
             return false;
         }
 
