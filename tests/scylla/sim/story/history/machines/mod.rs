@@ -249,16 +249,22 @@ impl World<Team> {
         self.demand(Rule::Heals, self.due_commands().is_empty(), || last_text);
     }
 
-    /// Follows the runbook, once a command has named it, and the other nodes serve.
+    /// Follows the runbook for a lost machine, once a command has named it.
     fn replace_lost_machine(&mut self, advice: &str) -> bool {
-        let down: Vec<_> = (0..self.cluster.hosts.len()).filter(|of| !self.serves(*of)).collect();
-        let [of] = down[..] else { return false };
+        let is_lost = |of: &usize| self.story.servers[*of].data == Data::Lost;
+        let Some(of) = (0..FOUNDERS).find(is_lost) else { return false };
 
         // A refusal for ssh names only the machine. `health` then names the command.
-        let is_named =
-            advice.contains("recover --lost") || advice.contains("ssh: connection refused");
-        if self.story.servers[of].data != Data::Lost || !is_named {
+        if !advice.contains("recover --lost") && !advice.contains("ssh: connection refused") {
             return false;
+        }
+
+        // The runbook says to start each other node that is down.
+        let is_down = |other: &usize| *other != of && !self.serves(*other);
+        let down: Vec<_> = (0..self.cluster.hosts.len()).filter(is_down).collect();
+        if !down.is_empty() {
+            self.start_with_the_cure(down);
+            return true;
         }
 
         // This command has a journal of its own.
@@ -269,9 +275,9 @@ impl World<Team> {
         true
     }
 
-    fn start_all_with_the_cure(&mut self) {
+    fn start_with_the_cure(&mut self, nodes: impl IntoIterator<Item = usize>) {
         self.note("person: edits each scylla.yaml, and starts the servers");
-        for of in 0..self.cluster.hosts.len() {
+        for of in nodes {
             self.story.machines[of].file = file_of(&self.story.git.head);
             self.restart_service(of);
         }
@@ -281,7 +287,7 @@ impl World<Team> {
     /// Returns the command to which the end of this one leads.
     fn advice(&mut self, line: &str, text: &str) -> Option<String> {
         if text.contains("If all are down, start them yourself") {
-            self.start_all_with_the_cure();
+            self.start_with_the_cure(0..self.cluster.hosts.len());
             return None;
         }
 
