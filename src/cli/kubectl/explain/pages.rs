@@ -13,6 +13,7 @@ macro_rules! pages {
 pages! {
     "node/certificates",
     "node/concepts",
+    "node/members",
     "node/reach-a-node",
     "node/recover",
     "node/recover-by-hand",
@@ -25,6 +26,7 @@ pages! {
     "operator/exit-codes",
     "operator/gitops",
     "operator/guards",
+    "operator/members",
     "operator/reasons",
     "operator/reference",
     "operator/steer",
@@ -34,6 +36,7 @@ pages! {
     "scylladb/drains",
     "scylladb/findings",
     "scylladb/health",
+    "scylladb/members",
     "scylladb/recover",
     "scylladb/recover-by-hand",
     "scylladb/releases",
