@@ -53,9 +53,9 @@ impl Eviction<'_> {
         };
 
         let stays = |(pod, node): &(&String, &ObservedNode)| {
-            let votes =
+            let takes_part =
                 voters.hosts.contains(&node.host) && node.state != Ok(UpgradeState::Recovery);
-            votes && node.host != host && !stopping.contains(*pod)
+            takes_part && node.host != host && !stopping.contains(*pod)
         };
         let left = members().filter(stays).count();
         if voters.is_majority(left) {

@@ -179,21 +179,19 @@ async fn delete_claim(scene: &Scene, pod: &str, policy: &str) -> MemberVolume {
         let member = status.members.iter().find(|it| it.pod_name.as_deref() == Some(pod))?;
         member.volumes.first().cloned()
     };
-    let name = volume(&with_members(scene, 3).await).unwrap().name;
+    let volume = volume(&with_members(scene, 3).await).unwrap();
     let change = Patch::Merge(json!({"spec": {"persistentVolumeReclaimPolicy": policy}}));
     let volumes = Api::<PersistentVolume>::all(scene.client.clone());
-    volumes.patch(&name, &PatchParams::default(), &change).await.unwrap();
+    volumes.patch(&volume.name, &PatchParams::default(), &change).await.unwrap();
 
-    let is_noted =
-        |status: &_| volume(status).is_some_and(|it| it.retained == (policy == "Retain"));
-    let volume = volume(&scene.until("the policy", is_noted).await).unwrap();
+    // A change of a volume causes no reconcile. The operator notes the policy when the claim goes.
     scene
         .api::<PersistentVolumeClaim>()
         .delete(&volume.claim, &DeleteParams::default())
         .await
         .unwrap();
     scene.api::<Pod>().delete(pod, &DeleteParams::default()).await.unwrap();
-    volume
+    MemberVolume { retained: policy == "Retain", ..volume }
 }
 
 async fn delete_volume(scene: &Scene, volume: &MemberVolume) {

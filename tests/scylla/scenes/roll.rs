@@ -25,7 +25,11 @@ fn a_dry_run_has_the_order_or_what_forbids_it() {
     );
     let dead = Scene::load("2026.2.5/one-dead").serve();
     dead.expect("roll --dry-run", '1', &["cannot be read"]);
-    dead.expect("upgrade --dry-run --to 2026.3", '1', &["NodeDown", "!--lost"]);
+    dead.expect(
+        "upgrade --dry-run --to 2026.3",
+        '1',
+        &["NodeDown", "--lost HOST", "!recover --hosts"],
+    );
 }
 
 #[test]

@@ -145,6 +145,10 @@ impl Cluster<'_> {
         self.survey.emptied_pod(&member.node, member.heard)
     }
 
+    fn emptied_pods(&self, members: &[&Member]) -> Vec<&String> {
+        members.iter().filter_map(|member| self.emptied_pod(member)).collect()
+    }
+
     /// Whether each pod runs another member.
     fn lacks_pod(&self, member: &Member) -> bool {
         let pods = &self.survey.pods;
@@ -199,7 +203,7 @@ impl Cluster<'_> {
             Absence::Emptied => down(
                 &format!(
                     "The node is down, and {} has had a new volume claim since it last ran.",
-                    listed(&Vec::from_iter(members.iter().filter_map(|it| self.emptied_pod(it))))
+                    listed(&self.emptied_pods(members))
                 ),
                 &format!(
                     "If its former volume is retained, give it back to the pod. If its data is \

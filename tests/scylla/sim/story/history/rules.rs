@@ -92,8 +92,10 @@ impl World<Team> {
             "crash" => {
                 history.start.starved.is_some()
                     || history.has(|event| match event {
-                        Event::Crash(_) | Event::Starve(_) | Event::LoseVolume(_) => true,
-                        Event::DeleteClaim(_) => true,
+                        Event::Crash(_)
+                        | Event::Starve(_)
+                        | Event::LoseVolume(_)
+                        | Event::DeleteClaim(_) => true,
                         // On machines, a restart by somebody else looks like a crash.
                         Event::Drain(_) | Event::Delete(_) => !self.story.is_in_pods,
                         _ => false,
