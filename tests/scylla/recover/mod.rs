@@ -25,6 +25,11 @@ fn a_kill_after_each_write_repeats_no_replacement_and_no_finished_repair() {
 }
 
 #[test]
+fn a_replacement_whose_node_starts_late_is_not_repeated() {
+    tell("slow_start");
+}
+
+#[test]
 fn each_failed_replacement_ends_with_the_command_that_goes_on() {
     tell("setbacks");
 }

@@ -207,6 +207,9 @@ class Cluster:
         fate = self.fates.pop(0) if self.fates else "works"
         if fate == "hook fails":
             return 500
+        if fate == "starts late":
+            self.later(8, lambda: self.replace(lost, given))
+            return 200
         error = "Rolled back: Failed stream ranges" if fate == "rolled back" else None
         self.requests.append({"id": time_id(), "done": True, "end_time": int(time.time() * 1000), "request_type": "replace", "error": error})
 

@@ -3,6 +3,7 @@ import json
 import shlex
 import subprocess
 import sys
+import time
 from collections import Counter
 from pathlib import Path
 
@@ -66,6 +67,21 @@ def kills(former=PROGRAM):
     is_whole(*result)
     assert killed >= 25 and list(count("replace").values()) == [1, 1, 1], killed
     assert len(count("repair")) == 6 * len(TABLES) and max(count("repair").values()) == 2, count("repair")
+
+
+def slow_start():
+    """After the kill, only the journal knows of the first replacement, because its node has not started yet."""
+    cluster.fates = ["starts late"]
+    line = [*RECOVER, "--skip-repair"]
+    assert run(line, lambda write: write[1] == "replace")[0] == -9
+
+    # This spares the 30 s before a task is repeated.
+    journal = json.loads(JOURNAL.read_text())
+    journal["status"]["journal"]["databaseRecovery"]["last"]["at"] = time.strftime("%FT%TZ", time.gmtime(time.time() - 30))
+    JOURNAL.write_text(json.dumps(journal))
+
+    is_whole(*run(line))
+    assert list(count("replace").values()) == [1, 1, 1], count("replace")
 
 
 def setbacks():
