@@ -47,6 +47,7 @@ class Stage:
     def recover(self, *options):
         result = self.box.plane.attempt("kubectl-group0", "-n", self.box.name, "recover", *options)
         self.say(f"recover has exit code {result.returncode}: {result.stdout}{result.stderr}")
+        return result.stdout
 
     def apply(self, objects):
         self.kubectl("apply", "--server-side", "--validate=false", "-f", "-", stdin=json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))

@@ -110,6 +110,11 @@ class Members:
             if not self.stage.refusal("patch", *shlex.split(patch[1])):
                 self.listed = ["db", RACK]
             return "list the rack"
+        if not self.is_listed() and not self.stage.is_member(FOUNDERS) and status.get("phase") == "Complete":
+            # The operator knows nothing of a rack whose pod has never run. The runbook lists it first.
+            self.listed = ["db", RACK]
+            self.player.until("a longer list", self.write_list)
+            return "list the rack"
         if re.search(rf"kubectl delete -n \S+ pvc/data-{self.pod(FOUNDERS)} ", texts):
             self.delete_claim(FOUNDERS)
             self.player.delete(FOUNDERS)
@@ -128,7 +133,8 @@ class Members:
                 return "start another node"
 
             self.player.referee.excused.add(self.player.referee.pods[self.damaged].uid)
-            self.stage.recover("--lost", lost[1], "--accept", "living-majority", "--yes")
+            if "db-parallel.yaml" in self.stage.recover("--lost", lost[1], "--accept", "living-majority", "--yes"):
+                self.player.set_policy("Parallel")
             return "replace the node"
         return None
 

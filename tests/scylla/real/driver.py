@@ -23,8 +23,9 @@ class Application(threading.Thread):
                 return super().on_unavailable(*given, **named)
 
         profile = driver.ExecutionProfile(policies.TokenAwarePolicy(policies.DCAwareRoundRobinPolicy("dc1")), Counting(), ConsistencyLevel.QUORUM)
+        authority = cluster.folder / "ca.crt"
         self.session = driver.Cluster([it.address for it in cluster.nodes], auth_provider=auth.PlainTextAuthProvider(*SUPERUSER),
-                                      ssl_context=record.context(cluster.folder / "ca.crt"), protocol_version=4, control_connection_timeout=60,
+                                      ssl_context=record.context(authority) if authority.exists() else None, protocol_version=4, control_connection_timeout=60,
                                       execution_profiles={driver.EXEC_PROFILE_DEFAULT: profile}).connect("shop")
         self.earlier = self.stored()
         self.start()
