@@ -120,6 +120,11 @@ def add_and_retire_rack(database):
     database.apply("apps/v1", "StatefulSet", "db-b", spec=spec | {"replicas": 0})
     before = lasting.uids(database)
 
+    # ScyllaDB moves no replica of a tablet into a rack that has one already, so this rack could never leave.
+    client = writes.connect(database, "db-0", 120)
+    client.cql("DROP KEYSPACE IF EXISTS shop")
+    client.cql("CREATE KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc': 3} AND tablets = {'enabled': false}")
+
     with writes.application(database):
         follow(database, "Add a node or a rack")
         settled(database, 4)
