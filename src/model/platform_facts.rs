@@ -22,6 +22,10 @@ pub struct PlatformFacts {
     pub(crate) readiness: BTreeMap<PodName, Result<(), String>>,
     /// The pods whose first reading by this process is still under way.
     pub(crate) unasked: BTreeSet<PodName>,
+    /// The tool that applies the `Group0Upgrade`, and may wait for its health.
+    pub(crate) deployer: Option<super::observe::Writer>,
+    /// The rack that each StatefulSet names. It is read only while a host is declared lost.
+    pub(crate) racks: BTreeMap<String, String>,
     /// The pods and volumes of the members. `None` outside of Kubernetes.
     pub(crate) places: Option<Arc<Places>>,
 }

@@ -153,7 +153,7 @@ pub struct ChangeArguments {
   2  the arguments are wrong
   3  the recovery is refused, was not confirmed, or waits for a command of yours")]
 pub struct RecoverArguments {
-    /// The Group0Upgrade. If there is none: the ScyllaCluster or the StatefulSet. It may be left out
+    /// The Group0Upgrade. If there is none: the ScyllaCluster, or the StatefulSets with commas. It may be left out
     /// if the namespace has only one.
     pub(super) name: Option<String>,
     /// The lost pods, or their host ids. Without a majority, the default is all that the survivors see down.

@@ -18,7 +18,7 @@ pub fn yaml() -> Result<String, serde_saphyr::ser::Error> {
     Ok(format!("{HEADER}{}", serde_saphyr::to_string(&definition())?))
 }
 
-fn definition() -> CustomResourceDefinition {
+pub(crate) fn definition() -> CustomResourceDefinition {
     let mut definition = Group0Upgrade::crd();
     let schemas = definition
         .spec

@@ -10,6 +10,7 @@ mod eviction;
 mod generate;
 mod members;
 mod meta;
+mod outage;
 mod protection;
 mod rollout;
 mod spec;
@@ -18,8 +19,10 @@ mod status;
 mod status_parts;
 
 pub use eviction::{ConsistencyLevel, EvictionSpec};
+pub(crate) use generate::definition;
 pub use generate::{FILE_NAME, yaml};
 pub use members::{MemberStatus, MemberVolume};
+pub use outage::SchemaOutage;
 pub use protection::Protection;
 pub(crate) use rollout::CONSENT;
 pub use rollout::RolloutSpec;

@@ -7,6 +7,7 @@ use super::{
     network::{Names, Network},
     observed::{Cached, Reader},
     pod::{address, is_admitted, node_name},
+    presence::is_attended,
     readiness, scylla_operator,
     template::{self, REVISION},
 };
@@ -17,7 +18,7 @@ use crate::{
     },
     model::{
         command_settings::CommandSettings,
-        crd::{ATTENDED_UNTIL, ClusterRef, Group0Upgrade},
+        crd::{ClusterRef, Group0Upgrade},
         observe::{
             Claim, FileSource, Home, Hosting, Inspection, Layout, Layouts, PodName, SeedRole,
             Seeding,
@@ -121,12 +122,6 @@ pub(super) async fn hosting(
     }
 
     hosting
-}
-
-/// Whether `kubectl group0 recover` runs the commands that are due. In doubt, a person is asked.
-fn is_attended(object: &Group0Upgrade) -> bool {
-    let Some(deadline) = object.annotations().get(ATTENDED_UNTIL) else { return false };
-    deadline.parse::<Timestamp>().is_ok_and(|deadline| deadline > Timestamp::now())
 }
 
 /// Returns the names that printed commands need.

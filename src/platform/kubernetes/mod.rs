@@ -10,13 +10,14 @@
 //! the nodes of each dialect ([`group0`], [`scylla`]), with a client [`certificate`]. It changes
 //! Kubernetes objects with the requests in [`requests`], and stores copies of the schema
 //! ([`backup`]). It names the other [`writers`] of these objects. Every process serves the
-//! [`webhook`] for drains.
+//! [`webhook`] for drains. Where no such process runs, the plugin has an [`embedded`] operator.
 
 mod backup;
 mod caches;
 mod certificate;
 pub(crate) mod crashes;
 pub mod credentials;
+pub(crate) mod embedded;
 mod event;
 mod followed;
 mod group0;

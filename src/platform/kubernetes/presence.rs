@@ -1,12 +1,17 @@
 //! Finds out whether an operator runs. It writes no status while nothing changes, so only its Lease
 //! tells.
 
-use crate::model::{crd::Group0Upgrade, error::api_error_text, text::printable};
+use super::namespace::namespace_of;
+use crate::model::{
+    crd::{ATTENDED_UNTIL, Group0Upgrade},
+    error::api_error_text,
+    text::printable,
+};
 use k8s_openapi::{
     api::coordination::v1::Lease,
     jiff::{SignedDuration, Timestamp},
 };
-use kube::{Api, Client};
+use kube::{Api, Client, ResourceExt as _};
 use std::time::Duration;
 
 /// A Lease lasts 10 s, and another replica then takes it.
@@ -46,5 +51,26 @@ pub(crate) async fn absence(client: &Client, object: &Group0Upgrade) -> Option<S
         Err(error) => format!("the Lease {lease} cannot be read: {}", api_error_text(&error)),
     };
 
+    if was_embedded(object) {
+        return Some("`kubectl group0 recover` has written it, and has ended. Run that again, or install the operator".into());
+    }
+
     Some(printable(&format!("{why}. Check the operator's pods in the namespace {namespace}")))
+}
+
+/// Whether `kubectl group0 recover` runs the commands that are due. In doubt, a person is asked.
+pub(super) fn is_attended(object: &Group0Upgrade) -> bool {
+    let Some(deadline) = object.annotations().get(ATTENDED_UNTIL) else { return false };
+    deadline.parse::<Timestamp>().is_ok_and(|deadline| deadline > Timestamp::now())
+}
+
+/// Returns the name of the Lease that this command holds while it is the operator.
+pub(super) fn embedded_lease(object: &Group0Upgrade) -> String {
+    format!("group0-recover-{}", object.name_any())
+}
+
+/// Whether that command has written the status.
+pub(crate) fn was_embedded(object: &Group0Upgrade) -> bool {
+    let lease = object.status.as_ref().and_then(|status| status.operator_lease.as_ref());
+    lease == Some(&format!("{}/{}", namespace_of(object), embedded_lease(object)))
 }

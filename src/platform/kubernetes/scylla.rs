@@ -85,6 +85,8 @@ struct Remote {
 pub struct Nodes {
     /// The client for port-forwards.
     forwards: Client,
+    /// Outside of the cluster, the address of a pod may be that of any other machine.
+    pub(super) reaches_pod_ips: bool,
     /// The settings for connections to the nodes, or the reason why there are none.
     access: Result<Arc<Access>, String>,
     /// The Secrets from which `access` was made, and the time at which they were read.
@@ -106,6 +108,7 @@ impl Nodes {
     pub fn new(forwards: Client, changed: Arc<Notify>) -> Self {
         Self {
             forwards,
+            reaches_pod_ips: true,
             access: Err("it has not answered yet".into()),
             secret_data: None,
             settings: (ScyllaAccess::default(), Duration::ZERO),
@@ -138,19 +141,22 @@ impl Nodes {
         });
 
         // A new pod has no address at first.
+        let is_direct = self.reaches_pod_ips;
+        let address =
+            |member: &Member| if is_direct { member.admin.map(|admin| admin.ip()) } else { None };
         let is_current = |connection: &Connection, member: &Member| {
-            member.admin.is_none_or(|admin| connection.route.leads_to(admin.ip()))
+            address(member).is_none_or(|address| connection.route.leads_to(address))
         };
         let pods = Api::namespaced(self.forwards.clone(), namespace);
         self.followed.update(cached, is_current, |name, member| {
-            let address = member.admin.map(|admin| admin.ip());
+            let address = address(member);
             let route = Route::Pod { pods: pods.clone(), name: name.name.clone(), address };
             let (refuses, follow) = poll::pod(&shared.clone()?, route.clone());
             Ok((Connection { route, refuses }, follow))
         });
         self.followed.first_answers(limit).await;
 
-        if let Ok(shared) = &shared {
+        if is_direct && let Ok(shared) = &shared {
             self.follow_remote(shared);
         }
 

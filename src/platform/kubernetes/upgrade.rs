@@ -2,7 +2,7 @@
 //! deleted, or until this process is no longer the leader. Each object has a task of its own, so
 //! failed reconciles of one object do not delay the others.
 
-use super::{lease::Leadership, metrics::Metrics, platform::KubernetesPlatform};
+use super::{lease::Leadership, metrics::Metrics, platform::KubernetesPlatform, presence};
 use crate::{
     engine::{
         act::Platform as _,
@@ -57,6 +57,8 @@ pub async fn reconcile_until_deleted(
     let mut operator = Operator::default();
     let (mut pause, mut failures) = (FIRST_PAUSE, 0);
     platform.begin().await;
+    stand_by(&mut platform).await;
+
     loop {
         match Box::pin(operator.reconcile(&mut platform, &unique::id().to_string())).await {
             Ok(Reconciled::Planned(plan, status)) => {
@@ -64,11 +66,14 @@ pub async fn reconcile_until_deleted(
                 (pause, failures) = (FIRST_PAUSE, 0);
                 let needs = &plan.report.guidance.needs;
                 if needs.traffic.is_none() {
-                    wait(&platform, &plan, &mut context).await;
+                    wait(&platform, &plan, &mut context.changed).await;
                 }
                 platform.measure(needs).await;
             }
-            Ok(Reconciled::Deposed) => confirm_leadership(&mut context.leads).await,
+            Ok(Reconciled::Deposed) => {
+                confirm_leadership(&mut context.leads).await;
+                stand_by(&mut platform).await;
+            }
             Ok(Reconciled::Deleted) => return,
             Err(failure) => {
                 tracing::warn!(%object, %failure, "a reconcile of this Group0Upgrade has failed \
@@ -85,6 +90,21 @@ pub async fn reconcile_until_deleted(
     }
 }
 
+/// Waits while `kubectl group0 recover` is the operator of this object.
+async fn stand_by(platform: &mut KubernetesPlatform) {
+    while let Ok(Some(stored)) = platform.read().await
+        && presence::was_embedded(&stored.object)
+        && presence::is_attended(&stored.object)
+    {
+        let object = stored.object.metadata.name;
+        tracing::info!(
+            object,
+            "kubectl group0 recover serves this object, so the operator stands by"
+        );
+        sleep(LONGEST_PAUSE).await;
+    }
+}
+
 /// The event for an object that cannot be read, or whose status cannot be written.
 fn reconcile_failed(failure: &Failure) -> Event {
     let message = format!(
@@ -96,7 +116,11 @@ fn reconcile_failed(failure: &Failure) -> Event {
 
 /// Waits until the next reconcile is due according to `plan`. If `plan` has no actions, any change
 /// in the cluster ends the wait early.
-async fn wait(platform: &KubernetesPlatform, plan: &Plan, context: &mut TaskContext) {
+pub(super) async fn wait(
+    platform: &KubernetesPlatform,
+    plan: &Plan,
+    changed: &mut watch::Receiver<u64>,
+) {
     if plan.new_run || plan.new_epoch {
         return;
     }
@@ -113,7 +137,7 @@ async fn wait(platform: &KubernetesPlatform, plan: &Plan, context: &mut TaskCont
     let something = async {
         tokio::select! {
             () = nodes_changed.notified() => {}
-            () = platform.changed(&mut context.changed) => {}
+            () = platform.changed(changed) => {}
         }
     };
     // Both outcomes are fine: each reconcile makes a new plan.

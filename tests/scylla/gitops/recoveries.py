@@ -174,5 +174,35 @@ def recovery_of_a_failed_replacement(box: Sandbox) -> None:
     recover_after_failed_start(box, REPLACE_KEY, "already exists", WAITS, FAILED)
 
 
-STORIES = [recovery_whose_last_read_fails, recovery_names_the_next_user,
+class WorldWithoutOperator(World):
+    has_operator = False
+
+
+def recovery_without_an_operator(box: Sandbox) -> None:
+    """No operator has seen the lost pods alive. One that starts during the recovery stands by."""
+    world = WorldWithoutOperator(box, {"dryRun": True})
+    with world.servers.changing() as database:
+        for node in database.nodes[:2]:
+            node.runs, node.is_lost = False, True
+
+    epochs = []
+
+    def start_operator() -> None:
+        box.until("the first replacement", lambda: "copied to db-" in world.line, 900)
+        epochs.append(world.object["status"]["epoch"])
+        world.release.start()
+        box.until("the operator to stand by", lambda: "stands by" in box.log.read_text())
+        world.servers.may_replace.set()
+
+    world.servers.may_replace.clear()
+    box.background(start_operator)
+    screens = recover(world)
+    expect(screens[0], "this command does its work")
+    assert epochs == [world.object["status"]["epoch"]]
+
+    world.until("the operator's turn", lambda it: it["operatorLease"].startswith(world.release.namespace))
+    expect_whole_cluster(world)
+
+
+STORIES = [recovery_without_an_operator, recovery_whose_last_read_fails, recovery_names_the_next_user,
            recovery_with_each_sync, recovery_with_late_syncs, recovery_of_a_failed_leader, recovery_of_a_failed_replacement]

@@ -34,6 +34,7 @@ def printed_annotation(text: str) -> str:
 class World:
     kubelet_type: Callable[..., Kubelet] = Kubelet
     git_type: Callable[..., Git] = Git
+    has_operator = True
 
     def __init__(self, box: Sandbox, spec: Json, settings: str = "", tool: list[str] = FLUX, release: str = RELEASE) -> None:
         self.box, self.line = box, ""
@@ -48,7 +49,8 @@ class World:
         self.git.sync()
         self.kubelet.await_ready()
         self.kubelet.starts.clear()
-        self.release.start()
+        if self.has_operator:
+            self.release.start()
 
     def notice(self, _: str, found: Json) -> None:
         self.object, status = found, found.get("status", {})

@@ -1,18 +1,14 @@
 //! Decides what `recover` does about members that are down while group 0 has its majority.
 
-use super::next::{self, Next};
+use super::{
+    names::{self, Down, down},
+    next::{self, Next},
+};
 use crate::{
     cli::{kubectl::change::command, recover::args::LIVING_MAJORITY},
     model::crd::{Group0Upgrade, Group0UpgradeStatus},
 };
 use serde_json::json;
-
-/// A member that the survivors see down.
-struct Down<'a> {
-    host: &'a String,
-    /// `None` if the operator has never seen it in a pod.
-    pod: Option<&'a String>,
-}
 
 /// Returns `None` if there is nothing to replace. A pod is down during each restart, so only `named`
 /// ones are declared lost.
@@ -23,8 +19,7 @@ pub(super) fn next(object: &Group0Upgrade, named: &[String]) -> Option<Next> {
         return None;
     }
 
-    let hosts: Vec<_> =
-        named.iter().map(|name| host_in(name, &down, status).unwrap_or(name).clone()).collect();
+    let hosts = names::hosts(named, status);
     if let Some(next) = next::declaration(object, status, &hosts, false) {
         return Some(next);
     }
@@ -62,40 +57,6 @@ pub(super) fn offer(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Str
         " Start the nodes that are down. Only if their data is permanently lost, replace them:\n    {}",
         command(object, &words)
     )
-}
-
-fn down(status: &Group0UpgradeStatus) -> Vec<Down<'_>> {
-    let mut down = Vec::new();
-
-    for member in &status.members {
-        let silent = status.silent.iter().find(|silent| silent.host_id == member.host_id);
-        if let Some(silent) = silent.filter(|silent| silent.since.is_some()) {
-            let traced = Some(&silent.pod_name).filter(|pod| !pod.is_empty());
-            down.push(Down { host: &member.host_id, pod: member.pod_name.as_ref().or(traced) });
-        }
-    }
-
-    down
-}
-
-/// Returns the lost member of this pod. The only member without a pod belongs to the only pod without
-/// a member.
-fn host_in<'a>(
-    pod: &String,
-    down: &[Down<'a>],
-    status: &Group0UpgradeStatus,
-) -> Option<&'a String> {
-    if let Some(member) = down.iter().find(|member| member.pod == Some(pod)) {
-        return Some(member.host);
-    }
-
-    let is_vacant =
-        |pod: &&String| status.members.iter().all(|member| member.pod_name.as_ref() != Some(pod));
-    let vacant = status.nodes.iter().map(|node| &node.pod_name).filter(is_vacant);
-    match down {
-        [Down { host, pod: None }] if vacant.eq([pod]) => Some(host),
-        _ => None,
-    }
 }
 
 #[cfg(test)]

@@ -1,19 +1,22 @@
 //! `kubectl group0 recover`: leads from lost nodes to a whole cluster. The operator plans and keeps the
-//! journal. This command declares the loss, asks, and does what the operator has no right to do.
+//! journal. This command declares the loss, asks, and does what the operator has no right to do. Where no
+//! [`operator`] runs, the command has one of its own.
 
 mod declaration;
 mod minority;
+mod names;
 mod next;
 mod object;
+mod operator;
 mod question;
 mod restart;
+mod setup;
 mod space;
 
 use super::{
     args::{FAILED, REFUSED, RecoverArguments},
     change::command,
     place::Cluster,
-    presence,
 };
 use crate::{
     cli::{
@@ -31,10 +34,12 @@ use crate::{
         outline::{Entry, Section},
         text::printable,
     },
+    platform::kubernetes::embedded::Embedded,
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use next::Next;
+use object::Origin;
 use question::Question;
 use serde_json::{Value, json};
 use std::{
@@ -52,11 +57,11 @@ const NO_OPERATOR: &str = "no operator answers. Check that its pod runs on a liv
                            watchNamespaces";
 
 /// The time between two checks that an operator runs.
-const CHECK_EVERY: Duration = Duration::from_secs(30);
+const CHECK_EVERY: Duration = Duration::from_secs(5);
 
 /// Returns the exit code.
 pub(super) async fn run(cluster: &Cluster, arguments: &RecoverArguments) -> Result<u8, Error> {
-    let (object, is_new) = object::find(cluster, arguments).await?;
+    let (object, origin) = object::find(cluster, arguments).await?;
     let mut run = Run {
         cluster,
         arguments,
@@ -66,12 +71,21 @@ pub(super) async fn run(cluster: &Cluster, arguments: &RecoverArguments) -> Resu
         advanced_at: Instant::now(),
         has_followed: false,
         has_asked: false,
+        embedded: None,
+        lacks_permissions: false,
     };
-    if is_new {
+    if origin == Origin::CreatedWithCrd {
+        run.say("installed the CRD of Group0Upgrade, whose status keeps the journal");
+    }
+    if origin != Origin::Found {
         run.say(&format!("created the Group0Upgrade {}", run.object.name_any()));
     }
 
+    run.ensure_operator(origin == Origin::CreatedWithCrd).await?;
     let outcome = run.follow().await;
+    if let Some(embedded) = run.embedded.take() {
+        embedded.stop();
+    }
 
     // Another person may have approved meanwhile.
     if run.object.spec.recovery.approved_plan_hash.is_none()
@@ -102,20 +116,21 @@ struct Run<'a> {
     /// Whether this command has seen it go on.
     has_followed: bool,
     has_asked: bool,
+    embedded: Option<Embedded>,
+    /// Whether the user is known to lack permissions of the embedded operator.
+    lacks_permissions: bool,
 }
 
 impl Run<'_> {
     async fn follow(&mut self) -> Result<u8, Error> {
         let RecoverArguments { accept, yes, dry_run, lost, add_nodes, .. } = self.arguments;
         let mut may_replace = replaces_minority(accept, !yes && !dry_run);
-        let mut checked_at = None::<Instant>;
+        let mut checked_at = Instant::now();
 
         loop {
-            if checked_at.is_none_or(|at| at.elapsed() >= CHECK_EVERY) {
-                if let Some(doubt) = presence::doubt(self.cluster, &self.object).await {
-                    self.say(&doubt);
-                }
-                checked_at = Some(Instant::now());
+            if checked_at.elapsed() >= CHECK_EVERY {
+                self.ensure_operator(false).await?;
+                checked_at = Instant::now();
             }
             self.accept_risks().await?;
 
@@ -166,6 +181,7 @@ impl Run<'_> {
 
         match next {
             Next::Unseen if waited > PATIENCE => return Err(Error::failure(NO_OPERATOR)),
+            Next::Unseen if self.is_new() => self.say("waiting for an operator"),
             Next::Unseen => {}
             Next::Refused(why) => {
                 self.say(&why);

@@ -1,5 +1,6 @@
 //! Decides from the object alone what `recover` does next, so that any run continues another.
 
+use super::names;
 use crate::{
     cli::kubectl::change::lacks_quorum,
     dialect::scylla::recovery::steps::StepKind,
@@ -78,6 +79,7 @@ pub(super) fn of(object: &Group0Upgrade, named: &[String], adds_nodes: bool) -> 
         };
     }
 
+    let named = if is_active { named } else { &names::hosts(named, status) };
     if let Some(next) = declaration(object, status, named, is_active) {
         return next;
     }
@@ -112,6 +114,10 @@ pub(super) fn after_declaration(status: &Group0UpgradeStatus) -> Next {
                 | Kind::RecoveryNeedsCommand,
             ),
         ) => Next::Refused(status.message.clone()),
+        // No step of such a recovery needs this command, so a script must not wait for a person here.
+        (_, Some(Kind::RecoveryRefused)) if is_active && recovery.keeps_group => {
+            Next::Refused(status.message.clone())
+        }
         (_, reason) if is_active || reason == Some(Kind::RecoveryStepRunning) => Next::Follow,
         _ if recovery.blocked_by.is_empty() => Next::Refused(status.message.clone()),
         _ => Next::Refused(recovery.blocked_by.join("\n")),

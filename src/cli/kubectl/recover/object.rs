@@ -1,5 +1,6 @@
 //! Finds the `Group0Upgrade` of the cluster, or creates it.
 
+use super::setup;
 use crate::{
     cli::kubectl::{args::RecoverArguments, place::Cluster, write},
     dialect::scylla::container,
@@ -24,14 +25,25 @@ use std::collections::BTreeMap;
 /// After the end of this command, the status asks for a person within this time.
 const ATTENDED_FOR: SignedDuration = SignedDuration::from_mins(1);
 
-/// Returns the object, with the login and the certificates of the arguments, and whether it is new.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Origin {
+    Found,
+    Created,
+    /// The cluster has never had an operator.
+    CreatedWithCrd,
+}
+
+/// Returns the object, with the login and the certificates of the arguments.
 pub(super) async fn find(
     cluster: &Cluster,
     arguments: &RecoverArguments,
-) -> Result<(Group0Upgrade, bool), Error> {
+) -> Result<(Group0Upgrade, Origin), Error> {
     let failed = |error| cluster.failure(&error);
     let found = match &arguments.name {
-        Some(name) => cluster.upgrades().get_opt(name).await.map_err(failed)?,
+        Some(name) => match cluster.upgrades().get(name).await {
+            Err(kube::Error::Api(status)) if status.code == 404 => None,
+            found => Some(found.map_err(failed)?),
+        },
         None => cluster.only_if_known().await?,
     };
     let mut reference = access(arguments);
@@ -41,6 +53,12 @@ pub(super) async fn find(
         let sets = Api::<StatefulSet>::namespaced(cluster.client.clone(), &cluster.namespace);
         let sets = sets.list(&ListParams::default()).await.map_err(failed)?.items;
         let (name, (container, racks)) = choose(&sets, arguments, &cluster.namespace)?;
+        let origin = if setup::install_crd(cluster).await? {
+            Origin::CreatedWithCrd
+        } else {
+            Origin::Created
+        };
+
         let all = cluster.upgrades().list(&ListParams::default()).await.map_err(failed)?;
         let Some(object) = all.into_iter().find(|object| {
             object.spec.cluster_ref.stateful_sets.iter().any(|set| racks.contains(set))
@@ -56,7 +74,7 @@ pub(super) async fn find(
                     &Group0Upgrade::new(&name, spec),
                 )
                 .await;
-            return Ok((created.map_err(failed)?, true));
+            return Ok((created.map_err(failed)?, origin));
         };
         object
     };
@@ -72,7 +90,7 @@ pub(super) async fn find(
         write::patch(cluster, &object, None, &json!({"clusterRef": reference}))
             .await
             .map_err(failed)?,
-        false,
+        Origin::Found,
     ))
 }
 
@@ -124,32 +142,64 @@ fn choose(
     namespace: &str,
 ) -> Result<(String, (String, Vec<String>)), Error> {
     let port = arguments.cql_port.unwrap_or(ScyllaAccess::default().cql_port);
-    let mut all = BTreeMap::new();
+    let named: Vec<_> = arguments.name.iter().flat_map(|names| names.split(',')).collect();
+
+    let mut clusters = BTreeMap::new();
     for set in sets {
-        let pod = set.spec.as_ref().and_then(|spec| spec.template.spec.as_ref());
+        let Some(spec) = &set.spec else { continue };
+        let pod = spec.template.spec.as_ref();
         let Some(pod) = pod.filter(|pod| container::has_server(pod, port)) else { continue };
 
         // Without a clear choice, the operator asks for the name.
         let server = container::server(pod, container::CONTAINER, port);
         let server = server.map_or(container::CONTAINER, |server| &server.name);
 
-        let name = set.labels().get(CLUSTER_LABEL).cloned().unwrap_or_else(|| set.name_any());
-        all.entry(name).or_insert_with(|| (server.to_owned(), Vec::new())).1.push(set.name_any());
+        let entry = clusters.entry(cluster_of(set, sets));
+        let (_, racks) = entry.or_insert_with(|| (server.to_owned(), Vec::new()));
+        racks.push(set.name_any());
     }
-    let names: Vec<_> = all.keys().cloned().collect();
-    let name = arguments.name.as_ref().or(names.first().filter(|_| names.len() == 1));
-    name.and_then(|name| all.remove_entry(name)).ok_or_else(|| {
-        Error::mistake(if names.is_empty() {
-            format!(
-                "the namespace {namespace} has no StatefulSet of ScyllaDB. Choose another one \
-                 with -n"
-            )
-        } else {
-            format!(
-                "name a cluster of the namespace {namespace}: {}. If several plain StatefulSets \
-                 form one cluster, create its Group0Upgrade first",
-                listed(&names)
-            )
-        })
-    })
+
+    let known: Vec<_> = clusters.keys().cloned().collect();
+    let find = |wanted: &&str| {
+        clusters
+            .iter()
+            .find(|(name, (_, racks))| name == wanted || racks.iter().any(|rack| rack == wanted))
+    };
+    let chosen: Option<BTreeMap<_, _>> = if named.is_empty() && known.len() == 1 {
+        Some(clusters.iter().collect())
+    } else {
+        named.iter().map(find).collect()
+    };
+
+    if let Some(chosen) = chosen
+        && let Some((name, (container, _))) = chosen.first_key_value()
+    {
+        let racks = chosen.values().flat_map(|(_, racks)| racks).cloned().collect();
+        return Ok(((*name).clone(), (container.clone(), racks)));
+    }
+
+    Err(Error::mistake(if known.is_empty() {
+        format!(
+            "the namespace {namespace} has no StatefulSet of ScyllaDB. Choose another one with -n"
+        )
+    } else {
+        format!(
+            "name a cluster of the namespace {namespace}: {}. If several of these are the racks of \
+             one cluster, name them all, separated by commas",
+            listed(&known)
+        )
+    }))
+}
+
+/// Plain StatefulSets that share their governing Service are the racks of one cluster.
+fn cluster_of(set: &StatefulSet, all: &[StatefulSet]) -> String {
+    let service =
+        |set: &StatefulSet| set.spec.as_ref()?.service_name.clone().filter(|name| !name.is_empty());
+    let is_shared = all.iter().filter(|other| service(other) == service(set)).count() > 1;
+
+    match (set.labels().get(CLUSTER_LABEL), service(set)) {
+        (Some(name), _) => name.clone(),
+        (None, Some(name)) if is_shared => name,
+        (None, _) => set.name_any(),
+    }
 }

@@ -11,13 +11,10 @@ use crate::{
     },
     platform::kubernetes::{observed::container_of, scylla_operator::CLUSTER_LABEL},
 };
-use k8s_openapi::api::{
-    authorization::v1::{ResourceAttributes, SelfSubjectAccessReview},
-    core::v1::Pod,
-};
+use k8s_openapi::api::core::v1::Pod;
 use kube::{
     Api, ResourceExt as _,
-    api::{AttachParams, Patch, PatchParams, PostParams},
+    api::{AttachParams, Patch, PatchParams},
 };
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
@@ -29,17 +26,7 @@ const NOTICED_WITHIN: Duration = Duration::from_secs(10);
 
 /// Whether the API server says that the user may not run commands in pods.
 pub(super) async fn is_forbidden(cluster: &Cluster) -> bool {
-    let mut review = SelfSubjectAccessReview::default();
-    review.spec.resource_attributes = Some(ResourceAttributes {
-        namespace: Some(cluster.namespace.clone()),
-        resource: Some("pods".into()),
-        subresource: Some("exec".into()),
-        verb: Some("get".into()),
-        ..ResourceAttributes::default()
-    });
-
-    let answer = Api::all(cluster.client.clone()).create(&PostParams::default(), &review).await;
-    answer.is_ok_and(|review| review.status.is_some_and(|status| !status.allowed))
+    super::setup::is_forbidden(cluster, Some(&cluster.namespace), "", "pods/exec", "get").await
 }
 
 /// Returns the id of the server's container while it runs.

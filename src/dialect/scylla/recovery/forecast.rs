@@ -54,6 +54,9 @@ pub(crate) fn of(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Secti
         items.extend(of_requests(survey));
     }
     items.extend(of_arbiters(plan, newest));
+    if situation.policy.keeps_places && situation.wishes.is_carried_out {
+        items.extend(of_unknown_pods(plan, &survivors));
+    }
 
     items.extend(tag.map(|tag| {
         format!(
@@ -202,4 +205,23 @@ fn of_arbiters(plan: &RecoveryPlan, node: Option<&Survivor<'_>>) -> Option<Strin
     (!names.is_empty()).then(|| {
         format!("The new node for each lost arbiter needs `join_ring: false`: {}.", listed(&names))
     })
+}
+
+/// Names the replacements that the operator leaves to a person.
+fn of_unknown_pods(plan: &RecoveryPlan, survivors: &[Survivor<'_>]) -> Vec<String> {
+    let members = survivors::members(survivors);
+    let mut lines = Vec::new();
+
+    for (host, fate) in plan.led.iter().flat_map(|led| &led.fates) {
+        if fate.is_replaced && !super::pods::is_pod(&fate.node) {
+            let rack = members.get(&host.0).and_then(|place| place.rack.as_deref());
+            lines.push(format!(
+                "No pod is known for host {host}, so YOU must isolate and replace it. To let this \
+                 plan do that, first give the StatefulSet of that host the label scylla/rack={}.",
+                rack.unwrap_or("RACK")
+            ));
+        }
+    }
+
+    lines
 }

@@ -85,6 +85,7 @@ impl RecoveryInput {
             obstacles: self.obstacles.clone(),
             claims: self.claims.clone(),
             pods: self.pods.clone(),
+            racks: BTreeMap::new(),
             seeds: self.seeds.clone(),
             has_impatient_probes: self.has_impatient_probes,
             rolled_back: self.rolled_back.clone(),

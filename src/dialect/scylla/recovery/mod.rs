@@ -25,6 +25,7 @@ pub(crate) mod leader;
 pub mod losses;
 mod minority;
 pub(crate) mod net;
+mod pairing;
 mod plan;
 mod planner;
 pub(crate) mod policy;

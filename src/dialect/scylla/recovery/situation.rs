@@ -1,7 +1,7 @@
 //! All that the planner knows: the answers of the nodes, their platform, and what a person has declared.
 
 use super::{
-    pods,
+    pairing, pods,
     policy::Policy,
     refusal::Refusal,
     survivors::{self, Details, RecoveryStage, Survivor},
@@ -52,6 +52,8 @@ pub(crate) struct Situation<'a> {
     pub claims: BTreeMap<Uuid, Vec<Claim>>,
     /// The volume claims of each pod.
     pub pods: BTreeMap<String, Vec<Claim>>,
+    /// The rack of each StatefulSet, where its template or its label names one.
+    pub racks: BTreeMap<String, String>,
     /// The pods that their own template or `scylla.yaml` names as a seed.
     pub seeds: BTreeSet<String>,
     /// Whether Kubernetes would restart a node that keeps its CQL port closed for long.
@@ -114,6 +116,7 @@ impl<'a> Situation<'a> {
             obstacles: Vec::new(),
             claims: BTreeMap::new(),
             pods: BTreeMap::new(),
+            racks: BTreeMap::new(),
             seeds: seeds.collect(),
             has_impatient_probes: false,
             rolled_back: None,
@@ -186,27 +189,23 @@ impl<'a> Situation<'a> {
             };
             silent.iter().copied().find(|node| node.host_id == Some(*host) && is_place(&node.name))
         };
-        let lacks_node = |host: &Uuid| node_of(host).is_none() && members.contains_key(host);
 
-        // Hosts without a node get the nodes without a host only if every pairing has the same effect:
-        // they are equally many, and all these hosts were in one rack.
-        let places =
-            self.lost.iter().filter(|host| lacks_node(host)).filter_map(|host| members.get(host));
-        let racks: Vec<_> = places.map(|place| (&place.data_center, &place.rack)).collect();
-        let mut unpaired: Vec<_> =
-            silent.iter().copied().filter(|node| node.host_id.is_none()).rev().collect();
-        if unpaired.len() != racks.len() || racks.iter().any(|rack| Some(rack) != racks.first()) {
-            unpaired.clear();
-        }
+        let homeless = self.lost.iter().filter(|host| node_of(host).is_none());
+        let hosts: Vec<_> = homeless.filter_map(|host| Some((*host, members.get(host)?))).collect();
+        let vacant = silent.iter().filter(|node| node.host_id.is_none());
+        let vacant: Vec<_> =
+            vacant.map(|node| (node.name.as_str(), self.rack_of(&node.name))).collect();
+        let pairs = pairing::pairs(&hosts, &vacant);
 
-        let mut names = Vec::new();
-        for host in &self.lost {
-            let node = if lacks_node(host) { unpaired.pop() } else { node_of(host) };
-            names.push(
-                node.map_or_else(|| survivors::address(&members, *host), |node| node.name.clone()),
-            );
-        }
+        let name = |host: &Uuid| match (node_of(host), pairs.get(host)) {
+            (Some(node), _) => node.name.clone(),
+            (None, Some(node)) => (*node).to_owned(),
+            (None, None) => survivors::address(&members, *host),
+        };
+        self.lost.iter().map(name).collect()
+    }
 
-        names
+    fn rack_of(&self, pod: &str) -> Option<&String> {
+        self.racks.get(pod.rsplit_once('-')?.0)
     }
 }

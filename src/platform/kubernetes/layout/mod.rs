@@ -5,6 +5,7 @@ pub(super) mod command;
 mod hooks;
 pub(super) mod image;
 pub(super) mod mounts;
+pub(super) mod rack_name;
 mod revisions;
 mod seeds;
 pub(super) mod server;

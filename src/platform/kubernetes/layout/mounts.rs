@@ -31,17 +31,9 @@ pub(in crate::platform::kubernetes) enum Location {
 
 pub(super) fn location(pod: &PodSpec, server: &Container) -> Location {
     let path = options_file(server);
-    let mounts = server.volume_mounts.iter().flatten();
-
-    // A deeper mount hides the folder in which it lies.
-    let covering = mounts
-        .filter_map(|mount| Some((mount, path_in_volume(mount, &path)?)))
-        .max_by_key(|(mount, _)| mount.mount_path.len());
-    if let Some((mount, inner_path)) = &covering {
-        let entries = entries(volume(pod, mount), |path| path == inner_path, inner_path);
-        if !entries.is_empty() {
-            return Location::AtPath(entries);
-        }
+    let at_path = entries_at(pod, server, &path);
+    if !at_path.is_empty() {
+        return Location::AtPath(at_path);
     }
 
     let mut entries = Vec::new();
@@ -51,7 +43,26 @@ pub(super) fn location(pod: &PodSpec, server: &Container) -> Location {
     entries.sort_by_key(|entry| !entry.is_named);
     entries.dedup();
 
-    Location::Apart { entries, volume: covering.map(|(mount, _)| described(pod, mount)) }
+    Location::Apart {
+        entries,
+        volume: covering(server, &path).map(|(mount, _)| described(pod, mount)),
+    }
+}
+
+/// Returns the entries of ConfigMaps of which one may lie at this path.
+pub(super) fn entries_at(pod: &PodSpec, server: &Container, path: &str) -> Vec<Entry> {
+    let Some((mount, inner_path)) = covering(server, path) else { return Vec::new() };
+    entries(volume(pod, mount), |path| path == inner_path, &inner_path)
+}
+
+/// Returns the mount that has this path, and the path in its volume. A deeper mount hides the folder
+/// in which it lies.
+fn covering<'a>(server: &'a Container, path: &str) -> Option<(&'a VolumeMount, String)> {
+    let mounts = server.volume_mounts.iter().flatten();
+
+    mounts
+        .filter_map(|mount| Some((mount, path_in_volume(mount, path)?)))
+        .max_by_key(|(mount, _)| mount.mount_path.len())
 }
 
 /// Returns the ConfigMaps and Secrets whose content the server or an init container gets. A single

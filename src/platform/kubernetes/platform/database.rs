@@ -12,6 +12,7 @@ use crate::{
     platform::kubernetes::{
         crashes,
         homes::{self, Surroundings},
+        layout::rack_name,
         network::Network,
         observed::Cached,
         places, pod,
@@ -19,6 +20,7 @@ use crate::{
         requests::{self, PodStop},
         scylla::lacks_a_member,
         settings::SharedFile,
+        writers,
     },
 };
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
@@ -71,6 +73,19 @@ impl KubernetesPlatform {
         hosting.lease = Some(lease.clone());
         let places = places::read(reader, cached, upgrade, preconditions.services());
         hosting.workplace.get_or_insert_default().places = Some(places.into());
+
+        hosting.workplace.get_or_insert_default().deployer = writers::marked(&upgrade.metadata);
+
+        if is_recovering {
+            let cluster = &upgrade.spec.cluster_ref;
+            for name in &cluster.stateful_sets {
+                if let Ok(set) = reader.set(name)
+                    && let Some(rack) = rack_name::read(client, &set, cluster).await
+                {
+                    hosting.workplace.get_or_insert_default().racks.insert(name.clone(), rack);
+                }
+            }
+        }
 
         scylla.measurements.hand_over(&mut hosting);
         crashes::add(client, reader, &upgrade.spec.cluster_ref, &nodes, &mut hosting).await;

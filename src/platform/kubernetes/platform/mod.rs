@@ -59,6 +59,8 @@ pub struct KubernetesPlatform {
     name: String,
     /// The Lease of this operator, as `NAMESPACE/NAME`.
     lease: String,
+    /// Whether it runs in the plugin, and so only recovers.
+    is_embedded: bool,
     webhook: Proof,
     recorder: Recorder,
     reader: Reader,
@@ -95,6 +97,7 @@ impl KubernetesPlatform {
             client,
             name: name.clone(),
             lease,
+            is_embedded: false,
             webhook: Proof::new(has_webhook),
             recorder,
             reader,
@@ -105,6 +108,12 @@ impl KubernetesPlatform {
             object: None,
             cached: None,
         }
+    }
+
+    /// Makes it the platform of the plugin, on a machine outside of the pods' network.
+    pub(super) const fn embed(&mut self) {
+        self.is_embedded = true;
+        self.scylla.reaches_pod_ips = false;
     }
 
     /// Waits until everything has been read once, as far as possible.
@@ -257,6 +266,16 @@ impl Platform for KubernetesPlatform {
         // An object that is being deleted stays until its finalizers are removed. The operator does
         // nothing more for it.
         self.object = object.filter(is_not_being_deleted);
+
+        // A rollout or a move must not depend on a terminal. A write of the status ignores the spec.
+        if self.is_embedded
+            && let Some(object) = &mut self.object
+            && !object.spec.dry_run
+        {
+            object.spec.dry_run = true;
+            object.spec.recovery.despite_dry_run = true;
+        }
+
         Ok(self.object.clone().map(|object| {
             let version = object.metadata.resource_version.clone().unwrap_or_default();
             Stored { object, version }
@@ -298,7 +317,13 @@ impl Platform for KubernetesPlatform {
             return Err(Failure::Refused(OLD_CRD.into()));
         }
 
+        // The actions that follow need the journal of their own plan.
         let written = self.replace_status(&object, false).await?;
+        if let Some(stored) = &mut self.object {
+            stored.status = written.status;
+            stored.metadata.resource_version.clone_from(&written.metadata.resource_version);
+        }
+
         Ok(written.metadata.resource_version.unwrap_or_default())
     }
 

@@ -83,6 +83,13 @@ def recover(database):
     verify(database)
 
 
+def recover_alone(database):
+    """No operator has ever known this cluster, because `usual` creates no Group0Upgrade."""
+    run("helm", "uninstall", "group0-operator", "-n", "group0-system", "--wait")
+    run("kubectl", "delete", "crd", "group0upgrades.group0.dev")
+    recover(database)
+
+
 def recover_emptied(database):
     """Only the volumes of the pods 0 and 1 are lost. The empty seed founds a second cluster, which pod 1 joins."""
     database.fill()
