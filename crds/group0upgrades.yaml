@@ -16,7 +16,7 @@ spec:
   scope: Namespaced
   versions:
   - additionalPrinterColumns:
-    - jsonPath: .status.phase
+    - jsonPath: .status['alarm','phase']
       name: PHASE
       type: string
     - jsonPath: .status.progress
@@ -615,6 +615,13 @@ spec:
               indexes, are updated with a delay.
             nullable: true
             properties:
+              alarm:
+                description: |-
+                  NoQuorum if the phase is Complete, but group 0 has no majority. The column PHASE then shows
+                  this value. Otherwise it is absent.
+                maxLength: 32
+                nullable: true
+                type: string
               backedUpAt:
                 description: "For the dialect Group0 only: when the schemas of all nodes had been backed up."
                 format: date-time
@@ -957,8 +964,8 @@ spec:
                       type: string
                     schemaChangesOffMillis:
                       description: |-
-                        How long schema changes were unavailable until a recovery restored them, in milliseconds, as
-                        observed by the operator.
+                        How long no node accepted schema changes, from the loss to the end of its recovery, in
+                        milliseconds, as observed by the operator.
                       format: int64
                       nullable: true
                       type: integer
@@ -1662,6 +1669,28 @@ spec:
                 description: The id of the run. It changes when a cancelled upgrade starts again.
                 maxLength: 64
                 type: string
+              schemaOutage:
+                description: |-
+                  For the dialect Group0 only: how long schema changes have failed. It is present from the first
+                  failure until all nodes are back, or until a recovery has ended and status.history has its figures.
+                nullable: true
+                properties:
+                  beforePlanMillis:
+                    description: The part that had passed when the first recovery plan was made, in milliseconds.
+                    format: int64
+                    nullable: true
+                    type: integer
+                  millis:
+                    default: 0
+                    description: The sum of the periods that have ended, in milliseconds.
+                    format: int64
+                    type: integer
+                  since:
+                    description: The start of the present period. Absent while a node accepts schema changes.
+                    format: date-time
+                    nullable: true
+                    type: string
+                type: object
               sets:
                 description: |-
                   Deprecated: only release 0.1.0 writes this field, later releases use `journal`. For each
@@ -1864,6 +1893,11 @@ spec:
             !has(oldSelf.status) || (oldSelf.status.phase != 'Recovering' &&
             (self.spec.clusterRef.dialect == 'ScyllaDB' || !has(oldSelf.status.preflightPassedAt) ||
             has(oldSelf.status.completedAt) || has(oldSelf.status.cancelledAt)))
+        - message: "clusterRef.scylla, rollout and roll are for ScyllaDB: set spec.clusterRef.dialect to ScyllaDB, or remove them for group0-node"
+          rule: >-
+            has(self.status) || self.spec.clusterRef.dialect == 'ScyllaDB' ||
+            !(has(self.spec.clusterRef.scylla) || (has(self.spec.rollout) && self.spec.rollout.enabled) ||
+            (has(self.spec.roll) && self.spec.roll.enabled))
     served: true
     storage: true
     subresources:

@@ -12,7 +12,7 @@ spec:
   mode: Supervised
   deadlines:
     # The upgrade counts as stalled after this time without progress. Use minutes in production.
-    noProgress: 3s
+    noProgress: 10s
   recovery:
     # The operator prepares a recovery plan and waits for approval. To approve, set
     # approvedPlanHash.

@@ -183,6 +183,7 @@ pub fn decide<N: Rules>(
         events::milestones(object, &status),
         events::of_waits(&plan, &before),
         events::of_members(&before, &status),
+        events::of_transitions(&before, &status),
     ]
     .concat();
     Decision {

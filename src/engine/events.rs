@@ -8,6 +8,7 @@ use crate::model::{
     members::faults,
     plan::Plan,
 };
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 
 /// Returns an event if the most important blocker has changed. A blocker causes an event only if it
 /// needs a person or is part of a recovery.
@@ -35,8 +36,8 @@ pub(super) fn of_waits(plan: &Plan, before: &Group0UpgradeStatus) -> Vec<Event> 
 /// Returns an event for each new fault of the members.
 pub(super) fn of_members(before: &Group0UpgradeStatus, now: &Group0UpgradeStatus) -> Vec<Event> {
     let message = |status: &Group0UpgradeStatus, reason: &str| {
-        let condition = status.conditions.iter().find(|condition| condition.reason == reason)?;
-        Some(condition.message.clone())
+        let mut faults = status.conditions.iter().filter(|condition| condition.status == "True");
+        Some(faults.find(|condition| condition.reason == reason)?.message.clone())
     };
 
     let mut events = Vec::new();
@@ -73,9 +74,56 @@ fn health_events(plan: &Plan, before: &Group0UpgradeStatus) -> Vec<Event> {
     new.filter_map(warning).chain(ended).collect()
 }
 
-/// Marks the course of a run on ScyllaDB: its change, its approval, its point of no return and its end.
+/// Returns an event for each change of the phase, of a stall and of the quorum.
+pub(super) fn of_transitions(
+    before: &Group0UpgradeStatus,
+    now: &Group0UpgradeStatus,
+) -> Vec<Event> {
+    let mut events = Vec::new();
+    let mut add = |reason, is_warning, message| {
+        events.push(Event { reason, pod: None, message, is_warning });
+    };
+
+    if before.phase != now.phase {
+        let message = format!("the phase has changed from {} to {}", before.phase, now.phase);
+        add("PhaseChanged", false, message);
+    }
+
+    let class = |status: &Group0UpgradeStatus| status.stall.clone().map(|stall| stall.class);
+    let was_stalled = condition(before, "Stalled").is_some_and(|stalled| stalled.status == "True");
+    match condition(now, "Stalled").filter(|stalled| stalled.status == "True") {
+        Some(stalled) if !was_stalled || class(before) != class(now) => {
+            let cause = class(now).unwrap_or_else(|| stalled.reason.clone());
+            add("Stalled", true, format!("{cause}: {}", stalled.message));
+        }
+        None if was_stalled => add("StallEnded", false, "the stall has ended".into()),
+        _ => {}
+    }
+
+    let former = condition(before, "QuorumHealthy").map_or("Unknown", |quorum| &quorum.status);
+    if let Some(quorum) = condition(now, "QuorumHealthy").filter(|quorum| quorum.status != former) {
+        let message = quorum.message.clone();
+        let mut findings = now.health.iter().flat_map(|health| &health.findings);
+
+        match quorum.status.as_str() {
+            "True" => add("QuorumReached", false, message),
+            // That finding has an event of its own.
+            "False" if findings.any(|finding| finding.code == Code::QuorumLost.name()) => {}
+            "False" => add("QuorumLost", true, message),
+            _ => add("QuorumUnknown", false, message),
+        }
+    }
+
+    events
+}
+
+fn condition<'a>(status: &'a Group0UpgradeStatus, kind: &str) -> Option<&'a Condition> {
+    status.conditions.iter().find(|condition| condition.type_ == kind)
+}
+
+/// Marks the course of a run: its change, its approval, its point of no return and its end.
 pub(super) fn milestones(object: &Group0Upgrade, now: &Group0UpgradeStatus) -> Vec<Event> {
-    let (Some(before), Some(_)) = (&object.status, &now.health) else { return Vec::new() };
+    let Some(before) = &object.status else { return Vec::new() };
     let run = &now.run_id;
 
     let mut events = Vec::new();
@@ -95,7 +143,7 @@ pub(super) fn milestones(object: &Group0Upgrade, now: &Group0UpgradeStatus) -> V
     }
 
     let awaits = |status: &Group0UpgradeStatus| {
-        status.conditions.iter().any(|it| it.type_ == "AwaitingApproval" && it.status == "True")
+        condition(status, "AwaitingApproval").is_some_and(|approval| approval.status == "True")
     };
     if let Some(user) = object.approvals().get(run)
         && awaits(before)

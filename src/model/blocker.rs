@@ -288,9 +288,11 @@ blockers! {
     )).of(node),
     /// The outcome of an earlier action is not known. Ends by itself, once the operator sees the
     /// outcome or has made sure that the action can no longer take effect.
-    IntentOpen { action: Action }: ByItself => row(format!(
-        "waiting until it is known whether an earlier action took effect: {action}"
-    )),
+    IntentOpen { action: Action }: ByItself => row(if action.is_lost() {
+        "making sure that no request of an earlier Group0Upgrade can still take effect".into()
+    } else {
+        format!("waiting until it is known whether an earlier action took effect: {action}")
+    }),
     /// The last attempt at the present action failed. Ends by itself, once the problem in the
     /// message is gone: the operator tries again.
     NotDone { action: Action, why: String }: ByItself => row(format!(
@@ -648,6 +650,32 @@ blockers! {
         "{node} runs host {host}, which was permanently removed from the cluster, so the other \
          nodes ignore it. To start a new node in its place, delete its volume claim and its pod"
     )).of(node).page("Replace"),
+}
+
+impl BlockerKind {
+    /// Whether the operator merely repeats its attempt, while the cause may well need a person. This
+    /// divides the reasons of [`Ends::ByItself`].
+    pub(crate) const fn may_need_person(self) -> bool {
+        matches!(
+            self,
+            Self::CancelRefused
+                | Self::RollUnderWay
+                | Self::ConfigurationUnread
+                | Self::NodeNeeded
+                | Self::NotDone
+                | Self::SetUnknown
+                | Self::BudgetsUnknown
+                | Self::PodBroken
+                | Self::PodDown
+                | Self::NodeUnknown
+                | Self::FlagNotTaken
+                | Self::UpgradeFiberFailed
+                | Self::HostMissing
+                | Self::SurvivorLost
+                | Self::DonorLost
+                | Self::Returned
+        )
+    }
 }
 
 /// The actor that removes lost hosts from the ring.

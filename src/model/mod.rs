@@ -23,6 +23,7 @@ pub mod observe;
 pub(crate) mod open_run;
 pub(crate) mod outline;
 pub(crate) mod ownership;
+pub(crate) mod patch;
 pub mod plan;
 pub(crate) mod platform_facts;
 pub(crate) mod progress;

@@ -24,6 +24,8 @@ pub struct ClusterReport {
     pub(crate) is_flagged: bool,
     /// Whether a node is down, or does not serve clients.
     pub(crate) is_degraded: bool,
+    /// Whether no node would accept a schema change now. `None` if the dialect does not judge that.
+    pub(crate) refuses_schema_changes: Option<bool>,
     /// When the rolling restart should be over.
     pub(crate) eta: Option<Timestamp>,
     /// How long schema changes were refused during the upgrade.
@@ -43,6 +45,7 @@ pub(crate) struct NodeReport {
     pub since: Option<Timestamp>,
     /// Its pod. The status shows the Raft flag and the UID.
     pub pod: Option<Pod>,
+    pub serves: bool,
     /// `None` if the node does not answer.
     pub answer: Option<NodeAnswer>,
 }

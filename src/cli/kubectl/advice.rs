@@ -6,8 +6,9 @@ use super::{
     explain,
 };
 use crate::model::{
-    blocker::{Blocker, Ends},
+    blocker::{Blocker, BlockerKind, Ends},
     crd::{Dialect, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase, UnresponsiveHostStatus},
+    members::faults,
 };
 use k8s_openapi::jiff::Timestamp;
 use serde::Serialize;
@@ -76,7 +77,7 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
         } else if reason == "DryRun" && requires_action(&status) {
             offer("the cluster needs a person", command(object, "health"))
         } else {
-            wait(ends)
+            wait(ends, reason)
         });
     }
     advice.splice(
@@ -107,6 +108,7 @@ fn ends(status: &Group0UpgradeStatus) -> Option<Ends> {
     let known = Blocker::REFERENCE.iter().find(|(code, ..)| *code == status.blocked_by);
     // Waiting has not helped a stalled run, and it does not end a lasting finding.
     let is_lasting = requires_action(status)
+        || status.conditions.iter().any(|it| faults::REASONS.contains(&it.reason.as_str()))
         || status.stall.is_some()
         || status.findings.iter().any(|it| !it.transient);
     known.map(|(_, ends, _)| match ends {
@@ -115,12 +117,15 @@ fn ends(status: &Group0UpgradeStatus) -> Option<Ends> {
     })
 }
 
-fn wait(ends: Ends) -> Advice {
+fn wait(ends: Ends, reason: &str) -> Advice {
     let text = match ends {
         Ends::ByDecision | Ends::ByRepair => {
             "a person has to act: follow the instructions in the reason for the wait"
         }
         Ends::AsSpecified => "nothing: this wait is intended",
+        Ends::ByItself if BlockerKind::of(reason).is_some_and(BlockerKind::may_need_person) => {
+            "remove the cause that the reason names. The operator keeps trying meanwhile"
+        }
         Ends::ByItself => "nothing, unless the reason asks for it: the wait usually ends by itself",
     };
     Advice { text: text.into(), command: None }

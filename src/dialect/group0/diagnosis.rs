@@ -183,8 +183,8 @@ pub(super) fn down(input: &PlanInput<'_>, waiting: &[Blocker]) -> Option<(StallC
     } else {
         let hosts = displaced.join(", ");
         format!(
-            "; the hosts [{hosts}] do not answer, and other hosts now run in their pods. The loss \
-             of the listed hosts is not proven. If they can never come back, add them to \
+            "; the hosts [{hosts}] do not answer, and their pods are gone or run other hosts. The \
+             loss of the listed hosts is not proven. If they can never come back, add them to \
              spec.recovery.confirmDead"
         )
     };

@@ -42,7 +42,10 @@ impl Rules for ObservedNode {
             Some(ended) => without_recovery(&input.with(&ended.journal)),
             None => without_recovery(input),
         };
-        template::defended(input, plan)
+
+        let mut plan = template::defended(input, plan);
+        plan.report.without_effect = fields_of_scylla(input.spec);
+        plan
     }
 
     fn outlook(input: &PlanInput<'_>, plan: &Plan) -> Vec<String> {
@@ -82,6 +85,15 @@ impl Rules for ObservedNode {
     fn report(plan: &Plan, observed: &Observation, now: Timestamp) -> ClusterReport {
         report::report(plan, observed, now)
     }
+}
+
+fn fields_of_scylla(spec: &Group0UpgradeSpec) -> Vec<&'static str> {
+    let fields = [
+        ("clusterRef.scylla", spec.cluster_ref.scylla.is_some()),
+        ("roll", spec.roll.as_ref().is_some_and(|roll| roll.enabled)),
+        ("rollout", spec.enabled_rollout().is_some()),
+    ];
+    fields.into_iter().filter_map(|(path, is_set)| is_set.then_some(path)).collect()
 }
 
 fn without_recovery(input: &PlanInput<'_>) -> Plan {

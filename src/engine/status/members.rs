@@ -2,9 +2,12 @@
 
 use super::bounded;
 use crate::model::{
+    blocker::Blocker,
     crd::Group0UpgradeStatus,
+    journal::Action,
     members::{Census, faults::Fault},
     observe::NodeFacts,
+    plan::Plan,
 };
 use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::{Condition, Time},
@@ -16,6 +19,7 @@ const UNLISTED_MAX: usize = 16;
 
 pub(super) fn add(
     census: &Census<'_, impl NodeFacts>,
+    plan: &Plan,
     status: &mut Group0UpgradeStatus,
     before: &Group0UpgradeStatus,
     now: Timestamp,
@@ -31,11 +35,26 @@ pub(super) fn add(
             .iter()
             .any(|condition| condition.type_ == kind && condition.status == value)
     };
-    let needs_recovery = is("QuorumHealthy", "False") || is("RecoveryRequired", "True");
 
     // A recovery has a plan of its own for pods and claims.
-    let homeless = census.homeless(needs_recovery);
-    let fault = homeless.or_else(|| census.leftover()).filter(|_| !is("Recovering", "True"));
+    let fault =
+        census.homeless().or_else(|| census.leftover()).filter(|_| !is("Recovering", "True"));
+
+    // With `group0-node`, such a wait is an effect of the fault. ScyllaDB has findings that name it.
+    let is_effect = |why: &Blocker| !why.needs_human() && !why.is_intended();
+    let is_cause =
+        plan.report.health.is_none() && plan.report.blockers.first().is_none_or(is_effect);
+    if let Some(fault) = fault.as_ref().filter(|_| is_cause) {
+        status.message = bounded(&fault.message);
+
+        let repeats_message = |condition: &&mut Condition| {
+            ["Stalled", "Reconciling"].contains(&condition.type_.as_str())
+                && condition.status == "True"
+        };
+        for condition in status.conditions.iter_mut().filter(repeats_message) {
+            condition.message.clone_from(&status.message);
+        }
+    }
 
     let mut set = |kind: &str, value: &str, fault: &Fault| {
         let old = before.conditions.iter().find(|old| old.type_ == kind && old.status == value);
@@ -56,9 +75,16 @@ pub(super) fn add(
 
     if let Some(fault) = fault {
         set("Degraded", "True", &fault);
-        set("Ready", "False", &fault);
+        let message = "a member or its volume is not in place: see the condition Degraded".into();
+        set("Ready", "False", &Fault { message, ..fault });
     }
-    if let Some(fault) = census.unlisted() {
+
+    let cannot_evict = matches!(
+        plan.report.blockers.first(),
+        Some(Blocker::NotDone { action: Action::Recreate { .. }, .. })
+    );
+    if let Some(fault) = census.unlisted().or_else(|| census.unborn_rack().filter(|_| cannot_evict))
+    {
         set("RacksUnlisted", "True", &fault);
     }
 }

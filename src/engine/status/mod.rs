@@ -4,7 +4,9 @@ mod attention;
 mod conditions;
 mod journal;
 mod members;
+mod message;
 mod nodes;
+mod outage;
 mod recovery;
 mod release_0_1;
 
@@ -14,13 +16,13 @@ use crate::model::{
     blocker::Blocker,
     crd::{FindingStatus, Group0UpgradeStatus, Phase, Protection, Run, Stall},
     journal::{Action, Work},
-    manual,
     members::Census,
     observe::{Object, Observation},
     plan::Plan,
     report::ClusterReport,
     rules::Rules,
 };
+use conditions::Facts;
 use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
 
 /// The maximum number of characters of a message. The CRD allows slightly more.
@@ -50,13 +52,17 @@ pub fn render<N: Rules>(
     before: &Group0UpgradeStatus,
     now: Timestamp,
 ) -> Group0UpgradeStatus {
-    let mut status =
-        of_report(plan, &N::report(plan, observed, now), &observed.object, before, now);
+    let cluster = &N::report(plan, observed, now);
+    let mut status = of_report(plan, cluster, &observed.object, before, now);
     status.operator_lease.clone_from(&observed.reach.hosting.lease);
+
+    let approval = message::approval(plan, observed);
+    let facts = Facts { plan, cluster, message: &status.message, approval: approval.as_deref() };
+    status.conditions = conditions::all(facts, before, observed.object.generation, now);
 
     if let Some(census) = Census::of(observed, &N::removed(observed), &plan.journal.own_hosts, now)
     {
-        members::add(&census, &mut status, before, now);
+        members::add(&census, plan, &mut status, before, now);
     }
 
     status
@@ -70,22 +76,18 @@ fn of_report(
     now: Timestamp,
 ) -> Group0UpgradeStatus {
     let first = plan.report.blockers.first();
-    let recovered = cluster.recovery.as_ref().and_then(|recovery| recovery.ended.clone());
+    let mut recovered = cluster.recovery.as_ref().and_then(|recovery| recovery.ended.clone());
+    let schema_outage = outage::measure(plan, cluster, before, recovered.as_mut(), now);
+    let looks_well = plan.report.phase == Phase::Complete;
+
     let mut status = Group0UpgradeStatus {
         phase: plan.report.phase,
+        alarm: (looks_well && cluster.has_quorum == Some(false)).then(|| "NoQuorum".into()),
+        schema_outage,
         progress: format!("{}/{}", cluster.done, cluster.nodes.len()),
         step: step(plan),
         blocked_by: first.map_or_else(String::new, |why| why.code().into()),
-        message: first.map_or_else(
-            || message(plan),
-            |why| {
-                with_link(
-                    why,
-                    plan.report.guidance.status.remark.as_deref(),
-                    cluster.page.as_deref(),
-                )
-            },
-        ),
+        message: message::of(plan, cluster),
         findings: plan
             .report
             .blockers
@@ -122,8 +124,6 @@ fn of_report(
         status.completed_revision = cluster.revision.as_ref().map(|it| cut(it, MAX_NAME_CHARS));
     }
     journal::write(&plan.journal, &mut status);
-    status.conditions =
-        conditions::all(plan, cluster, before, &status.message, object.generation, now);
     status
 }
 
@@ -253,37 +253,6 @@ fn step(plan: &Plan) -> String {
 /// Returns the text of `status.step` while the run only waits for this reason.
 pub fn waiting_for(reason: &str) -> String {
     format!("waiting: {reason}")
-}
-
-fn message(plan: &Plan) -> String {
-    if let Some(text) = plan.report.restore_needed() {
-        return bounded(&text);
-    }
-    match plan.report.phase {
-        Phase::Cancelled => "no node has the setting consistent_cluster_management any more".into(),
-        Phase::Complete if plan.journal.rollout.is_some() => {
-            let text = "no rollout and no move is left: the operator waits for the next change";
-            match rollout(plan).and_then(|run| run.unwatched) {
-                Some(why) => bounded(&format!("{text}. No client has tested the last one: {why}")),
-                None => text.into(),
-            }
-        }
-        Phase::Complete => "every node has completed the upgrade and belongs to the same group 0: \
-                            the operator has nothing left to do"
-            .into(),
-        _ => plan.actions.first().map_or_else(String::new, ToString::to_string),
-    }
-}
-
-/// The text of the blocker, with a link to the manual.
-fn with_link(why: &Blocker, remark: Option<&str>, page: Option<&str>) -> String {
-    let link = page.map_or_else(String::new, |page| format!("; see {}", manual::link(page)));
-    let text = match remark {
-        Some(remark) => format!("{why}. {remark}"),
-        None => why.to_string(),
-    };
-    let text = if link.is_empty() { &text } else { text.trim_end_matches('.') };
-    cut(text, MAX_MESSAGE_CHARS - link.len()) + &link
 }
 
 /// The text, cut to the maximum length of a message.

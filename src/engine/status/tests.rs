@@ -96,12 +96,10 @@ fn conditions_are_complete_and_keep_their_transition_time() {
             .iter()
             .all(|c| c.observed_generation == Some(8) && c.last_transition_time.0 == at(1))
     );
-    assert!(
-        second
-            .conditions
-            .iter()
-            .all(|c| c.reason == "NodeUnknown" && c.message.contains("connection refused"))
-    );
+
+    let repeating = second.conditions.iter().filter(|c| c.message.contains("connection refused"));
+    let repeating: Vec<_> = repeating.map(|c| (c.type_.as_str(), c.reason.as_str())).collect();
+    assert_eq!(repeating, [("Reconciling", "NodeUnknown")]);
 }
 
 #[test]

@@ -22,6 +22,13 @@ const RACKS_STAY: &str = "self.spec.clusterRef.statefulSets == oldSelf.spec.clus
                           !has(oldSelf.status.preflightPassedAt) || \
                           has(oldSelf.status.completedAt) || has(oldSelf.status.cancelledAt)))";
 
+/// The CEL rule that notices a forgotten dialect, which cannot be corrected later. An object that has
+/// a status is stored already, and stays valid.
+const FITS_DIALECT: &str = "has(self.status) || self.spec.clusterRef.dialect == 'ScyllaDB' || \
+                            !(has(self.spec.clusterRef.scylla) || \
+                            (has(self.spec.rollout) && self.spec.rollout.enabled) || \
+                            (has(self.spec.roll) && self.spec.roll.enabled))";
+
 /// Moves one cluster from gossip to Raft (group 0), monitors that group, and recovers it. For
 /// ScyllaDB it also rolls out releases and settings. A field applies to both dialects, unless its
 /// description names one.
@@ -40,10 +47,11 @@ const RACKS_STAY: &str = "self.spec.clusterRef.statefulSets == oldSelf.spec.clus
     status = "Group0UpgradeStatus",
     derive = "PartialEq",
     validation = Rule::new(RACKS_STAY).message("spec.clusterRef.statefulSets cannot be changed during a recovery, or during the upgrade of group0-node: let it end, or cancel it"),
+    validation = Rule::new(FITS_DIALECT).message("clusterRef.scylla, rollout and roll are for ScyllaDB: set spec.clusterRef.dialect to ScyllaDB, or remove them for group0-node"),
     doc = "Moves one cluster from gossip to Raft (group 0), monitors that group, and recovers it. \
            The dialect Group0 moves the schema. The dialect ScyllaDB moves schema and topology, \
            and can roll out releases and settings.",
-    printcolumn(name = "PHASE", type_ = "string", json_path = ".status.phase"),
+    printcolumn(name = "PHASE", type_ = "string", json_path = ".status['alarm','phase']"),
     printcolumn(name = "PROGRESS", type_ = "string", json_path = ".status.progress"),
     printcolumn(
         name = "QUORUM",

@@ -25,6 +25,10 @@ pub struct Group0UpgradeStatus {
     /// The phase of the upgrade.
     #[serde(default)]
     pub phase: Phase,
+    /// NoQuorum if the phase is Complete, but group 0 has no majority. The column PHASE then shows
+    /// this value. Otherwise it is absent.
+    #[schemars(length(max = 32))]
+    pub alarm: Option<String>,
     /// How many of the nodes are done, such as 2/3. Before the point of no return, a node is done
     /// once it has the setting consistent_cluster_management. Afterwards, it is done once it has
     /// completed the upgrade.
@@ -219,6 +223,9 @@ pub struct Group0UpgradeStatus {
     #[schemars(length(max = 16), inner(length(max = 253)))]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unlisted_stateful_sets: Vec<String>,
+    /// For the dialect Group0 only: how long schema changes have failed. It is present from the first
+    /// failure until all nodes are back, or until a recovery has ended and status.history has its figures.
+    pub schema_outage: Option<super::SchemaOutage>,
     /// The operator's memory. Do not rely on its fields: they change from release to release.
     #[serde(default)]
     #[schemars(schema_with = "opaque")]

@@ -454,8 +454,8 @@ pub struct Run {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(max = 36)))]
     pub excluded: Vec<String>,
-    /// How long schema changes were unavailable until a recovery restored them, in milliseconds, as
-    /// observed by the operator.
+    /// How long no node accepted schema changes, from the loss to the end of its recovery, in
+    /// milliseconds, as observed by the operator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schema_changes_off_millis: Option<i64>,
     /// The part of schemaChangesOffMillis that passed before every lost host counted as dead.

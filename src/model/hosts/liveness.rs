@@ -255,7 +255,7 @@ impl<'a, N: NodeFacts> Liveness<'a, N> {
         let since = proven_at.or_else(declared_at)?.max(late_at);
         let name = match &record.pod {
             Some(pod) if self.journal.has_lost_its_pod(host, record) => {
-                format!("{host} (formerly {pod})")
+                format!("the former {pod} (host {host})")
             }
             Some(pod) => pod.name.clone(),
             None => host.to_string(),

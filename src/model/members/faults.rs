@@ -8,6 +8,7 @@ use crate::model::{
     text::listed,
 };
 use serde_json::json;
+use std::collections::BTreeSet;
 
 /// The reason and the message of a condition, and of its event.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,10 +27,10 @@ const UNLISTED: &str = "StatefulSetUnlisted";
 impl<N: NodeFacts> Census<'_, N> {
     /// Returns the fault of the first member that no restart of a pod brings back. A missing pod
     /// comes first, because its return may restore the majority that each other cure needs.
-    pub fn homeless(&self, needs_recovery: bool) -> Option<Fault> {
+    pub fn homeless(&self) -> Option<Fault> {
         let silent = self.members.iter().filter(|(_, member)| !member.answers);
         let mut faults: Vec<_> =
-            silent.filter_map(|(host, member)| self.fault(*host, member, needs_recovery)).collect();
+            silent.filter_map(|(host, member)| self.fault(*host, member)).collect();
         faults.sort_by_key(|fault| fault.reason != WITHOUT_POD);
 
         let mut faults = faults.into_iter();
@@ -68,7 +69,25 @@ impl<N: NodeFacts> Census<'_, N> {
 
     /// Returns the change of the object that is due for a new rack.
     pub fn unlisted(&self) -> Option<Fault> {
-        let sets = Vec::from_iter(self.unlisted_sets());
+        self.addition(
+            &Vec::from_iter(self.unlisted_sets()),
+            "Members of the cluster run there, but no run and no recovery includes them",
+        )
+    }
+
+    /// Returns that change for a rack without a member. Ask for it only while an eviction fails.
+    pub fn unborn_rack(&self) -> Option<Fault> {
+        let racks = self.places.neighbours.values().filter(|neighbour| neighbour.shares_service);
+        let sets: BTreeSet<_> = racks.map(|neighbour| neighbour.set.as_str()).collect();
+
+        self.addition(
+            &Vec::from_iter(sets),
+            "It shares the Service of this cluster. If it is a new rack, its pods can use up the \
+             disruption budget, and no rollout reaches them",
+        )
+    }
+
+    fn addition(&self, sets: &[&str], harm: &str) -> Option<Fault> {
         if sets.is_empty() {
             return None;
         }
@@ -77,10 +96,9 @@ impl<N: NodeFacts> Census<'_, N> {
             |set| json!({"op": "add", "path": "/spec/clusterRef/statefulSets/-", "value": set});
         let patch = json!(sets.iter().map(addition).collect::<Vec<_>>());
         let message = format!(
-            "members of the cluster run in {}, which spec.clusterRef.statefulSets lacks, so no run \
-             and no recovery includes them. Change that list in Git, or run: kubectl patch -n {} \
-             group0upgrade/{} --type=json -p '{patch}'",
-            listed(&sets),
+            "spec.clusterRef.statefulSets lacks {}. {harm}. Change that list in Git, or run: \
+             kubectl patch -n {} group0upgrade/{} --type=json -p '{patch}'",
+            listed(sets),
             self.observed.object.namespace,
             self.places.object,
         );
@@ -88,7 +106,7 @@ impl<N: NodeFacts> Census<'_, N> {
         Some(Fault { reason: UNLISTED, message })
     }
 
-    fn fault(&self, host: HostId, member: &MemberStatus, needs_recovery: bool) -> Option<Fault> {
+    fn fault(&self, host: HostId, member: &MemberStatus) -> Option<Fault> {
         let Some(pod) = &member.pod_name else { return self.never_seen(host) };
         let Some((name, view)) = self.observed.nodes.iter().find(|(name, _)| name.name == *pod)
         else {
@@ -114,14 +132,24 @@ impl<N: NodeFacts> Census<'_, N> {
 
         let retained = member.volumes.iter().filter(|volume| volume.retained);
         let retained: Vec<_> = retained.map(|volume| &volume.name).collect();
-        let rescue = if has_other_volume && !retained.is_empty() {
+        let is_proven = self.places.dialect == Dialect::Group0 && self.places.wiped.contains(&host);
+        let rescue = if is_proven {
+            "Its volume is deleted, so".into()
+        } else if has_other_volume && !retained.is_empty() {
             format!("The retained volume {} may still have it. Otherwise", listed(&retained))
         } else {
             "If that data is lost,".into()
         };
         let cure = match self.places.dialect {
-            Dialect::Group0 if needs_recovery => "follow the recovery in status.message".into(),
-            Dialect::Group0 => "add the host to spec.recovery.confirmDead, and remove it".into(),
+            Dialect::Group0 if is_proven => {
+                "the host counts as lost after spec.recovery.deadAfter. status.message then has \
+                 the next step"
+                    .into()
+            }
+            Dialect::Group0 => {
+                "add the host to spec.recovery.confirmDead. status.message then has the next step"
+                    .into()
+            }
             Dialect::ScyllaDb => format!(
                 "replace the host with `kubectl group0 recover -n {} --lost {pod}`",
                 self.observed.object.namespace

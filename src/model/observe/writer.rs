@@ -35,6 +35,25 @@ pub(crate) enum Writer {
     FieldManager(String),
 }
 
+impl Writer {
+    /// Says how a new commit arrives while this tool waits for the health of the last one.
+    pub(crate) fn end_of_wait(&self) -> Option<String> {
+        match self {
+            Self::Flux { .. } | Self::FluxHelm { .. } => Some(
+                "While Flux waits for a health check, it applies a new commit only with the feature \
+                 gate CancelHealthCheckOnNewRevision"
+                    .into(),
+            ),
+            Self::ArgoCd { application } => Some(format!(
+                "While a sync of Argo CD is running, it applies no new commit. End that sync with \
+                 `argocd app terminate-op {}`",
+                shell_word(application)
+            )),
+            Self::Helm { .. } | Self::FieldManager(_) => None,
+        }
+    }
+}
+
 impl fmt::Display for Writer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -25,7 +25,9 @@ use std::{
     sync::Arc,
 };
 
-const NO_SET: &str = "there is no such StatefulSet";
+const NO_SET: &str = "there is no such StatefulSet in this namespace. Create it, or correct \
+                      spec.clusterRef.statefulSets. If no name of that list stays, delete the \
+                      Group0Upgrade and create it again";
 
 /// The cached Kubernetes objects of one cluster.
 #[derive(Debug, PartialEq)]

@@ -18,6 +18,7 @@ mod leaders;
 mod members;
 mod operator;
 mod people;
+mod plain;
 mod plugin;
 mod prometheus;
 mod proxy;

@@ -26,7 +26,7 @@ use tokio::{process::Command, time::sleep};
 
 const OVERRULE: &str = "group0.dev/allow-member-loss=true";
 
-async fn kubectl(scene: &Scene, arguments: &[&str]) -> Result<String, String> {
+pub async fn kubectl(scene: &Scene, arguments: &[&str]) -> Result<String, String> {
     let mut command = Command::new(control_plane::tool("kubectl", "kube"));
     command.env("KUBECONFIG", control_plane::kubeconfig()).env("HOME", scene.folder.path());
     let Output { status, stdout, stderr } =
@@ -37,7 +37,7 @@ async fn kubectl(scene: &Scene, arguments: &[&str]) -> Result<String, String> {
 }
 
 /// Runs the command with which this message ends. It has no quoted space.
-async fn follow(scene: &Scene, message: &str) {
+pub async fn follow(scene: &Scene, message: &str) {
     let (_, command) = message.rsplit_once("kubectl ").unwrap();
     let words: Vec<_> = command.split_whitespace().map(|word| word.trim_matches('\'')).collect();
     kubectl(scene, &words).await.unwrap();
@@ -112,7 +112,8 @@ async fn with_members(scene: &Scene, count: usize) -> Group0UpgradeStatus {
 /// Waits for a condition with this reason, and for its event. Returns its message.
 async fn fault(scene: &Scene, reason: &str) -> String {
     let message = |status: &Group0UpgradeStatus| {
-        Some(status.conditions.iter().find(|it| it.reason == reason)?.message.clone())
+        let mut faults = status.conditions.iter().filter(|it| it.status == "True");
+        Some(faults.find(|it| it.reason == reason)?.message.clone())
     };
     let status = scene.until(reason, |status| message(status).is_some()).await;
 

@@ -584,7 +584,7 @@ impl Node {
         let members: Vec<HostId> = self.cluster.live().filter(is_final).collect();
         // Chosen at random, since a single member may have lost contact with the leader.
         let Some(host) = members.choose(&mut self.random).copied() else {
-            self.join_step_failed("no member that has completed the upgrade is up".into());
+            self.join_step_failed("it has not heard from an upgraded member yet".into());
             // All known hosts may have changed their addresses.
             return self.effects.send.push(crate::io::Send::Resolve);
         };

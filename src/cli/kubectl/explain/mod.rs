@@ -13,7 +13,7 @@ use crate::{
         profile,
     },
     model::{
-        blocker::{Blocker, Ends},
+        blocker::{Blocker, BlockerKind, Ends},
         crd::Dialect,
         journal::{StallClass, Step},
         manual::{SCYLLA_FINDINGS, is_for_scylla},
@@ -221,6 +221,9 @@ fn reason(name: &str) -> Option<String> {
         Ends::ByDecision => "A person decides when this wait ends.",
         Ends::AsSpecified => "This wait is intended and never counts as a stall.",
         Ends::ByRepair => "A person has to repair something.",
+        Ends::ByItself if BlockerKind::of(name).is_some_and(BlockerKind::may_need_person) => {
+            "The operator keeps trying, but the cause may need a person."
+        }
         Ends::ByItself => "This wait usually ends by itself. If it does not, the upgrade stalls.",
     };
     Some(format!("\n{}\n\n{ends}\n", meaning.trim()))

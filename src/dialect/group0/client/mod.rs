@@ -3,3 +3,4 @@
 pub mod admin;
 pub mod status;
 pub(crate) mod stream;
+mod tls_mismatch;

@@ -7,6 +7,7 @@
 use super::{
     admin::{Admin, ErrorText},
     status::observed_node,
+    tls_mismatch,
 };
 use crate::{
     dialect::{
@@ -15,13 +16,14 @@ use crate::{
     },
     model::crd::Dialect,
 };
-use group0_api::tls::Client;
+use group0_api::{tls::Client, v1::Status};
 use k8s_openapi::jiff::Timestamp;
 use std::{net::SocketAddr, sync::Arc, time::Duration};
 use tokio::{
     sync::Notify,
     time::{MissedTickBehavior, interval, sleep},
 };
+use tonic::Streaming;
 
 /// The pause before the first attempt to reconnect. It doubles with each attempt.
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
@@ -59,9 +61,21 @@ impl Follower {
         }
     }
 
-    async fn listen(&self, pause: &mut Duration) -> Result<std::convert::Infallible, ErrorText> {
+    async fn open(&self) -> Result<(Admin, Streaming<Status>), ErrorText> {
         let admin = Admin::connect(self.address, self.limit, self.tls.as_ref()).await?;
-        let mut stream = admin.watch().await?;
+        let stream = admin.watch().await?;
+        Ok((admin, stream))
+    }
+
+    async fn listen(&self, pause: &mut Duration) -> Result<std::convert::Infallible, ErrorText> {
+        let (admin, mut stream) = match self.open().await {
+            Ok(opened) => opened,
+            Err(why) => {
+                let mismatch = tls_mismatch::find(self.address, self.tls.is_some()).await;
+                return Err(mismatch.map_or(why, String::from));
+            }
+        };
+
         let mut ask = interval(Dialect::Group0.poll_every());
         ask.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {

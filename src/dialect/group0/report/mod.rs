@@ -42,6 +42,7 @@ pub(super) fn report(plan: &Plan, observed: &Observation, now: Timestamp) -> Clu
         is_flagged: !observed.nodes.is_empty()
             && pods(|pod| pod.flag && pod.hold) == observed.nodes.len(),
         is_degraded: observed.is_degraded(|node| node.ready.is_ok()),
+        refuses_schema_changes: Some(!accepts_schema_changes(observed)),
         eta: eta::eta(plan, observed, now),
         synchronize_window_millis: synchronize_window_millis(observed),
         page: plan.runbook().or_else(how_to),
@@ -59,6 +60,17 @@ fn has_quorum(observed: &Observation) -> Option<bool> {
     };
     Voters::among(observed.answers().filter(votes))
         .map(|voters| voters.is_majority(voters.answering))
+}
+
+/// Whether some node would accept a schema change, through gossip or through group 0.
+fn accepts_schema_changes(observed: &Observation) -> bool {
+    let has_quorum = has_quorum(observed) == Some(true);
+
+    observed.answers().filter(|node| node.ready.is_ok()).any(|node| match node.state {
+        Ok(UpgradeState::PreRaft | UpgradeState::Recovery) => true,
+        Ok(UpgradeState::PostRaft) => has_quorum,
+        Ok(UpgradeState::Synchronize) | Err(_) => false,
+    })
 }
 
 /// Returns how long schema changes were refused during the upgrade. This period begins when the
@@ -87,6 +99,7 @@ fn node(plan: &Plan, name: &PodName, view: &NodeView) -> NodeReport {
         step,
         since,
         pod: view.pod.known().cloned(),
+        serves: view.node.known().is_some_and(|node| node.ready.is_ok()),
         answer: view.node.known().map(answer),
     }
 }

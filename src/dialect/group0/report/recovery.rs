@@ -13,6 +13,7 @@ use crate::{
     },
 };
 use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::SignedDuration};
+use std::collections::BTreeSet;
 
 /// Describes the present or the last recovery, or one that is refused. `None` if there was none.
 pub(super) fn report(plan: &Plan, observed: &Observation) -> Option<RecoveryReport> {
@@ -57,15 +58,19 @@ fn lines(plan: &Plan, observed: &Observation) -> Vec<String> {
         Part::Known { value, age } => Some(survivor(name, value, *age)),
         Part::Unknown(_) => None,
     });
-    let decided = plan.journal.active_recovery().map(decisions);
+    let decided = plan.journal.active_recovery().map(|recovery| decisions(plan, recovery));
     unresponsive.chain(survivors).chain(decided.unwrap_or_default()).collect()
 }
 
+fn named(host: HostId, pod: Option<&PodName>) -> String {
+    match pod {
+        Some(pod) => format!("{pod} (host {host})"),
+        None => format!("host {host}"),
+    }
+}
+
 fn silence(host: HostId, record: &UnresponsiveHost) -> String {
-    let name = record
-        .pod
-        .as_ref()
-        .map_or_else(|| "in an unknown pod".to_owned(), |pod| format!("in {pod}"));
+    let name = named(host, record.pod.as_ref());
     let evidence = match record.evidence.as_ref().map(|evidence| evidence.loss) {
         Some(Loss::Machine) => "its Kubernetes node is out of service",
         Some(Loss::Volume) => "its volume is gone",
@@ -73,9 +78,9 @@ fn silence(host: HostId, record: &UnresponsiveHost) -> String {
     };
     let since = record.since.map_or_else(
         || "is seen up by other nodes".to_owned(),
-        |since| format!("has been unresponsive since {since}"),
+        |since| format!("has been unresponsive since {since:.0}"),
     );
-    format!("known: host {host} {name} {since}; {evidence}")
+    format!("known: {name} {since}; {evidence}")
 }
 
 fn survivor(name: &PodName, node: &ObservedNode, age: SignedDuration) -> String {
@@ -93,10 +98,13 @@ fn survivor(name: &PodName, node: &ObservedNode, age: SignedDuration) -> String 
     )
 }
 
-fn decisions(recovery: &Recovery) -> Vec<String> {
-    let hosts = |hosts: &std::collections::BTreeSet<HostId>| {
-        hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+fn decisions(plan: &Plan, recovery: &Recovery) -> Vec<String> {
+    let name = |host: &HostId| {
+        let lost_in = recovery.pods.get(host).and_then(Option::as_ref);
+        named(*host, lost_in.or_else(|| plan.journal.pod_of(*host)))
     };
+    let hosts = |hosts: &BTreeSet<HostId>| hosts.iter().map(name).collect::<Vec<_>>().join(", ");
+
     let donor = match recovery.donor {
         None => "once all survivors are in recovery mode, the survivor with the longest Raft log \
                  becomes the source of the schema. Every survivor then merges the source's schema \
@@ -106,7 +114,7 @@ fn decisions(recovery: &Recovery) -> Vec<String> {
             "no survivor has a Raft log, so the survivors only exchange their schemas".into()
         }
         Some(Donor::Host(host)) => {
-            format!("every survivor adds the schema of host {host} to its own")
+            format!("every survivor adds the schema of {} to its own", name(&host))
         }
     };
     let mut lines = vec![

@@ -28,11 +28,17 @@ use crate::{
 use cassandra_protocol::frame::message_error::ErrorType;
 use serde_json::Value;
 use std::{collections::BTreeSet, time::Duration};
-use tokio::time::Instant;
+use tokio::{
+    io::AsyncReadExt as _,
+    time::{Instant, timeout},
+};
 use uuid::Uuid;
 
 /// The rows of each table that are enough to decide what else to read.
 const FIRST_ROWS: usize = 64;
+
+/// The time in which the API server reports that a forwarded port is closed.
+const FORWARD_ENDS_WITHIN: Duration = Duration::from_secs(1);
 
 pub(super) const HOST_ID: &str = "/storage_service/hostid/local";
 
@@ -148,17 +154,27 @@ impl Access {
             },
             first => first,
         };
-        opened.map_err(|failure| {
-            let CqlFailure::Broken(why) = failure else { return unanswered(failure) };
-            let cause = Tls::cause_of_close(self.tls.as_ref());
-            if is_forwarded {
-                ReadFailure::Other(format!(
-                    "port {port} is closed in the pod, or hangs up (only then: {cause})"
-                ))
-            } else {
-                ReadFailure::Refused(format!("port {port} is open, but {why}; {cause}"))
-            }
+
+        let why = match opened {
+            Err(CqlFailure::Broken(why)) => why,
+            other => return other.map_err(unanswered),
+        };
+        let cause = Tls::cause_of_close(self.tls.as_ref());
+        let hang_up = format!("port {port} is open, but {why}; {cause}");
+
+        Err(if !is_forwarded {
+            ReadFailure::Refused(hang_up)
+        } else if Box::pin(self.forward_lasts(route, port)).await {
+            ReadFailure::Other(hang_up)
+        } else {
+            ReadFailure::Other(format!("port {port} is closed in the pod"))
         })
+    }
+
+    /// A server waits for the first bytes of a client, whereas the forward to a closed port ends at once.
+    async fn forward_lasts(&self, route: &Route, port: u16) -> bool {
+        let Ok(mut stream) = route.open(port, self.limit).await else { return false };
+        timeout(FORWARD_ENDS_WITHIN, stream.read_u8()).await.is_err()
     }
 
     /// Whether the CQL port accepts a connection. That costs the server no login.

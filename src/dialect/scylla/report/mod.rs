@@ -72,6 +72,7 @@ pub(super) fn report(plan: &Plan, observed: &Observation) -> ClusterReport {
         is_schema_on_raft: observed.every(|node| node.facts.schema == Migration::Raft),
         is_flagged: false,
         is_degraded: observed.is_degraded(ScyllaNode::is_normal),
+        refuses_schema_changes: None,
         eta: plan.journal.roll.as_ref().and_then(crate::model::journal::Roll::estimated_end),
         synchronize_window_millis: None,
         page: page(plan, observed).map(str::to_owned),
@@ -135,6 +136,7 @@ fn node(view: &NodeView, turn: Option<&Turn>) -> NodeReport {
         step: step.unwrap_or_else(|| "unreachable".into()),
         since: turn.and_then(|turn| turn.back_at.or(turn.requested_at)),
         pod: view.pod.known().cloned(),
+        serves: node.is_some_and(ScyllaNode::is_normal),
         answer: node.map(answer),
     }
 }

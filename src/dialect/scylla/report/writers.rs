@@ -8,10 +8,11 @@ use crate::{
         recovery::steps::StepKind,
     },
     model::{
-        blocker::Blocker,
+        blocker::{Approval, Blocker},
         crd::{OtherWriter, Phase},
+        observe::{Hosting, Writer},
         outline,
-        plan::Plan,
+        plan::{Plan, Report},
         writers::Need,
     },
 };
@@ -21,6 +22,8 @@ pub(in crate::dialect::scylla) fn report(
     Plan { report, journal, .. }: &mut Plan,
 ) {
     let (input, hosting) = (&input.with(journal), &input.observed.reach.hosting);
+    remind_of_sync(hosting, report);
+
     let recovery = report.database_recovery.as_mut().filter(|it| it.step != StepKind::Done.name());
     let key = answers::gossip_key(input);
     let has_key =
@@ -66,6 +69,24 @@ pub(in crate::dialect::scylla) fn report(
     }
 }
 
+/// A tool that waits for the object's health holds the next commit back, and so a revert.
+fn remind_of_sync(hosting: &Hosting, report: &mut Report) {
+    let may_be_reverted = matches!(
+        report.blockers.first(),
+        Some(
+            Blocker::RolloutHalted { .. }
+                | Blocker::RolloutRefused { .. }
+                | Blocker::AwaitingApproval { of: Approval::Release { .. } }
+        )
+    );
+    let deployer = hosting.workplace.as_ref().and_then(|facts| facts.deployer.as_ref());
+
+    if let Some(advice) = deployer.and_then(Writer::end_of_wait).filter(|_| may_be_reverted) {
+        let remark = &mut report.guidance.status.remark;
+        *remark = Some(remark.take().map_or(advice.clone(), |first| format!("{first}. {advice}")));
+    }
+}
+
 /// With the Raft flag in the file, any round of restarts begins the schema's move. So a person is asked for
 /// it only once no obstacle is left whose cure could be such a round.
 fn may_change(key: GossipKey, blockers: &[Blocker]) -> bool {
@@ -82,7 +103,7 @@ fn may_change(key: GossipKey, blockers: &[Blocker]) -> bool {
 
 #[test]
 fn the_raft_flag_is_not_advised_while_the_pods_need_other_restarts() {
-    let of = crate::model::blocker::Approval::Schema { run_id: "run".into() };
+    let of = Approval::Schema { run_id: "run".into() };
     assert!(may_change(GossipKey::Schema, &[Blocker::AwaitingApproval { of }]));
     for why in [
         Blocker::StopNeedsChange { why: "pod IPs".into() },

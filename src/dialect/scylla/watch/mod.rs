@@ -32,6 +32,9 @@ const BREAK: SignedDuration = SignedDuration::from_mins(2);
 const COUNT_FOR: [SignedDuration; 2] =
     [SignedDuration::from_secs(5), SignedDuration::from_secs(10)];
 
+/// From this share of failed requests on, a wait for the clients may cost more than it saves.
+const DISTRESS: f64 = 0.1;
+
 impl Watch {
     /// Returns the watch of a roll that corrects this one. It keeps the baseline, and must be proven anew.
     pub fn inherited(&self) -> Self {
@@ -51,6 +54,12 @@ impl Watch {
     /// Whether clients have used a changed node, and nobody has waived their verdict.
     pub fn has_tested(&self) -> bool {
         !self.proven.is_empty() && self.accepted.unjudged.is_empty()
+    }
+
+    /// Describes the failed requests of the baseline, if they are so many that a cure is urgent.
+    pub fn distress(&self) -> Option<String> {
+        let failed = Sum::of(self.before.values()).failed(|kind| !errors::is_of_statement(kind));
+        (failed.ratio() >= DISTRESS).then(|| format!("{failed} have failed"))
     }
 
     /// Tolerates the harm of the last halt from now on, but no more.

@@ -292,7 +292,10 @@ fn require_pass(active: ActiveRoll<'_>) -> Result<(), Wait> {
     let mut wait = match verdict(active) {
         Some(Verdict::Pass) => return Ok(()),
         Some(Verdict::Fail(harm)) => Wait::refused(Obstacle::ClientErrors(harm.clone())),
-        Some(Verdict::Wait(why)) => Wait::on(Pending::ClientVerdict(why.clone())),
+        Some(Verdict::Wait(why)) => match active.job.watch.distress() {
+            Some(failed) => Wait::on(Pending::FailingClients(failed)),
+            None => Wait::on(Pending::ClientVerdict(why.clone())),
+        },
         None => Wait::on(Pending::ClientCount),
     };
     request_count(active, &mut wait.needs);

@@ -67,6 +67,8 @@ pub(crate) enum Pending {
     },
     ClientCount,
     ClientVerdict(String),
+    /// The clients are counted while these requests of theirs fail.
+    FailingClients(String),
     Pacing,
     RestOfCommit,
     /// The pod templates lack this value of `spec.rollout.revision`.

@@ -8,6 +8,9 @@ pub(crate) fn texts(pending: &Pending) -> Vec<String> {
         Pending::Return { nodes, .. } => return nodes.iter().map(ToString::to_string).collect(),
         Pending::ClientCount => "a count of the clients' requests".into(),
         Pending::ClientVerdict(why) => format!("the clients: {why}"),
+        Pending::FailingClients(failed) => {
+            format!("a count of the clients' requests. Before this change, {failed}")
+        }
         Pending::Pacing => "pacing.minSecondsBetweenNodes".into(),
         Pending::RestOfCommit => "the rest of the commit".into(),
         Pending::Revision(revision) => format!(

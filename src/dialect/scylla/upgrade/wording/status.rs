@@ -13,11 +13,13 @@ use crate::{
         blocker::{Approval, Blocker},
         coverage::Check,
         journal::Job,
+        patch,
         plan::RECONCILE_EVERY,
         request::Risk,
         text::counted,
     },
 };
+use serde_json::json;
 
 pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
     if wait.reasons.is_empty() && wait.needs.traffic.is_some() {
@@ -39,6 +41,9 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
                 continue;
             }
             Reason::Pending(event) => {
+                if let Pending::FailingClients(_) = event {
+                    remark = Some(urgent_way(input, audience));
+                }
                 blockers.extend(of_pending(&event, has_rollout));
                 continue;
             }
@@ -82,6 +87,18 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
     }
 }
 
+fn urgent_way(input: &PlanInput<'_>, audience: Audience<'_>) -> String {
+    let rollout = input.spec.enabled_rollout();
+    let mut accepted = rollout.map(|rollout| rollout.accept.clone()).unwrap_or_default();
+    accepted.push(format!("{}@{}", Risk::Urgent.name(), input.journal.run_id));
+
+    let way = match patch::command(input.observed, &json!({"rollout": {"accept": accepted}})) {
+        Some(command) => format!("run: {command}"),
+        None => audience.accept(Risk::Urgent),
+    };
+    format!("If it is the cure, skip all counts and pauses. To do so, {way}")
+}
+
 /// `RollWaits` can become a stall. `RolloutWaits` is intended, or ends in a halt.
 fn of_pending(event: &Pending, has_rollout: bool) -> Vec<Blocker> {
     let can_stall = match event {
@@ -93,6 +110,7 @@ fn of_pending(event: &Pending, has_rollout: bool) -> Vec<Blocker> {
         | Pending::SystemConfig => true,
         Pending::ClientCount
         | Pending::ClientVerdict(_)
+        | Pending::FailingClients(_)
         | Pending::Pacing
         | Pending::RestOfCommit
         | Pending::Revision(_)

@@ -5,7 +5,7 @@ use crate::{
     dialect::scylla::upgrade::reason::{Obstacle, Pending, Reason, wait::Wait},
     model::{
         blocker::Blocker, outline::Entry, plan::RECONCILE_EVERY, report_details::Notice,
-        text::counted,
+        request::Risk, text::counted,
     },
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -31,6 +31,11 @@ pub(crate) fn word(wait: Wait, waits: bool) -> Worded {
                 );
             }
             Reason::Pending(Pending::ClientCount) => notices.push(Notice::Returning(Vec::new())),
+            Reason::Pending(event @ Pending::FailingClients(_)) => {
+                let way = Audience::Terminal.accept(Risk::Urgent);
+                let text = format!("{}. If it is the cure, {way}", pending::texts(&event).concat());
+                notices.push(Notice::Returning(vec![text]));
+            }
             Reason::Pending(event) => notices.push(Notice::Returning(pending::texts(&event))),
             Reason::Gate { objection, .. } => {
                 let text = if waits { objection.while_waiting() } else { objection.message };

@@ -90,9 +90,11 @@ impl World<Team> {
                 .claims
                 .insert(set.name(*of).name, BoundClaim { volume, is_deleted: claim.is_deleted });
         }
-        if let Some(host) = self.cluster.hosts.get(FOUNDERS).filter(|_| set.has_rack && !lists_rack)
-        {
-            volumes.neighbours.insert(set.name(FOUNDERS).name, host.address().parse().unwrap());
+        if set.has_rack && !lists_rack {
+            // The address of a pod that has never run a node is that of no member.
+            let address =
+                self.cluster.hosts.get(FOUNDERS).map_or("192.0.2.1".into(), |host| host.address());
+            volumes.neighbours.insert(set.name(FOUNDERS).name, address.parse().unwrap());
         }
 
         volumes
