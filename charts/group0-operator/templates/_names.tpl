@@ -39,3 +39,19 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- if and (lookup "v1" "Namespace" "" (first .).Release.Namespace) (not (lookup "v1" "Namespace" "" (last .))) }}yes{{ end }}
 {{- end }}
 {{- end }}
+
+{{/* The namespaceSelector of the named webhook. It keeps the expressions that AKS has added, because Helm 4 may not take them away. */}}
+{{- define "operator.namespaceSelector" -}}
+{{- $root := first . }}
+{{- $name := last . }}
+{{- $expressions := list (dict "key" "kubernetes.io/metadata.name" "operator" "In" "values" $root.Values.watchNamespaces) }}
+{{- $configuration := printf "%s-%s" $root.Release.Namespace (include "operator.name" $root) }}
+{{- range (lookup "admissionregistration.k8s.io/v1" "ValidatingWebhookConfiguration" "" $configuration).webhooks }}
+{{- if eq .name $name }}
+{{- range (.namespaceSelector).matchExpressions }}
+{{- if ne .key "kubernetes.io/metadata.name" }}{{ $expressions = append $expressions . }}{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- dict "matchExpressions" $expressions | toJson }}
+{{- end }}

@@ -21,6 +21,9 @@ metadata:
   name: {{ .Release.Namespace }}-{{ include "operator.name" . }}
   labels:
     {{- include "operator.labels" . | nindent 4 }}
+  annotations:
+    # Otherwise AKS edits each namespaceSelector, and an upgrade by Helm 4 ends in a conflict.
+    admissions.enforcer/disabled: "true"
 webhooks:
   - name: evictions.group0.dev
     admissionReviewVersions: [v1]
@@ -36,9 +39,7 @@ webhooks:
         path: /evictions
     rules:
       - {apiGroups: [""], apiVersions: [v1], resources: [pods/eviction], operations: [CREATE], scope: Namespaced}
-    namespaceSelector:
-      matchExpressions:
-        - {key: kubernetes.io/metadata.name, operator: In, values: {{ toJson .Values.watchNamespaces }}}
+    namespaceSelector: {{ include "operator.namespaceSelector" (list . "evictions.group0.dev") }}
     {{- if semverCompare ">=1.28.0-0" .Capabilities.KubeVersion.Version }}
     # An Eviction lacks the labels of its pod, so no objectSelector could choose it.
     # With a dry run for the first name, the operator proves that the API server reaches it.
@@ -61,9 +62,7 @@ webhooks:
     rules:
       - {apiGroups: [apps], apiVersions: [v1], resources: [statefulsets, statefulsets/scale], operations: [UPDATE], scope: Namespaced}
       - {apiGroups: [""], apiVersions: [v1], resources: [persistentvolumeclaims], operations: [DELETE], scope: Namespaced}
-    namespaceSelector:
-      matchExpressions:
-        - {key: kubernetes.io/metadata.name, operator: In, values: {{ toJson .Values.watchNamespaces }}}
+    namespaceSelector: {{ include "operator.namespaceSelector" (list . "removals.group0.dev") }}
   {{- end }}
 {{- else if (.Values.evictionWebhook).guardMembers }}
 {{- fail "evictionWebhook.guardMembers: also set evictionWebhook.enabled=true" }}

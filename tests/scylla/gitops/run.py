@@ -17,6 +17,7 @@ import traceback
 from collections.abc import Callable
 
 sys.dont_write_bytecode = True
+import clouds  # noqa: E402
 import evictions  # noqa: E402
 import helm  # noqa: E402
 import histories  # noqa: E402
@@ -31,7 +32,7 @@ from sandbox import Sandbox  # noqa: E402
 
 # The longest stories come first.
 STORIES = (rollouts.STORIES + manual.STORIES + helm.STORIES + histories.STORIES + moves.STORIES + recoveries.STORIES + layout_stories.STORIES
-           + evictions.STORIES + roles.STORIES)
+           + evictions.STORIES + roles.STORIES + clouds.STORIES)
 KNOWN = STORIES + [it for it in histories.ALL if it not in STORIES]
 # A story needs the most processor time for its setup.
 SECONDS_BETWEEN_STARTS = 4
