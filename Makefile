@@ -52,7 +52,7 @@ demo-recovery: build ## lose a node, then a majority, and recover
 	$(BUILT)/examples/demo-recovery $(if $(VERBOSE),--verbose)
 
 .PHONY: demo-kind
-demo-kind: ## upgrade and recover pods in kind; KEEP=1 keeps the cluster
+demo-kind: ## play the story of the README in kind; KEEP=1 keeps the cluster
 	@examples/demo-kind check
 	@$(MAKE) --no-print-directory images PROFILE=$(PROFILE) NODE=yes
 	@KEEP='$(filter-out no 0 false,$(KEEP))' examples/demo-kind $(BUILT)/group0-operator $(IMAGES)

@@ -1,4 +1,4 @@
-# Upgrades the cluster `db` after your approval. The tour of the manual and `make demo-kind` apply it.
+# Upgrades the cluster `db` after your approval. The tour of the manual applies it.
 apiVersion: group0.dev/v1alpha1
 kind: Group0Upgrade
 metadata:

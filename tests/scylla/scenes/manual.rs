@@ -50,7 +50,7 @@ fn follow(text: &str) {
         fs::copy(Path::new(ROOT).join(name), path(name)).unwrap();
     }
     fs::write(path("page.md"), text).unwrap();
-    let mut command = Command::new(Path::new(ROOT).join("tests/project/package/follow"));
+    let mut command = Command::new(Path::new(ROOT).join("tests/support/follow"));
     command.env("PATH", format!("{}:{}", built.display(), env::var("PATH").unwrap()));
     let output = command.arg(path("page.md")).arg(folder.path()).output().unwrap();
     let said = [output.stdout, output.stderr].concat();
