@@ -279,8 +279,10 @@ pub(crate) fn require_metrics(context: Context<'_>) -> Result<(), Wait> {
 
 /// Fails unless the clients permit the change of these hosts now.
 pub(crate) fn permit(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
-    // A correction may be what the clients need.
-    let is_correction = has_begun(active) && batch.is_subset(&stale(active));
+    // A correction may be what the clients need. But once a node has it, they can judge it there.
+    let is_anywhere =
+        active.view.members.iter().any(|member| role(active, member.host_id) == Role::Changed);
+    let is_correction = has_begun(active) && batch.is_subset(&stale(active)) && !is_anywhere;
     if !is_correction && are_watched(active) {
         require_pass(active)?;
     }

@@ -97,11 +97,14 @@ impl Restarter for Eviction {
         options.preference.unready = unready;
 
         options.stranded = stranded::in_pods(ActiveRoll { options, ..active });
+
+        let exposed = with_present_file(active);
         options.order = on_newer_release(active);
+        options.order.sort_by_key(|host| !exposed.contains(host));
         if options.order.is_empty() {
-            options.preference.exposed = with_present_file(active);
+            options.preference.exposed = exposed;
         } else {
-            options.order.extend(with_present_file(active));
+            options.order.extend(exposed);
         }
 
         // A pod that has never joined gives no answer before the cure of an earlier one.
