@@ -652,32 +652,6 @@ blockers! {
     )).of(node).page("Replace"),
 }
 
-impl BlockerKind {
-    /// Whether the operator merely repeats its attempt, while the cause may well need a person. This
-    /// divides the reasons of [`Ends::ByItself`].
-    pub(crate) const fn may_need_person(self) -> bool {
-        matches!(
-            self,
-            Self::CancelRefused
-                | Self::RollUnderWay
-                | Self::ConfigurationUnread
-                | Self::NodeNeeded
-                | Self::NotDone
-                | Self::SetUnknown
-                | Self::BudgetsUnknown
-                | Self::PodBroken
-                | Self::PodDown
-                | Self::NodeUnknown
-                | Self::FlagNotTaken
-                | Self::UpgradeFiberFailed
-                | Self::HostMissing
-                | Self::SurvivorLost
-                | Self::DonorLost
-                | Self::Returned
-        )
-    }
-}
-
 /// The actor that removes lost hosts from the ring.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Remover {

@@ -37,11 +37,15 @@ pub(super) fn add(
     };
 
     // A recovery has a plan of its own for pods and claims.
-    let fault =
-        census.homeless().or_else(|| census.leftover()).filter(|_| !is("Recovering", "True"));
+    let fault = census
+        .homeless(is("QuorumHealthy", "False"))
+        .or_else(|| census.leftover())
+        .filter(|_| !is("Recovering", "True"));
 
     // With `group0-node`, such a wait is an effect of the fault. ScyllaDB has findings that name it.
-    let is_effect = |why: &Blocker| !why.needs_human() && !why.is_intended();
+    let is_effect = |why: &Blocker| {
+        matches!(why, Blocker::ForeignMembers { .. }) || (!why.needs_human() && !why.is_intended())
+    };
     let is_cause =
         plan.report.health.is_none() && plan.report.blockers.first().is_none_or(is_effect);
     if let Some(fault) = fault.as_ref().filter(|_| is_cause) {

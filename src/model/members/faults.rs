@@ -4,7 +4,7 @@ use super::{Census, runbook};
 use crate::model::{
     crd::{Dialect, MemberStatus},
     manual,
-    observe::{HostId, NodeFacts},
+    observe::{HostId, NodeFacts, PodName},
     text::listed,
 };
 use serde_json::json;
@@ -27,10 +27,11 @@ const UNLISTED: &str = "StatefulSetUnlisted";
 impl<N: NodeFacts> Census<'_, N> {
     /// Returns the fault of the first member that no restart of a pod brings back. A missing pod
     /// comes first, because its return may restore the majority that each other cure needs.
-    pub fn homeless(&self) -> Option<Fault> {
+    pub fn homeless(&self, lacks_quorum: bool) -> Option<Fault> {
         let silent = self.members.iter().filter(|(_, member)| !member.answers);
         let mut faults: Vec<_> =
             silent.filter_map(|(host, member)| self.fault(*host, member)).collect();
+        faults.extend(self.surplus().filter(|_| lacks_quorum));
         faults.sort_by_key(|fault| fault.reason != WITHOUT_POD);
 
         let mut faults = faults.into_iter();
@@ -82,8 +83,9 @@ impl<N: NodeFacts> Census<'_, N> {
 
         self.addition(
             &Vec::from_iter(sets),
-            "It shares the Service of this cluster. If it is a new rack, its pods can use up the \
-             disruption budget, and no rollout reaches them",
+            "It shares the Service of this cluster. Its pods can use up the disruption budget, and \
+             no rollout reaches them. If its nodes have left, scale it to zero. Otherwise it is a \
+             new rack",
         )
     }
 
@@ -175,6 +177,28 @@ impl<N: NodeFacts> Census<'_, N> {
                 "the member {host} runs in none of the pods, and no node sees it up. Start it \
                  again. If its volume is gone, remove the host"
             ),
+        })
+    }
+
+    /// Counts the members that an object has never seen in a pod, as after a scale-down before its
+    /// creation. Some of them have no pod if they outnumber the pods without a known member.
+    fn surplus(&self) -> Option<Fault> {
+        let is_unplaced = |(host, member): &(&HostId, &MemberStatus)| {
+            member.pod_name.is_none() && !self.seen_up.contains(host)
+        };
+        let is_vacant = |pod: &&PodName| {
+            self.members.values().all(|member| member.pod_name.as_ref() != Some(&pod.name))
+        };
+
+        let unplaced = self.members.iter().filter(is_unplaced).count();
+        let vacant = self.observed.nodes.keys().filter(is_vacant).count();
+        (unplaced > vacant).then(|| Fault {
+            reason: WITHOUT_POD,
+            message:
+                "a member that is down runs in none of the pods. If you have lowered replicas, \
+                      raise it again: that may restore the majority. If an earlier pod is not Ready, the \
+                      StatefulSet also needs podManagementPolicy: Parallel"
+                    .into(),
         })
     }
 

@@ -233,6 +233,7 @@ impl World<Team> {
             }
 
             if self.replace_lost_machine(&last_text) {
+                failures = 0;
                 continue;
             }
 

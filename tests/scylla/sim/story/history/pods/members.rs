@@ -161,7 +161,10 @@ impl World<Team> {
             Some("MemberWithoutPod")
         } else if members.clone().any(|of| has_data(of, Data::Lost)) {
             Some("EmptyVolume")
-        } else if has_data(FOUNDERS, Data::Retired) && self.listed().any(|of| of == FOUNDERS) {
+        } else if has_data(FOUNDERS, Data::Retired)
+            && self.live_claim(FOUNDERS).is_some()
+            && self.listed().any(|of| of == FOUNDERS)
+        {
             Some("ClaimOfRemovedHost")
         } else if set.has_rack && !self.lists_rack() && members.contains(&FOUNDERS) {
             Some(UNLISTED)
@@ -230,6 +233,12 @@ impl World<Team> {
         {
             self.note("person: raises replicas again");
             self.story.set.replicas = replicas;
+            if says("podManagementPolicy: Parallel") && self.api.is_ordered {
+                self.start_in_parallel();
+            }
+        } else if says("scale it to zero") && self.story.servers[FOUNDERS].data == Data::Retired {
+            self.note("person: removes the rack whose node has left");
+            self.retire_fourth_node();
         } else if says("/spec/clusterRef/statefulSets/-")
             && !self.lists_rack()
             && status.phase != Phase::Recovering

@@ -225,8 +225,10 @@ impl World<Team> {
             return true;
         }
 
-        let is_named =
-            |release: &Release| message.contains(&format!("Commit {} again", release.version()));
+        let is_named = |release: &Release| {
+            let mut orders = ["Commit", "the image of"].into_iter();
+            orders.any(|order| message.contains(&format!("{order} {} again", release.version())))
+        };
         if let Some(release) = Release::ALL.into_iter().find(is_named) {
             self.note(format!("person: commit {}", release.version()));
             self.story.git.head.release = release;
