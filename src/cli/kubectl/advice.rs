@@ -123,12 +123,38 @@ fn wait(ends: Ends, reason: &str) -> Advice {
             "a person has to act: follow the instructions in the reason for the wait"
         }
         Ends::AsSpecified => "nothing: this wait is intended",
-        Ends::ByItself if BlockerKind::of(reason).is_some_and(BlockerKind::may_need_person) => {
+        Ends::ByItself if may_need_person(reason) => {
             "remove the cause that the reason names. The operator keeps trying meanwhile"
         }
         Ends::ByItself => "nothing, unless the reason asks for it: the wait usually ends by itself",
     };
     Advice { text: text.into(), command: None }
+}
+
+/// Whether the operator merely repeats its attempt, while the cause may well need a person. This
+/// divides the reasons of [`Ends::ByItself`].
+pub(super) fn may_need_person(reason: &str) -> bool {
+    matches!(
+        BlockerKind::of(reason),
+        Some(
+            BlockerKind::CancelRefused
+                | BlockerKind::RollUnderWay
+                | BlockerKind::ConfigurationUnread
+                | BlockerKind::NodeNeeded
+                | BlockerKind::NotDone
+                | BlockerKind::SetUnknown
+                | BlockerKind::BudgetsUnknown
+                | BlockerKind::PodBroken
+                | BlockerKind::PodDown
+                | BlockerKind::NodeUnknown
+                | BlockerKind::FlagNotTaken
+                | BlockerKind::UpgradeFiberFailed
+                | BlockerKind::HostMissing
+                | BlockerKind::SurvivorLost
+                | BlockerKind::DonorLost
+                | BlockerKind::Returned
+        )
+    )
 }
 
 /// The most hosts that are offered as lost. The table of nodes has the others.

@@ -11,7 +11,7 @@ use crate::{
     model::{
         act::{Event, Failure},
         crd::{Group0Upgrade, Phase},
-        plan::Plan,
+        plan::{Plan, RECONCILE_EVERY},
         unique,
     },
 };
@@ -92,16 +92,20 @@ pub async fn reconcile_until_deleted(
 
 /// Waits while `kubectl group0 recover` is the operator of this object.
 async fn stand_by(platform: &mut KubernetesPlatform) {
+    let mut is_logged = false;
+
     while let Ok(Some(stored)) = platform.read().await
         && presence::was_embedded(&stored.object)
         && presence::is_attended(&stored.object)
     {
-        let object = stored.object.metadata.name;
-        tracing::info!(
-            object,
-            "kubectl group0 recover serves this object, so the operator stands by"
-        );
-        sleep(LONGEST_PAUSE).await;
+        if !std::mem::replace(&mut is_logged, true) {
+            let object = stored.object.metadata.name;
+            tracing::info!(
+                object,
+                "kubectl group0 recover serves this object, so the operator stands by"
+            );
+        }
+        sleep(RECONCILE_EVERY.unsigned_abs()).await;
     }
 }
 

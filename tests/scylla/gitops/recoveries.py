@@ -193,6 +193,8 @@ def recovery_without_an_operator(box: Sandbox) -> None:
         world.release.start()
         box.until("the operator to stand by", lambda: "stands by" in box.log.read_text())
         world.servers.may_replace.set()
+        # The operator's process ends with the thread that has started it.
+        box.ended.wait()
 
     world.servers.may_replace.clear()
     box.background(start_operator)

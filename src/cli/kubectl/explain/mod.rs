@@ -13,7 +13,7 @@ use crate::{
         profile,
     },
     model::{
-        blocker::{Blocker, BlockerKind, Ends},
+        blocker::{Blocker, Ends},
         crd::Dialect,
         journal::{StallClass, Step},
         manual::{SCYLLA_FINDINGS, is_for_scylla},
@@ -221,7 +221,7 @@ fn reason(name: &str) -> Option<String> {
         Ends::ByDecision => "A person decides when this wait ends.",
         Ends::AsSpecified => "This wait is intended and never counts as a stall.",
         Ends::ByRepair => "A person has to repair something.",
-        Ends::ByItself if BlockerKind::of(name).is_some_and(BlockerKind::may_need_person) => {
+        Ends::ByItself if super::advice::may_need_person(name) => {
             "The operator keeps trying, but the cause may need a person."
         }
         Ends::ByItself => "This wait usually ends by itself. If it does not, the upgrade stalls.",
