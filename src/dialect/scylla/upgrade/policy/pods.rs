@@ -98,13 +98,20 @@ impl Restarter for Eviction {
 
         options.stranded = stranded::in_pods(ActiveRoll { options, ..active });
 
-        let exposed = with_present_file(active);
-        options.order = on_newer_release(active);
-        options.order.sort_by_key(|host| !exposed.contains(host));
-        if options.order.is_empty() {
+        let (exposed, newer) = (with_present_file(active), on_newer_release(active));
+        if newer.is_empty() {
+            options.order.clear();
             options.preference.exposed = exposed;
         } else {
-            options.order.extend(exposed);
+            // The restart of these pods changes neither their file nor their release.
+            let has_all = |host: &Uuid| has_target_release(active, *host);
+            options.order = exposed
+                .iter()
+                .copied()
+                .filter(has_all)
+                .chain(newer)
+                .chain(exposed.clone())
+                .collect();
         }
 
         // A pod that has never joined gives no answer before the cure of an earlier one.
@@ -190,6 +197,13 @@ impl Restarter for Eviction {
 fn on_newer_release(active: ActiveRoll<'_>) -> Vec<Uuid> {
     let oldest = active.context.releases().min();
     active.roll.hosts().filter(|host| roll::release(active.view, *host) > oldest).collect()
+}
+
+fn has_target_release(active: ActiveRoll<'_>, host: Uuid) -> bool {
+    match active.job.goal {
+        Goal::Release(target) => roll::release(active.view, host).is_some_and(|own| target.is(own)),
+        _ => true,
+    }
 }
 
 /// Returns the hosts that may have the present file, if others lack it. A rollback begins with the

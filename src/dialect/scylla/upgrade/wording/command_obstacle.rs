@@ -13,7 +13,8 @@ use crate::{
 
 const PENDING_STOP: &str = "Another roll is unfinished, and its last request to stop a node may \
                             still arrive. Finish it with --resume, or undo it with --rollback. Or \
-                            make sure that no node restarts, and give it up with --abandon.";
+                            make sure that no node restarts, and give it up with --abandon. \
+                            If `upgrade` has begun it, give that option to `upgrade`.";
 
 const WITHOUT_NODES: &str = "If the servers run, check --hosts and the login. If all are down, start \
                              them yourself, because only a node can name the members. If a setting \

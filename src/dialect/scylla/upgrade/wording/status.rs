@@ -4,6 +4,7 @@ use super::{audience::Audience, client_plan, obstacle, pending, pod_obstacle, wo
 use crate::{
     dialect::scylla::{
         node::PlanInput,
+        procedure::pods::parallel_start,
         upgrade::{
             context::Context,
             reason::{HaltRemedy, Obstacle, Pending, Reason, wait::Wait},
@@ -29,7 +30,8 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
     let audience = Audience::Status { run_id: &input.journal.run_id };
     let has_rollout = input.spec.enabled_rollout().is_some();
     let mut blockers = Vec::new();
-    let mut remark = None;
+    let is_gated = wait.reasons.iter().any(|reason| matches!(reason, Reason::Gate { .. }));
+    let mut remark = if is_gated { unborn_pod(input) } else { None };
     for reason in wait.reasons {
         let blocker = match reason {
             Reason::Blocker(blocker) => blocker,
@@ -85,6 +87,29 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
         needs: wait.needs,
         pause: wait.pause.unwrap_or(RECONCILE_EVERY),
     }
+}
+
+/// Names a pod that `OrderedReady` holds back, and whose member the object has never seen. The gate
+/// knows that member only by its address.
+fn unborn_pod(input: &PlanInput<'_>) -> Option<String> {
+    let hosting = &input.observed.reach.hosting;
+    let pods = || input.observed.nodes.keys();
+
+    let missing =
+        pods().find(|pod| input.pod(pod).is_none() && input.journal.node(pod).host.is_none())?;
+    let unready = pods().find(|pod| {
+        let is_earlier = pod.rack == missing.rack && pod.ordinal < missing.ordinal;
+        let is_plain = hosting.homes.get(pod).is_some_and(|home| !home.is_managed);
+        is_earlier && is_plain && hosting.readiness(pod).is_some_and(Result::is_err)
+    })?;
+    let set = input.set_of(missing.rack).ok().filter(|set| !set.parallel)?;
+
+    let kubectl = format!("kubectl -n {}", input.observed.object.namespace);
+    Some(format!(
+        "With OrderedReady, Kubernetes creates {missing} only once {unready} is Ready. If that cannot \
+         happen, put Parallel into Git, and recreate the StatefulSet, which keeps its pods and PVCs: {}",
+        parallel_start(&kubectl, &set.name)
+    ))
 }
 
 fn urgent_way(input: &PlanInput<'_>, audience: Audience<'_>) -> String {

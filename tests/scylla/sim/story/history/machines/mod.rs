@@ -325,6 +325,11 @@ impl World<Team> {
         }
 
         if text.contains("undo it with --rollback") {
+            let is_of_upgrade = log.iter().any(|(_, it)| it == "person: roll --abandon");
+            if is_of_upgrade && text.contains("give that option to `upgrade`") {
+                return Some("upgrade --abandon".into());
+            }
+
             let has_tried = log.iter().any(|(_, it)| it == "person: roll --rollback");
             return Some(if has_tried { "roll --abandon".into() } else { rollback_of("roll") });
         }
