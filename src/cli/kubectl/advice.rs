@@ -6,7 +6,7 @@ use super::{
     explain,
 };
 use crate::model::{
-    blocker::{Blocker, BlockerKind, Ends},
+    blocker::{Blocker, Ends},
     crd::{Dialect, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase, UnresponsiveHostStatus},
     members::faults,
 };
@@ -123,38 +123,12 @@ fn wait(ends: Ends, reason: &str) -> Advice {
             "a person has to act: follow the instructions in the reason for the wait"
         }
         Ends::AsSpecified => "nothing: this wait is intended",
-        Ends::ByItself if may_need_person(reason) => {
+        Ends::ByItself if explain::may_need_person(reason) => {
             "remove the cause that the reason names. The operator keeps trying meanwhile"
         }
         Ends::ByItself => "nothing, unless the reason asks for it: the wait usually ends by itself",
     };
     Advice { text: text.into(), command: None }
-}
-
-/// Whether the operator merely repeats its attempt, while the cause may well need a person. This
-/// divides the reasons of [`Ends::ByItself`].
-pub(super) fn may_need_person(reason: &str) -> bool {
-    matches!(
-        BlockerKind::of(reason),
-        Some(
-            BlockerKind::CancelRefused
-                | BlockerKind::RollUnderWay
-                | BlockerKind::ConfigurationUnread
-                | BlockerKind::NodeNeeded
-                | BlockerKind::NotDone
-                | BlockerKind::SetUnknown
-                | BlockerKind::BudgetsUnknown
-                | BlockerKind::PodBroken
-                | BlockerKind::PodDown
-                | BlockerKind::NodeUnknown
-                | BlockerKind::FlagNotTaken
-                | BlockerKind::UpgradeFiberFailed
-                | BlockerKind::HostMissing
-                | BlockerKind::SurvivorLost
-                | BlockerKind::DonorLost
-                | BlockerKind::Returned
-        )
-    )
 }
 
 /// The most hosts that are offered as lost. The table of nodes has the others.

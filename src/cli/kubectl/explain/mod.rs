@@ -13,7 +13,7 @@ use crate::{
         profile,
     },
     model::{
-        blocker::{Blocker, Ends},
+        blocker::{Blocker, BlockerKind, Ends},
         crd::Dialect,
         journal::{StallClass, Step},
         manual::{SCYLLA_FINDINGS, is_for_scylla},
@@ -221,12 +221,38 @@ fn reason(name: &str) -> Option<String> {
         Ends::ByDecision => "A person decides when this wait ends.",
         Ends::AsSpecified => "This wait is intended and never counts as a stall.",
         Ends::ByRepair => "A person has to repair something.",
-        Ends::ByItself if super::advice::may_need_person(name) => {
+        Ends::ByItself if may_need_person(name) => {
             "The operator keeps trying, but the cause may need a person."
         }
         Ends::ByItself => "This wait usually ends by itself. If it does not, the upgrade stalls.",
     };
     Some(format!("\n{}\n\n{ends}\n", meaning.trim()))
+}
+
+/// Whether the operator merely repeats its attempt, while the cause may well need a person. This
+/// divides the reasons of [`Ends::ByItself`].
+pub(super) fn may_need_person(reason: &str) -> bool {
+    matches!(
+        BlockerKind::of(reason),
+        Some(
+            BlockerKind::CancelRefused
+                | BlockerKind::RollUnderWay
+                | BlockerKind::ConfigurationUnread
+                | BlockerKind::NodeNeeded
+                | BlockerKind::NotDone
+                | BlockerKind::SetUnknown
+                | BlockerKind::BudgetsUnknown
+                | BlockerKind::PodBroken
+                | BlockerKind::PodDown
+                | BlockerKind::NodeUnknown
+                | BlockerKind::FlagNotTaken
+                | BlockerKind::UpgradeFiberFailed
+                | BlockerKind::HostMissing
+                | BlockerKind::SurvivorLost
+                | BlockerKind::DonorLost
+                | BlockerKind::Returned
+        )
+    )
 }
 
 /// Describes a guard, or the guard that refuses for this reason.
