@@ -64,6 +64,13 @@ fn upgrade(spec: &Value) -> Value {
     object
 }
 
+/// The same as [`upgrade`], for the dialect that has `roll` and `rollout`.
+fn scylla_upgrade(spec: &Value) -> Value {
+    let mut object = upgrade(spec);
+    object["spec"]["clusterRef"]["dialect"] = json!("ScyllaDB");
+    object
+}
+
 struct User(Api<crd::Group0Upgrade>);
 
 impl User {
@@ -199,8 +206,8 @@ async fn allowing_more_needs_the_right_to_approve_and_taking_it_back_does_not() 
     scene
         .edit(json!({"approvedRunID": "a", "overrides": [guard(2100)], "recovery": recovery}))
         .await;
-    let (roll, evict) =
-        (upgrade(&json!({"roll": {"enabled": true}})), rule("", "pods/eviction", "create", &[]));
+    let roll = scylla_upgrade(&json!({"roll": {"enabled": true}}));
+    let evict = rule("", "pods/eviction", "create", &[]);
     author.may_not("new", &roll, "patch ConfigMaps").await;
     let roller = User::with(
         &scene,
@@ -209,7 +216,10 @@ async fn allowing_more_needs_the_right_to_approve_and_taking_it_back_does_not() 
     )
     .await;
     roller.may("new", &roll).await;
-    roller.may_not(UPGRADE, &roll, APPROVE).await;
+    let approved = json!({"clusterRef": {"dialect": "ScyllaDB"}, "approvedRunID": "a"});
+    scene.upgrade_of("approved", "db", approved).await;
+    roller.may_not("approved", &roll, APPROVE).await;
+
     for spec in [
         json!({"paused": true}),
         json!({"approvedRunID": null, "overrides": null}),
@@ -359,14 +369,14 @@ async fn a_rollout_needs_its_rights_from_the_start_and_none_to_become_stricter()
     let rules = ["patch-sets", "patch-configmaps", "evict"].map(|name| right(name).0);
     let author = User::with(&scene, "author", &rules[..1]).await;
     let roller = User::with(&scene, "roller", &rules).await;
-    let rollout = |field: Value| upgrade(&json!({"rollout": field}));
+    let rollout = |field: Value| scylla_upgrade(&json!({"rollout": field}));
 
     let enabled = rollout(json!({"enabled": true}));
     author.may_not("new", &enabled, "because spec.rollout changes scylla.yaml").await;
     roller.may("new", &rollout(json!({"enabled": true, "watchSeconds": 0}))).await;
     roller.may_not("new", &rollout(json!({"accept": ["crash@a"]})), "spec.rollout.accept").await;
 
-    scene.upgrade(json!({"approvedRunID": "a"})).await;
+    scene.upgrade(json!({"clusterRef": {"dialect": "ScyllaDB"}, "approvedRunID": "a"})).await;
     roller.may_not(UPGRADE, &enabled, APPROVE).await;
 
     scene

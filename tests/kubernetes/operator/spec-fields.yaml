@@ -17,7 +17,7 @@ eviction.consistency: {needs: [], to: [ONE]}
 eviction.ignoreKeyspaces: {needs: [], to: [shop]}
 pacing.bakeSeconds: {needs: [], to: 1}
 pacing.minSecondsBetweenNodes: {needs: [], to: 1}
-rollout.revision: {needs: [], to: two, from: {rollout: {enabled: true}}}
+rollout.revision: {needs: [], to: two, from: &rollout {clusterRef: {dialect: ScyllaDB}, rollout: {enabled: true}}}
 window.days: {needs: [], to: [Monday], from: &window {window: {start: "01:00", end: "02:00"}}}
 window.end: {needs: [], to: "03:00", from: *window}
 window.start: {needs: [], to: "00:00", from: *window}
@@ -37,9 +37,9 @@ clusterRef.scylla.caConfigMapRef: {needs: [get-configmaps], to: ca, from: *scyll
 backup.configMapName: {needs: [patch-configmaps], to: copy}
 
 # These let the operator change scylla.yaml and evict pods.
-roll.enabled: {needs: [patch-configmaps, evict], to: true}
-roll.ignoreKeyspaces: {needs: [patch-configmaps, evict], to: [shop], from: &rollout {rollout: {enabled: true}}}
-rollout.enabled: {needs: [patch-configmaps, evict], to: true}
+roll.enabled: {needs: [patch-configmaps, evict], to: true, from: *scylla}
+roll.ignoreKeyspaces: {needs: [patch-configmaps, evict], to: [shop], from: *rollout}
+rollout.enabled: {needs: [patch-configmaps, evict], to: true, from: *scylla}
 
 # These pass a point of no return or a safety check.
 approvedRunID: {needs: [approve], to: run}
@@ -69,6 +69,9 @@ recovery.replaceMinority: {needs: [approve], to: true}
 recovery.skipSnapshot: {needs: [approve], to: true}
 recovery.toRelease: {needs: [approve], to: "2026.1"}
 rollout.accept: {needs: [approve], to: [crash@run], from: *rollout}
-rollout.requireClients: {needs: [approve], to: false, from: {rollout: {enabled: true, requireClients: true}}}
+rollout.requireClients:
+  needs: [approve]
+  to: false
+  from: {clusterRef: {dialect: ScyllaDB}, rollout: {enabled: true, requireClients: true}}
 rollout.snapshotOnlySystem: {needs: [approve], to: true, from: *rollout}
 rollout.watchSeconds: {needs: [approve], to: 14, from: *rollout}
