@@ -183,6 +183,9 @@ impl Machine<'_> {
         let access = &self.context.request.access;
 
         if let Some(error) = &self.inspection.fault {
+            if self.running().is_none() {
+                return Some(MachineFault::Silent(error.clone()));
+            }
             return Some(MachineFault::Unreachable(error.clone()));
         }
         if !self.job.changes.settings.is_empty() && !access.can_configure {

@@ -12,6 +12,8 @@ use crate::{
 #[derive(Clone, Debug)]
 pub(crate) enum MachineFault {
     Unreachable(String),
+    /// The machine cannot be reached, and its node does not answer either.
+    Silent(String),
     CannotConfigure,
     PackagesWithHooks,
     /// The node answers, although its service has ended with this error.

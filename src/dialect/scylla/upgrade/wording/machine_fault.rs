@@ -41,6 +41,11 @@ fn text(fault: &MachineFault) -> String {
 
     match fault {
         MachineFault::Unreachable(error) | MachineFault::UneditableFile(error) => error.clone(),
+        MachineFault::Silent(error) => format!(
+            "{}. Its node does not answer either. If the machine is permanently lost, \
+             `recover --lost` replaces it",
+            error.trim_end().trim_end_matches('.')
+        ),
         MachineFault::CannotConfigure => {
             "its scylla.yaml must change. Add --ssh, or give --configure".into()
         }

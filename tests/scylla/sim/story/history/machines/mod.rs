@@ -255,8 +255,7 @@ impl World<Team> {
         let is_lost = |of: &usize| self.story.servers[*of].data == Data::Lost;
         let Some(of) = (0..FOUNDERS).find(is_lost) else { return false };
 
-        // A refusal for ssh names only the machine. `health` then names the command.
-        if !advice.contains("recover --lost") && !advice.contains("ssh: connection refused") {
+        if !advice.contains("recover --lost") {
             return false;
         }
 
