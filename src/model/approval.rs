@@ -91,8 +91,8 @@ impl fmt::Display for Approval {
             Self::Run { run_id } => {
                 write!(
                     f,
-                    "every node is ready, and the next step is the point of no return: to approve \
-                     it, set spec.approvedRunID to {run_id}"
+                    "every node is ready. The next step is the point of no return: it cannot be \
+                     undone. To approve it, set spec.approvedRunID to {run_id}"
                 )
             }
             Self::DatabaseRecovery { hash, approved } => {

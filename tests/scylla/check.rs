@@ -79,7 +79,9 @@ async fn the_health_of_group0_node_is_judged() {
     cluster.upgrade().await;
     until(READY, &["check", "--hosts", &first]).await;
     assert!(
-        until(0, &["health", "--hosts", &first]).await.contains("3 of 3 take part; 1 may fail")
+        until(0, &["health", "--hosts", &first])
+            .await
+            .contains("3 of 3 take part; the majority survives the loss of 1")
     );
     until(0, &["ok-to-stop", &second, "--hosts", &first]).await;
 

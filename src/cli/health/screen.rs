@@ -151,7 +151,7 @@ fn voters(voters: &VoterCount) -> String {
         _ if voters.unknown > 0 && !voters.is_lost => write!(text, "; unknown: {}", voters.unknown),
         None => write!(text, ", which is no majority"),
         Some(0) => write!(text, "; one more failure ends the majority"),
-        Some(count) => write!(text, "; {count} may fail"),
+        Some(count) => write!(text, "; the majority survives the loss of {count}"),
     };
     let places = [("data centre", &voters.critical_data_centers), ("rack", &voters.critical_racks)];
     let places = places.into_iter().filter(|(_, names)| !names.is_empty());

@@ -29,7 +29,7 @@ pub struct Advice {
 pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
     let status = object.status.clone().unwrap_or_default();
     let offered = [
-        (Request::Approve, "approve", "read the plan, then approve it"),
+        (Request::Approve, "approve", "review and approve the plan"),
         (Request::Resume, "resume", "continue the upgrade"),
         (
             Request::Retry,

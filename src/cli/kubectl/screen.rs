@@ -40,7 +40,7 @@ pub(super) fn with_rollout(
     let phase = if view.lacks_operator {
         layout.colours.paint(Style::Bad, &format!("{}, NO OPERATOR SEEN", view.phase))
     } else if view.lacks_quorum {
-        layout.colours.paint(Style::Bad, &format!("{}, NO QUORUM", view.phase))
+        layout.colours.paint(Style::Bad, &format!("NO QUORUM in phase {}", view.phase))
     } else {
         layout.colours.paint(style(view.phase), &view.phase.to_string())
     };

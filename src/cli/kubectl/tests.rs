@@ -72,7 +72,7 @@ fn a_wait_for_approval_shows_the_command() {
             progress   [------------------------] 0 of 3 nodes have moved to Raft
 
             waits for  AwaitingApproval: every node is ready to move the topology to Raft
-            to do      read the plan, then approve it: kubectl group0 approve -n default demo
+            to do      review and approve the plan: kubectl group0 approve -n default demo
                        see the manual: kubectl group0 explain AwaitingApproval --dialect scylladb
         "]],
     );

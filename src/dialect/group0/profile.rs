@@ -10,7 +10,7 @@ pub(crate) const PROFILE: Profile = Profile {
     progress_route: |_| (API_PORT, "/storage_service/raft_upgrade"),
     not_local: None,
     has_guards: true,
-    done_means: ["have the Raft flag", "have completed the upgrade"],
+    done_means: ["have the Raft flag", "run on Raft"],
     after_approval: "The operator lets every node begin the upgrade. This cannot be undone. Schema \
                      changes are refused for a moment, usually for milliseconds.",
     after_cancel,

@@ -137,7 +137,7 @@ async fn a_person_steers_an_upgrade_with_the_plugin() {
     scene.complete().await;
 
     let text = person.does("status");
-    assert!(text.contains("3 of 3 nodes have completed the upgrade"), "{text}");
+    assert!(text.contains("3 of 3 nodes run on Raft"), "{text}");
     let view: Value = serde_json::from_str(&person.does("status -o json")).unwrap();
     assert_eq!((view["phase"].as_str(), &view["progress"]["done"]), (Some("Complete"), &json!(3)));
     assert!(person.does("status -o yaml").contains("phase: Complete"));

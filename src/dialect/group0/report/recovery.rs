@@ -129,7 +129,7 @@ fn decisions(plan: &Plan, recovery: &Recovery) -> Vec<String> {
             hosts(&recovery.plan.excluded)
         ),
         format!("recovery plan {}: {donor}", recovery.plan.number),
-        "would be lost: schema changes that only the removed hosts have".into(),
+        "would be lost: schema changes that have reached only the lost nodes".into(),
         "expected: each survivor is restarted twice, one at a time; schema changes may fail until \
          the recovery ends"
             .into(),
