@@ -4,7 +4,10 @@ use crate::{
     dialect::scylla::{
         node::PlanInput,
         roll::Batch,
-        upgrade::{context::Context, reason::wait::Wait},
+        upgrade::{
+            context::Context,
+            reason::{Obstacle, machine::MachineFault, wait::Wait},
+        },
     },
     model::{
         blocker::Blocker,
@@ -34,7 +37,23 @@ pub(crate) fn require(context: Context<'_>, nodes: BTreeSet<PodName>) -> Result<
 
 /// Also fails if the `scylla.yaml` of one of them cannot be read.
 pub(crate) fn require_files(context: Context<'_>, nodes: BTreeSet<PodName>) -> Result<(), Wait> {
+    require(context, nodes.clone())?;
+
+    let faults: Vec<_> = nodes.iter().filter_map(|node| silence(context, node)).collect();
+    if !faults.is_empty() {
+        let obstacle = Obstacle::Machines { faults, cluster_size: context.cluster_size() };
+        return Err(Wait::held(obstacle).needing(nodes).lasting(INSPECT_EVERY));
+    }
+
     reread(context.input, nodes)
+}
+
+/// Returns the fault of a machine that cannot be reached, if its node does not answer either.
+fn silence(context: Context<'_>, node: &PodName) -> Option<(String, MachineFault)> {
+    let error = context.hosting().inspection(node)?.fault.clone()?;
+    let answers = context.facts().any(|facts| context.node(facts.host_id) == Some(node));
+
+    (!answers).then(|| (node.name.clone(), MachineFault::Silent(error)))
 }
 
 /// Fails unless this very observation has the configuration of these nodes, as far as the platform
