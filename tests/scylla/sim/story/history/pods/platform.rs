@@ -2,7 +2,7 @@
 
 use super::statefulset::{Pod, RACK};
 use crate::sim::{
-    server::{Millis, SECOND, machine::inspection},
+    server::{Host, Millis, SECOND, machine::inspection},
     story::history::{
         Team,
         rules::Rule,
@@ -93,7 +93,7 @@ impl World<Team> {
         if set.has_rack && !lists_rack {
             // The address of a pod that has never run a node is that of no member.
             let address =
-                self.cluster.hosts.get(FOUNDERS).map_or("192.0.2.1".into(), |host| host.address());
+                self.cluster.hosts.get(FOUNDERS).map_or("192.0.2.1".into(), Host::address);
             volumes.neighbours.insert(set.name(FOUNDERS).name, address.parse().unwrap());
         }
 
