@@ -148,6 +148,12 @@ gitops: build
 	@if why=$$(tests/support/needs operator 2>&1); then tests/scylla/gitops/run.py $(BUILT)/group0-operator $(STORIES); \
 	else echo "skipped: the suite gitops, $$why"; fi
 
+.PHONY: reverts
+# The real controllers of Flux and Argo CD apply a bad commit and its revert. Argo CD listens on each address, so the network is a private one.
+reverts: build
+	tests/support/cluster/tools kube helm flux argocd
+	GROUP0_OWN_NETWORK=1 unshare --map-root-user --net sh -c 'ip link set lo up && exec "$$@"' - tests/scylla/gitops/run.py $(BUILT)/group0-operator $(or $(STORIES),revert_through)
+
 .PHONY: crash
 # Kill a node at each persisted step, before and after, those of the upgrade ROUNDS times each.
 crash:

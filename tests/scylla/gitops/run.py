@@ -3,7 +3,7 @@
 
     run.py PROGRAM [STORY...]
 
-STORY is any part of a story's name. Most histories run only if they are named.
+STORY is any part of a story's name. Most histories run only if they are named, and so do the stories of `make reverts`.
 A failed story prints the end of its log. LOGS=FOLDER keeps all logs.
 Needs `tests/support/cluster/tools kube helm helm4 gitops`.
 """
@@ -25,6 +25,7 @@ import layout_stories  # noqa: E402
 import manual  # noqa: E402
 import moves  # noqa: E402
 import recoveries  # noqa: E402
+import reverts  # noqa: E402
 import roles  # noqa: E402
 import rollouts  # noqa: E402
 from plane import Plane, control_plane  # noqa: E402
@@ -33,7 +34,7 @@ from sandbox import Sandbox  # noqa: E402
 # The longest stories come first.
 STORIES = (rollouts.STORIES + manual.STORIES + helm.STORIES + histories.STORIES + moves.STORIES + recoveries.STORIES + layout_stories.STORIES
            + evictions.STORIES + roles.STORIES + clouds.STORIES)
-KNOWN = STORIES + [it for it in histories.ALL if it not in STORIES]
+KNOWN = STORIES + [it for it in histories.ALL if it not in STORIES] + reverts.STORIES
 # A story needs the most processor time for its setup.
 SECONDS_BETWEEN_STARTS = 4
 # With more stories on two busy cores, the API server answers too late for the operators to keep their Leases.

@@ -2,6 +2,7 @@
 # Settings for the scripts in this folder: versions, paths, and the Docker engine to use. Sourcing
 # this file changes nothing on the machine.
 KIND_VERSION=v0.31.0 KUBE_VERSION=v1.34.4 HELM_VERSION=v3.19.0 HELM4_VERSION=v4.2.0
+FLUX_CONTROLLERS=(source-controller@v1.9.0 kustomize-controller@v1.9.6 helm-controller@v1.6.3) ARGOCD_VERSION=v3.4.3
 # Versions of the programs in our own node image, for machines that cannot pull kind's image. These are
 # compiled only where no package has the program.
 CONTAINERD_VERSION=v2.3.4 COREDNS_VERSION=v1.12.4 PROVISIONER_VERSION=v0.0.30
