@@ -8,6 +8,7 @@
 
 mod application;
 mod check;
+mod outage;
 mod work;
 
 use clap::Parser;
@@ -16,6 +17,7 @@ use scylla::{
     errors::NewSessionError,
 };
 use std::{
+    net::SocketAddr,
     path::{Path, PathBuf},
     process::ExitCode,
     time::Duration,
@@ -31,6 +33,13 @@ enum Arguments {
     Work(Cluster),
     /// Compare what was acknowledged with what each node has.
     Check(Cluster),
+    /// Change the schema on one node, and print for how many milliseconds that has failed.
+    Outage {
+        /// The node's IP address with its port.
+        node: SocketAddr,
+        /// How long to measure.
+        seconds: u64,
+    },
     /// Change the schema until standard input has a line, and print the result of each change.
     Application {
         /// The prefix of the names of its tables.
@@ -57,6 +66,10 @@ async fn main() -> ExitCode {
     let result = match Arguments::parse() {
         Arguments::Work(cluster) => work::work(&cluster.nodes, &cluster.file).await,
         Arguments::Check(cluster) => check::check(&cluster.nodes, &cluster.file).await,
+        Arguments::Outage { node, seconds } => {
+            outage::measure(node, Duration::from_secs(seconds)).await;
+            Ok(())
+        }
         Arguments::Application { name, addresses } => application::run(&name, &addresses).await,
     };
     match result {
