@@ -30,8 +30,7 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
     let audience = Audience::Status { run_id: &input.journal.run_id };
     let has_rollout = input.spec.enabled_rollout().is_some();
     let mut blockers = Vec::new();
-    let is_gated = wait.reasons.iter().any(|reason| matches!(reason, Reason::Gate { .. }));
-    let mut remark = if is_gated { unborn_pod(input) } else { None };
+    let mut remark = if wait.reasons.iter().any(needs_nodes) { unborn_pod(input) } else { None };
     for reason in wait.reasons {
         let blocker = match reason {
             Reason::Blocker(blocker) => blocker,
@@ -89,14 +88,18 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
     }
 }
 
-/// Names a pod that `OrderedReady` holds back, and whose member the object has never seen. The gate
-/// knows that member only by its address.
+/// Whether this wait can be one for a node that is down.
+const fn needs_nodes(reason: &Reason) -> bool {
+    matches!(reason, Reason::Gate { .. } | Reason::Blocker(Blocker::ClusterNotReady { .. }))
+}
+
+/// Names a pod that `OrderedReady` holds back. The gate and the findings only know that its node is
+/// down.
 fn unborn_pod(input: &PlanInput<'_>) -> Option<String> {
     let hosting = &input.observed.reach.hosting;
     let pods = || input.observed.nodes.keys();
 
-    let missing =
-        pods().find(|pod| input.pod(pod).is_none() && input.journal.node(pod).host.is_none())?;
+    let missing = pods().find(|pod| input.pod(pod).is_none())?;
     let unready = pods().find(|pod| {
         let is_earlier = pod.rack == missing.rack && pod.ordinal < missing.ordinal;
         let is_plain = hosting.homes.get(pod).is_some_and(|home| !home.is_managed);
