@@ -67,6 +67,16 @@ pub(crate) fn is_emptied(context: Context<'_>, name: &PodName) -> bool {
     })
 }
 
+/// Whether each member answers in another pod. The node of this pod has then left, or never joined.
+fn has_no_member(context: Context<'_>, name: &PodName) -> bool {
+    let Some(view) = context.view.filter(|view| !view.members.is_empty()) else { return false };
+
+    view.members.iter().all(|member| {
+        let pod = context.node(member.host_id);
+        pod.is_some_and(|pod| pod != name && context.input.node(pod).is_some())
+    })
+}
+
 /// Returns the pods that are not Ready, in the order of their StatefulSets.
 pub(crate) fn unready(context: Context<'_>) -> Vec<UnreadyPod> {
     let mut pods = Vec::new();
@@ -78,6 +88,7 @@ pub(crate) fn unready(context: Context<'_>) -> Vec<UnreadyPod> {
                 why: why.into(),
                 has_failed: has_failed(context, name),
                 is_emptied: is_emptied(context, name),
+                has_no_member: has_no_member(context, name),
             });
         }
     }

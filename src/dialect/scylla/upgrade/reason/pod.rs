@@ -43,6 +43,8 @@ pub(crate) struct UnreadyPod {
     pub has_failed: bool,
     /// Whether it has lost the volume of its member.
     pub is_emptied: bool,
+    /// Whether each member of the cluster answers in another pod.
+    pub has_no_member: bool,
 }
 
 /// A part of the set-up that a person must change first.

@@ -40,9 +40,10 @@ pub(crate) fn of_pod(obstacle: &PodObstacle) -> String {
             };
             format!(
                 "{} has failed, and lacks the change. The operator restarts only a node that it \
-                 knows from the answers of the cluster{cost}. To give it the change, run `{}`",
+                 knows from the answers of the cluster{cost}. To give it the change, run `{}`{}",
                 pod.name,
-                deletion(pod)
+                deletion(pod),
+                departure(pod)
             )
         }
     }
@@ -64,9 +65,21 @@ pub(super) fn of_unready(pod: &UnreadyPod) -> String {
     }
 
     format!(
-        "{why}, and its server has failed. Commit a correction. Or remove the cause, and run `{}`",
-        deletion(pod)
+        "{why}, and its server has failed. Commit a correction. Or remove the cause, and run `{}`{}",
+        deletion(pod),
+        departure(pod)
     )
+}
+
+/// Names a cause of a failed start that no commit cures. The object knows for certain only the
+/// former members that it has seen in their pods.
+const fn departure(pod: &UnreadyPod) -> &'static str {
+    if pod.has_no_member {
+        ". No member of the cluster runs in this pod. If its node was decommissioned or removed, it \
+         can never start with that data: scylladb/members in the manual has the steps"
+    } else {
+        ""
+    }
 }
 
 fn deletion(pod: &UnreadyPod) -> String {

@@ -66,6 +66,8 @@ pub struct Team {
     is_doomed: bool,
     /// Whether the person has accepted a risk, or has made a run urgent.
     has_overruled: bool,
+    /// Whether the fourth node has left within seconds of its join, before the object had seen it.
+    has_left_unseen: bool,
     have_all_failed_writes: bool,
     violation: Option<Violation>,
     /// Each line with its time in seconds.
@@ -95,6 +97,7 @@ fn play(history: &History, is_in_pods: bool) -> World<Team> {
         terminal: Terminal::default(),
         is_doomed: false,
         has_overruled: false,
+        has_left_unseen: false,
         have_all_failed_writes: false,
         violation: None,
         log: Vec::new(),

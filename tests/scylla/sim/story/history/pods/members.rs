@@ -23,7 +23,10 @@ use group0_operator::{
     },
 };
 
+const LEFT: &str = "ClaimOfRemovedHost";
 const UNLISTED: &str = "StatefulSetUnlisted";
+/// All that an object can say about a former member that it has never seen in its pod.
+const MAY_HAVE_LEFT: &str = "If its node was decommissioned";
 /// The status names a fault of the members within this time.
 const NAMED_WITHIN: Millis = 60 * SECOND;
 
@@ -83,7 +86,12 @@ impl World<Team> {
     }
 
     fn retire_only_the_node(&mut self) {
+        let pod = Some(self.story.set.name(FOUNDERS).name);
+        let mut members = self.api.object.status.iter().flat_map(|status| &status.members);
+        let is_seen = self.is_known(FOUNDERS) || members.any(|member| member.pod_name == pod);
+
         if self.decommission() {
+            self.story.has_left_unseen = !is_seen;
             self.story.servers[FOUNDERS].data = Data::Retired;
             self.await_restart(FOUNDERS);
         }
@@ -165,7 +173,7 @@ impl World<Team> {
             && self.live_claim(FOUNDERS).is_some()
             && self.listed().any(|of| of == FOUNDERS)
         {
-            Some("ClaimOfRemovedHost")
+            Some(LEFT)
         } else if set.has_rack && !self.lists_rack() && members.contains(&FOUNDERS) {
             Some(UNLISTED)
         } else {
@@ -185,6 +193,7 @@ impl World<Team> {
                 .members
                 .iter()
                 .any(|member| member.pod_name.is_none() && due != Some(UNLISTED))
+            || (due == Some(LEFT) && self.story.has_left_unseen)
             || self.now - self.story.member_fault.1 < NAMED_WITHIN
             || status.phase == Phase::Recovering;
         let Some(reason) = due.filter(|_| !is_excused) else { return };
@@ -236,8 +245,10 @@ impl World<Team> {
             if says("podManagementPolicy: Parallel") && self.api.is_ordered {
                 self.start_in_parallel();
             }
-        } else if says("scale it to zero") && self.story.servers[FOUNDERS].data == Data::Retired {
-            self.note("person: removes the rack whose node has left");
+        } else if (says("scale it to zero") || says(MAY_HAVE_LEFT))
+            && self.story.servers[FOUNDERS].data == Data::Retired
+        {
+            self.note("person: removes the pod whose node has left");
             self.retire_fourth_node();
         } else if says("/spec/clusterRef/statefulSets/-")
             && !self.lists_rack()
@@ -327,7 +338,7 @@ impl World<Team> {
 }
 
 fn member_fault(status: &Group0UpgradeStatus) -> Option<&str> {
-    let reasons = ["MemberWithoutPod", "EmptyVolume", "ClaimOfRemovedHost", UNLISTED];
+    let reasons = ["MemberWithoutPod", "EmptyVolume", LEFT, UNLISTED];
     let mut present = status.conditions.iter().map(|condition| condition.reason.as_str());
 
     present.find(|reason| reasons.contains(reason))
