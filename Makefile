@@ -154,6 +154,11 @@ reverts: build
 	tests/support/cluster/tools kube helm flux argocd
 	GROUP0_OWN_NETWORK=1 unshare --map-root-user --net sh -c 'ip link set lo up && exec "$$@"' - tests/scylla/gitops/run.py $(BUILT)/group0-operator $(or $(STORIES),revert_through)
 
+.PHONY: qualify
+# Each story on machines that the real servers in the folder SERVERS permit. STORIES chooses among them, and AGAIN=1 repeats those that have failed.
+qualify: build
+	set -f; tests/scylla/qualify/run --binaries $(BUILT) $(if $(AGAIN),--again) "$(or $(SERVERS),$(error name the folder of the servers in SERVERS))" $(STORIES)
+
 .PHONY: crash
 # Kill a node at each persisted step, before and after, those of the upgrade ROUNDS times each.
 crash:
