@@ -76,7 +76,9 @@ def bad_settings(user):
                            ("force_gossip_topology_changes=true", "does not start"), ("listen_address=198.18.0.9", "its own")]:
         expect(user, 1, words, 0, "roll", "--set", setting)
     undo(user, expect(user, 2, "get more errors", 1, "roll", *(f"--set=batch_size_{it}_threshold_in_kb=1" for it in ("fail", "warn"))))
-    undo(user, expect(user, 2, "Startup failed", 1, "roll", "--set", "commitlog_sync=batch", "--set", "endpoint_snitch=NoSuchSnitch"))
+    no_start = "roll", "--set", "commitlog_sync=batch", "--set", "endpoint_snitch=NoSuchSnitch"
+    expect(user, 1, "would not start again", 0, *no_start)
+    undo(user, expect(user, 2, "Startup failed", 1, *no_start, "--accept", "risky-setting"))
     assert [it.replace('"', "") for it in files(user)] == [it.replace('"', "") for it in before]
     undo(user, expect(user, 2, "is not back", 1, "roll", "--set", "client_encryption_options.enabled=false", "--accept", "risky-setting", "--return-within", "1m"))
     application.verify(user)
