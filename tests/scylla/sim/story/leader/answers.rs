@@ -8,7 +8,9 @@ use crate::sim::{
     },
     world::World,
 };
-use group0_operator::dialect::scylla::{ScyllaNode, recovery::rehearsal::Rehearsal};
+use group0_operator::dialect::scylla::{
+    ScyllaNode, readiness::facts::Table, recovery::rehearsal::Rehearsal,
+};
 use std::sync::Arc;
 
 impl World<Leader> {
@@ -21,6 +23,10 @@ impl World<Leader> {
         answer.rehearsal = Some(Rehearsal { is_denied: false, role: None, has_tablets: Ok(true) });
         if self.story.ending == Some(of) {
             answer.api.mode = Some("DRAINING".into());
+        }
+        if self.story.closing == Some(of) {
+            answer.facts.unread.insert(Table::Keyspaces, "the connection is closed".into());
+            return Some(ScyllaNode { details: None, ..answer });
         }
         if self.story.is_first_poll {
             return Some(ScyllaNode { details: None, ..answer });

@@ -201,6 +201,25 @@ fn a_survivor_that_answers_while_its_pod_ends_is_reported_as_restarting() {
 }
 
 #[test]
+fn no_step_passes_a_survivor_that_answers_only_in_part() {
+    let several = (0..20).map(|seed| world_at(seed, MOMENTS[0]));
+    let mut world = several.into_iter().find(|world| world.survivors().count() > 1).unwrap();
+    world.follow_recovery(|cluster| cluster.founded.is_some() && cluster.settings.is_empty());
+
+    let leader = world.api.recovery().unwrap().led.as_ref().unwrap().leader.0;
+    let is_follower = |of: &usize| !world.is_lost(*of) && world.cluster.hosts[*of].id != leader;
+    world.story.closing = (0..world.cluster.hosts.len()).find(is_follower);
+
+    assert_eq!(world.go_on(), (0, "RecoveryStepRunning".into()));
+    let message = &world.api.object.status.as_ref().unwrap().message;
+    assert!(message.contains("answers only in part: the connection is closed"), "{message}");
+
+    world.story.closing = None;
+    world.follow_recovery(|_| false);
+    assert!(world.has_ended());
+}
+
+#[test]
 fn a_failed_dry_run_keeps_an_approved_recovery_from_its_first_write() {
     let mut world = world_at(0, MOMENTS[0]);
     world.story.refused_write = Some("exceeded quota".into());

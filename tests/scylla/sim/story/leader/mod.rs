@@ -113,6 +113,8 @@ pub struct Leader {
     deleted: Option<usize>,
     /// The pod that is being deleted, and whose node still answers.
     ending: Option<usize>,
+    /// The node that shuts down, and returns only some of its tables.
+    closing: Option<usize>,
     /// The pod that the template names as a seed.
     seed: Option<usize>,
     /// The fence that each lost pod still needs.
@@ -148,6 +150,7 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
             job_pods: Vec::new(),
             deleted: None,
             ending: None,
+            closing: None,
             seed: None,
             fence: None,
             refused_write: None,

@@ -32,14 +32,15 @@ use std::collections::BTreeSet;
 /// The leader collects the figures of the disks once a minute.
 const DISKS_MAX: SignedDuration = SignedDuration::from_mins(5);
 
-/// Whether every member that is not lost answers, or waits for the next replacement. Any other may
-/// be a replacement that rebuilds its data.
+/// Whether every member that is not lost answers in full, or waits for the next replacement. Any other may
+/// be a replacement that rebuilds its data, or a survivor that shuts down. The plan has no step for those.
 pub(super) fn is_whole(context: Context<'_>) -> bool {
     let Context { input, state } = context;
     let answers: Vec<_> =
         input.observed.nodes.values().filter_map(|view| input.fresh(&view.node).ok()).collect();
 
-    let mut accounted: BTreeSet<_> = answers.iter().map(|node| node.facts.host_id).collect();
+    let whole = answers.iter().filter(|node| node.facts.unread.is_empty());
+    let mut accounted: BTreeSet<_> = whole.map(|node| node.facts.host_id).collect();
     accounted.extend(state.lost.iter().map(|host| host.0));
     if let (Some(leader), Some(placement)) = (context.leader(), context.placement()) {
         accounted.extend(stall::awaiting_next_node(state, &leader.facts, placement));

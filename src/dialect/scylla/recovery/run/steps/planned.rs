@@ -255,6 +255,13 @@ impl<'a> Planned<'a> {
             ));
         }
 
+        let in_part = |node| Some((node, context.input.node(node)?.facts.unread.values().next()?));
+        if let Some((node, why)) = context.input.observed.nodes.keys().find_map(in_part) {
+            return running(format!(
+                "{node} answers only in part: {why}. If that lasts, read its log"
+            ));
+        }
+
         match self.advance() {
             Some(advance) => running(progress::described(context, title, Some(&advance))),
             None => running(format!("{title}. {note}")),
