@@ -1479,6 +1479,13 @@ spec:
                       type: object
                     maxItems: 100
                     type: array
+                  expectedEnd:
+                    description: |-
+                      For ScyllaDB clusters only: the expected end of the present replacement, removal or repair, by its
+                      pace so far. Absent until that step has advanced.
+                    format: date-time
+                    nullable: true
+                    type: string
                   frozen:
                     description: |-
                       Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The contents

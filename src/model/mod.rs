@@ -13,6 +13,7 @@ pub(crate) mod command_settings;
 pub(crate) mod coverage;
 pub mod crd;
 pub mod error;
+pub(crate) mod estimate;
 pub mod finding;
 pub(crate) mod hosts;
 pub(crate) mod input;

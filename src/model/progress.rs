@@ -43,6 +43,8 @@ pub(crate) enum Event {
         total: usize,
         unit: String,
         last_advance: Timestamp,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        expected_end: Option<Timestamp>,
     },
     /// The last event of every run.
     Result(End),

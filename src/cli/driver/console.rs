@@ -140,13 +140,16 @@ fn as_text(event: &Event) -> String {
         Event::Node { node, state, done, total, .. } => {
             timed(&format!("{node}: {} ({done} of {total} done)", state.name()), &[])
         }
-        Event::Progress { done, total, unit, last_advance } => timed(
-            &format!(
-                "{done} of {total} {unit}; last advance {} ago",
-                span(*last_advance, Timestamp::now())
-            ),
-            &[],
-        ),
+        Event::Progress { done, total, unit, last_advance, expected_end } => {
+            let now = Timestamp::now();
+            let age = span(*last_advance, now);
+            let rest = match expected_end.filter(|end| end.as_second() > now.as_second() + 1) {
+                Some(end) => format!("; about {} left", span(now, end)),
+                None => String::new(),
+            };
+
+            timed(&format!("{done} of {total} {unit}; last advance {age} ago{rest}"), &[])
+        }
     }
 }
 

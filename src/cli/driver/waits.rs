@@ -2,6 +2,7 @@
 
 use crate::model::{
     blocker::Blocker,
+    estimate::Estimate,
     journal::Advance,
     plan::Plan,
     progress::{Event, Events},
@@ -32,6 +33,7 @@ pub(in crate::cli) struct Waits {
     reminded: Option<Timestamp>,
     /// The progress that was shown last, and when.
     advance: Option<(Advance, Timestamp)>,
+    estimate: Option<Estimate>,
 }
 
 impl Waits {
@@ -53,6 +55,8 @@ impl Waits {
     /// Shows why the plan waits. Returns for how long that reason has held.
     pub fn show(&mut self, events: &Events, plan: &Plan, now: Timestamp) -> SignedDuration {
         let advance = plan.journal.active_database_recovery().and_then(|it| it.advance.as_ref());
+        self.estimate = advance.map(|advance| Estimate::after(self.estimate.as_ref(), advance));
+
         let is_due = |it: &&Advance| {
             self.advance.as_ref().is_none_or(|(last, at)| {
                 last.unit != it.unit
@@ -69,6 +73,7 @@ impl Waits {
                 total: *total,
                 unit: unit.clone(),
                 last_advance: *at,
+                expected_end: self.estimate.as_ref().and_then(|estimate| estimate.end),
             });
             self.advance = Some((it.clone(), now));
         }

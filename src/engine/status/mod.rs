@@ -108,7 +108,7 @@ fn of_report(
         eta: cluster.eta.map(Time),
         plan: lines(plan),
         protection: protection(plan),
-        recovery: recovery::shown(plan, cluster),
+        recovery: recovery::shown(plan, cluster, before),
         history: history(plan, recovered, object, before, now),
         ..Group0UpgradeStatus::default()
     };

@@ -3,13 +3,15 @@
 use super::cut;
 use crate::model::{
     blocker::Blocker,
-    crd::RecoveryStatus,
+    crd::{Group0UpgradeStatus, RecoveryStatus},
+    estimate::Estimate,
+    journal::{Advance, Journal},
     outline::{Line, command},
     plan::Plan,
     report::ClusterReport,
     text::printable,
 };
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
 
 /// The limits of the CRD.
 const MAX_LINES: usize = 256;
@@ -21,7 +23,11 @@ const MAX_BLOCKED: usize = 32;
 
 /// The status of the present or the last recovery, or of one that is refused. `None` if there was
 /// none.
-pub(super) fn shown(plan: &Plan, cluster: &ClusterReport) -> Option<RecoveryStatus> {
+pub(super) fn shown(
+    plan: &Plan,
+    cluster: &ClusterReport,
+    before: &Group0UpgradeStatus,
+) -> Option<RecoveryStatus> {
     let recovery = cluster.recovery.as_ref()?;
     let refusals = plan.report.blockers.iter().filter(|blocker| blocker.refuses_recovery());
     let text = |blocker: &Blocker| pieces(blocker.reason(), &blocker.to_string());
@@ -39,6 +45,7 @@ pub(super) fn shown(plan: &Plan, cluster: &ClusterReport) -> Option<RecoveryStat
     };
     Some(RecoveryStatus {
         running,
+        expected_end: expected_end(plan, before).map(Time),
         keeps_group: plan.report.guidance.status.keeps_group,
         step: recovery.step.clone(),
         plan: lines,
@@ -54,6 +61,19 @@ pub(super) fn shown(plan: &Plan, cluster: &ClusterReport) -> Option<RecoveryStat
             .map(|it| cut(it, MAX_LINE_CHARS))
             .collect(),
     })
+}
+
+fn expected_end(plan: &Plan, before: &Group0UpgradeStatus) -> Option<Timestamp> {
+    let end = before.recovery.as_ref().and_then(|recovery| recovery.expected_end.as_ref());
+    let former = before.journal.as_deref().and_then(advance);
+    let former =
+        former.map(|advance| Estimate { advance: advance.clone(), end: end.map(|end| end.0) });
+
+    Estimate::after(former.as_ref(), advance(&plan.journal)?).end
+}
+
+fn advance(journal: &Journal) -> Option<&Advance> {
+    journal.active_database_recovery()?.advance.as_ref()
 }
 
 /// Returns a line within the limit. A command that is cut could do something else, so it is left out.

@@ -211,6 +211,11 @@ pub struct RecoveryStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 1024))]
     pub running: Option<String>,
+    /// For ScyllaDB clusters only: the expected end of the present replacement, removal or repair, by its
+    /// pace so far. Absent until that step has advanced.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<TimeSchema>")]
+    pub expected_end: Option<Time>,
     /// For ScyllaDB clusters only: whether the plan keeps group 0, and only replaces or removes a lost
     /// minority.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

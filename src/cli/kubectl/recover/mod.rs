@@ -203,11 +203,12 @@ impl Run<'_> {
             }
             Next::Approve => return self.ask("").await,
 
-            Next::Follow => self.say(&format!(
-                "{}: {}",
-                recovery.step,
-                recovery.running.unwrap_or(status.message)
-            )),
+            Next::Follow => {
+                let work = recovery.running.unwrap_or(status.message);
+                let end =
+                    recovery.expected_end.map(|end| format!("; expected end at {:.0}", end.0));
+                self.say(&format!("{}: {work}{}", recovery.step, end.unwrap_or_default()));
+            }
             Next::Restart(due) => {
                 self.say(&format!("{}: {}", recovery.step, due.text()));
                 restart::run(self.cluster, &self.object, &due).await?;
