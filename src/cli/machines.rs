@@ -8,7 +8,7 @@ use super::{
     terminal::{self, WIDTH},
 };
 use crate::{
-    dialect::scylla::recovery::snapshot,
+    dialect::scylla::{cluster::answer::Node, recovery::snapshot},
     model::{
         crd::Group0Upgrade,
         error::Error,
@@ -21,12 +21,13 @@ use crate::{
     platform::machines::{
         host::hooks::Hooks,
         inspections,
-        polled::Machines,
+        polled::{Machines, Member},
         record::{keeper::Keeper, store::Store},
     },
 };
 use clap::Arg;
 use std::{collections::BTreeSet, path::Path};
+use uuid::Uuid;
 
 // The public paths of two commands.
 pub use super::{move_topology::move_topology, recover::recover};
@@ -48,10 +49,20 @@ pub(super) fn machines(
     commands.0.unit.clone_from(&hooks.unit);
     let (access, routes) = (source.settings.access.clone(), cluster.found.routes);
     journal.1.spec.deadlines.rpc = access.limit.into();
-    let members = cluster.survey.nodes.into_iter().filter(|node| node.host_id.is_some());
-    let nodes =
-        members.filter_map(|it| Some((it.name.clone(), routes.get(&it.name)?.clone(), it.host_id)));
-    let mut site = Machines::new(journal, access, nodes.collect(), hooks, events);
+
+    let member = |node: Node| {
+        let host = node.host_id?;
+        Some(Member {
+            route: routes.get(&node.name)?.clone(),
+            host,
+            stillness: cluster.stillness.get(&host).copied(),
+            is_lost_and_silent: node.answer.is_err() && source.lost.contains(&host),
+            name: node.name,
+        })
+    };
+    let members = cluster.survey.nodes.into_iter().filter_map(member).collect();
+
+    let mut site = Machines::new(journal, access, members, hooks, events);
     (site.ssh, site.commands) = (source.ssh.clone(), commands);
     site
 }
@@ -66,13 +77,16 @@ pub(super) fn demand_hosts(arguments: &CheckArguments) -> Result<(), Error> {
     Ok(())
 }
 
-/// Finds the cluster, and makes sure that a stored journal is its own.
+/// Finds the cluster, and makes sure that a stored journal is its own. `lost` are the declared hosts.
 pub(super) async fn read(
     (arguments, hooks): (&CheckArguments, &Hooks),
     stored: Option<&Group0Upgrade>,
     save: Option<&Path>,
+    lost: BTreeSet<Uuid>,
 ) -> Result<(Source, Cluster), Error> {
     let mut source = Source::of(arguments).await?.saving(arguments.save.as_deref().or(save))?;
+    source.lost = lost;
+
     let cluster = source.read(Purpose::Recovery).await?.swap_remove(0);
     let nodes = &cluster.survey.nodes;
     let journal = stored.and_then(|it| it.status.as_ref()?.journal.as_deref());

@@ -15,7 +15,7 @@ use tokio::{
 
 /// After a failed request the pause is this many times longer: a wrong password must not fill the
 /// node's log.
-const AFTER_FAILURE: u32 = 5;
+pub(crate) const AFTER_FAILURE: u32 = 5;
 
 /// Reads the status of a node that offers no stream of it.
 pub trait StatusSource<N>: Send + 'static {

@@ -18,7 +18,11 @@ use std::{
     net::{IpAddr, SocketAddr},
     time::Duration,
 };
-use tokio::{net::lookup_host, sync::Semaphore, time::timeout};
+use tokio::{
+    net::lookup_host,
+    sync::Semaphore,
+    time::{Instant, sleep_until, timeout},
+};
 use uuid::Uuid;
 
 /// A node, and the way to it.
@@ -73,13 +77,34 @@ async fn run(
         (address, node)
     };
     let mut open: FuturesUnordered<_> = search.due().into_iter().map(ask).collect();
+    let mut asked_at = Instant::now();
     while !search.is_done() {
         let (found, all) = search.progress();
         bar.set_length(all as u64);
         bar.set_position(found as u64);
-        let Some((address, node)) = open.next().await else { break };
-        search.record(address, node);
-        open.extend(search.due().into_iter().map(ask));
+
+        // ssh tries a dead machine for twice the limit. That login goes on, and the later polls use it.
+        let of_lost = search.open_only_for(&sampler.lost);
+        let overdue = sleep_until(asked_at + sampler.access.limit);
+        tokio::select! {
+            biased;
+            answer = open.next() => {
+                let Some((address, node)) = answer else { break };
+                search.record(address, node);
+            }
+            () = overdue, if of_lost.as_ref().is_some_and(|open| !open.is_empty()) => {
+                for address in of_lost.into_iter().flatten() {
+                    let node = sampler.give_up(&route(&address));
+                    search.record(address, node);
+                }
+            }
+        }
+
+        let due = search.due();
+        if !due.is_empty() {
+            asked_at = Instant::now();
+        }
+        open.extend(due.into_iter().map(ask));
     }
     search.finish(known).into_iter().map(|(node, address)| (node, route(&address))).collect()
 }

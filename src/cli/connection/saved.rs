@@ -4,6 +4,7 @@
 use super::{files::unreadable, pods::Found};
 use crate::{
     dialect::scylla::{
+        client::stillness::Stillness,
         cluster::{
             details::Details,
             survey::{Activity, Survey, TabletKeyspace},
@@ -41,6 +42,8 @@ pub(crate) struct Cluster {
     pub details: BTreeMap<Uuid, Details>,
     /// The places of its data, or why they are not known.
     pub placement: Result<Placement, String>,
+    /// Empty for saved facts.
+    pub stillness: BTreeMap<Uuid, Stillness>,
 }
 
 impl Cluster {
@@ -50,6 +53,7 @@ impl Cluster {
             survey,
             details: BTreeMap::new(),
             placement: Err("they were not read".into()),
+            stillness: BTreeMap::new(),
         }
     }
 
@@ -111,7 +115,7 @@ pub(super) fn check_place(path: &Path) -> Result<(), Error> {
 }
 
 pub(super) fn write(path: &Path, clusters: &[Cluster]) -> Result<(), Error> {
-    let saved = clusters.iter().map(|Cluster { found, survey, details, placement }| Saved {
+    let saved = clusters.iter().map(|Cluster { found, survey, details, placement, .. }| Saved {
         survey: Cow::Borrowed(survey),
         details: Cow::Borrowed(details),
         placement: Cow::Borrowed(placement),
@@ -186,6 +190,7 @@ impl Saved<'_> {
             survey,
             details,
             placement,
+            stillness: BTreeMap::new(),
         }
     }
 }

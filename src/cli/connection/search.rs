@@ -121,6 +121,24 @@ impl Search {
         self.given.iter().chain(of_members).all(|address| self.is_answered(address))
     }
 
+    /// Returns the addresses whose answer is still to come, if each of them is sought for one of these hosts.
+    pub fn open_only_for(&self, hosts: &BTreeSet<Uuid>) -> Option<Vec<Address>> {
+        let mut of_hosts = BTreeSet::new();
+        for (host, addresses) in self.missing() {
+            if hosts.contains(host) {
+                of_hosts.extend(addresses);
+            } else if !addresses.iter().all(|address| self.is_answered(address)) {
+                return None;
+            }
+        }
+
+        let open = self.answers.iter().filter(|(_, answer)| answer.is_none());
+        let open = open.map(|(address, _)| address);
+        let needed: Vec<_> =
+            open.filter(|it| of_hosts.contains(it) || self.given.contains(it)).cloned().collect();
+        needed.iter().all(|address| of_hosts.contains(address)).then_some(needed)
+    }
+
     /// Returns how many nodes have answered, and how many are known.
     pub fn progress(&self) -> (usize, usize) {
         (self.found.len(), self.wanted.len().max(self.given.len()))
@@ -287,6 +305,26 @@ mod tests {
             [("1:1", facts(1, &[1, 2])), ("2:1", facts(7, &[7, 8])), ("8:1", facts(8, &[7, 8]))];
         assert_eq!(search(&["1:1"], &network), ["1 1", "2 2 OtherHost"]);
         assert_eq!(search(&["1:1", "8:1"], &network), ["1 1", "2 2 OtherHost", "8 0 Stranger"]);
+    }
+
+    #[test]
+    fn only_the_addresses_of_lost_hosts_may_be_given_up() {
+        let address = |host| Address { host: ip(host).to_string(), port: 1 };
+        let hosts = |hosts: &[u128]| hosts.iter().copied().map(Uuid::from_u128).collect();
+        let answer =
+            |answer| Node { name: String::new(), host_id: None, answer, api: Api::default() };
+
+        let mut search = Search::new([1, 2, 9].map(|host| (address(host), None)).into(), 1);
+        search.due();
+        assert_eq!(search.open_only_for(&hosts(&[2, 3])), None);
+
+        search.record(address(1), answer(Ok(facts(1, &[1, 2, 3]))));
+        search.due();
+        assert_eq!(search.open_only_for(&hosts(&[2, 3])), None, "9 may be any node");
+
+        search.record(address(9), answer(Err(ReadFailure::Other("refused".into()))));
+        assert_eq!(search.open_only_for(&hosts(&[2])), None);
+        assert_eq!(search.open_only_for(&hosts(&[2, 3])), Some(vec![address(2), address(3)]));
     }
 
     #[test]

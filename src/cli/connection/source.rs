@@ -72,6 +72,8 @@ pub(crate) struct Source {
     pub sessions: Option<Sessions>,
     /// The hosts that the journal of a `Group0Upgrade` knows to be of the cluster.
     pub own_hosts: BTreeSet<Uuid>,
+    /// See [`Sampler::lost`].
+    pub lost: BTreeSet<Uuid>,
     pub warnings: Warnings,
     /// Decides which advice `health` gives, and so what it must read.
     pub stuck_after: SignedDuration,
@@ -123,6 +125,7 @@ impl Source {
             stuck_after: STUCK_AFTER,
             sessions: None,
             own_hosts: BTreeSet::new(),
+            lost: BTreeSet::new(),
             save: None,
         }
         .saving(arguments.save.as_deref())
@@ -148,6 +151,7 @@ impl Source {
             stuck_after: STUCK_AFTER,
             sessions: None,
             own_hosts: BTreeSet::new(),
+            lost: BTreeSet::new(),
             save: None,
         }
     }
@@ -263,6 +267,7 @@ impl Source {
         };
         let mut sampler = Sampler::new(&self.settings.access, depth);
         sampler.own_hosts.clone_from(&self.own_hosts);
+        sampler.lost.clone_from(&self.lost);
         sampler.sessions.clone_from(&self.sessions);
         let all = match &self.place {
             Place::File(path) => return saved::read(path),
@@ -275,6 +280,7 @@ impl Source {
         for mut found in all {
             let mut survey = sampler.survey(std::mem::take(&mut found.nodes));
             survey.pods = std::mem::take(&mut found.pods);
+            let stillness = sampler.stillness();
             let wanted = Wanted {
                 // A file must serve every command, and the gate reads most.
                 purpose: if self.save.is_some() { Purpose::Gate } else { purpose },
@@ -284,7 +290,7 @@ impl Source {
             };
             let placement = Box::pin(sampler.complete(&mut survey, &found.routes, wanted)).await;
             let has_silent_node = survey.nodes.iter().any(|it| it.answer.is_err());
-            let mut cluster = Cluster::new(found, survey);
+            let mut cluster = Cluster { stillness, ..Cluster::new(found, survey) };
             cluster.placement = placement.unwrap_or(cluster.placement);
             if purpose == Purpose::Health || (purpose == Purpose::Check && has_silent_node) {
                 cluster.survey.runs = Box::pin(cluster.copies().open_runs()).await;

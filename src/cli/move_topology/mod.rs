@@ -28,6 +28,7 @@ use crate::{
     },
 };
 use args::MoveArguments;
+use std::collections::BTreeSet;
 
 /// Moves the topology of a cluster to Raft. Returns the exit code.
 pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
@@ -38,7 +39,8 @@ async fn start_move(arguments: &MoveArguments, events: Events) -> Result<End, Er
     demand_hosts(&arguments.cluster)?;
     let (file, stored) = JournalFile::open(&arguments.journal)?;
     let hooks = Hooks { unit: arguments.unit.clone(), only_reads: true, ..Hooks::default() };
-    let (source, cluster) = read((&arguments.cluster, &hooks), stored.as_ref(), None).await?;
+    let (source, cluster) =
+        read((&arguments.cluster, &hooks), stored.as_ref(), None, BTreeSet::new()).await?;
     let is_open = |it: &Group0Upgrade| {
         it.status
             .as_ref()

@@ -10,6 +10,7 @@ use crate::{
 };
 use clap::Args;
 use std::{
+    collections::BTreeSet,
     io::{self, IsTerminal as _},
     path::PathBuf,
 };
@@ -101,6 +102,10 @@ pub struct RecoverArguments {
 impl RecoverArguments {
     pub(super) fn accepts(&self, risk: &str) -> bool {
         self.accept.iter().any(|accepted| accepted == risk)
+    }
+
+    pub(super) fn declared(&self) -> BTreeSet<Uuid> {
+        self.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect()
     }
 
     pub(super) fn replaces_minority(&self) -> bool {

@@ -81,8 +81,13 @@ async fn start(arguments: &RecoverArguments, events: Events) -> Result<End, Erro
         && local.as_ref().is_none_or(|object| object.open_runs().is_empty());
     let facts = is_new
         .then(|| beside(&arguments.journal, &format!("facts-{}", Timestamp::now().as_second())));
-    let (source, cluster) =
-        read((&arguments.cluster, &arguments.hooks), local.as_ref(), facts.as_deref()).await?;
+    let (source, cluster) = read(
+        (&arguments.cluster, &arguments.hooks),
+        local.as_ref(),
+        facts.as_deref(),
+        arguments.declared(),
+    )
+    .await?;
     let console = Console::new(events.clone(), arguments.yes, cluster.title());
 
     // Nothing that a recovery can do without may block it.

@@ -112,8 +112,7 @@ impl Review<'_> {
         let arguments = self.arguments;
         let begun = self.stored.and_then(object::active_recovery);
 
-        let mut lost: BTreeSet<_> =
-            arguments.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect();
+        let mut lost = arguments.declared();
         if let Some(begun) = &begun
             && (begun.is_irreversible() || arguments.lost.is_empty())
         {

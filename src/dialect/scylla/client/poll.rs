@@ -4,12 +4,14 @@ use super::{
     ask::{Access, Session, forget_others},
     directory::Directory,
     idle::LastAnswer,
+    pace::{self, Outcome},
     route::Route,
     sample::DISKS_MAX,
+    stillness::{Position, Stillness},
 };
 use crate::{
     dialect::{
-        follow::{Follow, StatusSource},
+        follow::{Follow, StatusSender},
         scylla::{
             cluster::{
                 answer::{Api, ReadFailure},
@@ -65,10 +67,6 @@ const IDLE_AFTER: Duration = Duration::from_mins(1);
 /// One more than the proof of life needs.
 const LISTENERS: usize = 3;
 
-/// A log is at rest after this time without a change. A node stores its commit index before it
-/// applies the entries.
-const AT_REST_AFTER: Duration = Duration::from_secs(10);
-
 /// The least time between two readings of the tablets, of which there may be a million.
 const PLACEMENT_EVERY: Duration = Duration::from_secs(3);
 
@@ -101,6 +99,8 @@ pub struct Focus {
     calm_since: Arc<Mutex<Option<Instant>>>,
     /// Whether a recovery copies or repairs data, which takes hours.
     moves_data: Arc<AtomicBool>,
+    /// See [`pace::hurry`].
+    hurry: Arc<Mutex<Option<Duration>>>,
     lost: Arc<Mutex<Vec<Uuid>>>,
     /// The processes without CQL that are in maintenance mode, or are those of lost hosts.
     probes: Arc<Mutex<BTreeMap<String, Probe>>>,
@@ -124,6 +124,8 @@ impl Focus {
             )
         };
         let mut nodes: Vec<_> = nodes.collect();
+        *self.hurry.lock().unwrap_or_else(PoisonError::into_inner) =
+            active.and_then(|recovery| pace::hurry(recovery, nodes.len(), Timestamp::now()));
         let own = journal.map(|it| it.own_hosts.clone()).unwrap_or_default();
         let cluster = main_cluster(nodes.iter().map(|it| &it.facts), &own);
         nodes.retain(|it| belongs(&it.facts, &cluster));
@@ -178,6 +180,10 @@ impl Focus {
         (!probes.is_empty()).then(|| Box::new(Signs { probes, ..Signs::default() }))
     }
 
+    fn hurry(&self) -> Option<Duration> {
+        *self.hurry.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn is_idle(&self) -> bool {
         let since = *self.calm_since.lock().unwrap_or_else(PoisonError::into_inner);
         since.is_some_and(|since| since.elapsed() >= IDLE_AFTER) && self.get().is_none()
@@ -209,9 +215,15 @@ pub fn pod(shared: &Shared, route: Route) -> (Refuses, Follow<ScyllaNode>) {
     Poll::new(shared, vec![route], None).start(Dialect::ScyllaDb.poll_every())
 }
 
-/// Polls the node of a machine, whose REST API may be out of reach.
-pub fn machine(shared: &Shared, route: Route, every: Duration) -> (Refuses, Follow<ScyllaNode>) {
+/// Polls the node of a machine, whose REST API may be out of reach. `stillness` is that of an earlier reading.
+pub fn machine(
+    shared: &Shared,
+    route: Route,
+    every: Duration,
+    stillness: Option<Stillness>,
+) -> (Refuses, Follow<ScyllaNode>) {
     let mut poll = Poll::new(shared, vec![route], None);
+    poll.stillness = stillness;
     poll.needs_rest = false;
     poll.start(every)
 }
@@ -238,8 +250,7 @@ struct Poll {
     needs_rest: bool,
     /// The replicas of the data, and when they were read.
     placement: Option<(Arc<Placement>, Instant)>,
-    /// The commit index and the history of the node, and since when they are the same.
-    position: Option<(Option<i64>, Option<Uuid>, Instant)>,
+    stillness: Option<Stillness>,
     routes: Vec<Route>,
     /// The host that must answer, if the node runs in no pod.
     remote: Option<Uuid>,
@@ -271,8 +282,25 @@ struct Poll {
     idle: Option<LastAnswer>,
 }
 
-impl StatusSource<ScyllaNode> for Poll {
-    type Error = ReadFailure;
+impl Poll {
+    async fn repeat(mut self, sender: StatusSender<ScyllaNode>) {
+        loop {
+            let outcome = match self.ask().await {
+                Ok(node) => {
+                    sender.received(node);
+                    Outcome::Answer
+                }
+                Err(why) => {
+                    sender.failed(why.to_string());
+                    if self.refuses.get() { Outcome::Refusal } else { Outcome::Outage }
+                }
+            };
+
+            // No recovery acts on a member without a pod.
+            let hurry = self.shared.focus.hurry().filter(|_| self.remote.is_none());
+            sleep(pace::pause(outcome, self.every, hurry)).await;
+        }
+    }
 
     async fn ask(&mut self) -> Result<ScyllaNode, ReadFailure> {
         // The quick polls of a machine only shorten the restarts, and would slow its streams down.
@@ -309,7 +337,7 @@ impl Poll {
     fn start(mut self, every: Duration) -> (Refuses, Follow<ScyllaNode>) {
         self.every = every;
         let (refuses, changed) = (self.refuses.clone(), self.shared.changed.clone());
-        (refuses, Follow::poll(self, every, changed))
+        (refuses, Follow::spawn(changed, |sender| self.repeat(sender)))
     }
 
     fn new(shared: &Shared, routes: Vec<Route>, remote: Option<Uuid>) -> Self {
@@ -318,7 +346,7 @@ impl Poll {
             every: Duration::ZERO,
             needs_rest: remote.is_none(),
             placement: None,
-            position: None,
+            stillness: None,
             routes,
             remote,
             is_brief: false,
@@ -368,7 +396,8 @@ impl Poll {
             return Ok(node);
         }
         // The node may have restarted.
-        (self.samples, self.position) = (Samples::default(), None);
+        self.samples = Samples::default();
+        self.stillness = self.stillness.filter(Stillness::knows_process);
         self.opened = Instant::now();
         let mut failure = None;
         for route in self.routes.clone() {
@@ -403,6 +432,7 @@ impl Poll {
         mut session: Session,
         route: Route,
     ) -> Result<ScyllaNode, ReadFailure> {
+        let asked_at = Instant::now();
         session.forget_gossip();
         session.directory = self.shared.focus.directory.clone();
         let facts =
@@ -452,6 +482,9 @@ impl Poll {
         }
         let rehearsal = self.rehearsed.as_ref().map(|(rehearsal, _)| rehearsal.clone());
         self.sample(&mut session, &route, &facts, &api).await;
+        if let Some(details) = &mut details {
+            details.is_at_rest = Some(self.is_at_rest(&facts, details, asked_at));
+        }
         let samples = Samples { signs: self.shared.focus.signs(), ..self.samples.clone() };
         let node = ScyllaNode {
             sequence: 0,
@@ -478,16 +511,26 @@ impl Poll {
         Ok(ScyllaNode { sequence, heartbeats, ..node })
     }
 
-    /// Adds whether the node's log is at rest, and the replicas of the data if it is this node's turn.
+    /// The rest lasts from the end of the first poll with this position to the start of the present one.
+    fn is_at_rest(&mut self, facts: &Facts, details: &Details, asked_at: Instant) -> bool {
+        let position = Position {
+            started: self.samples.vitals.as_ref().and_then(|vitals| vitals.started),
+            commit_index: facts.commit_index,
+            history: details.history,
+        };
+
+        let stillness = Stillness::after(self.stillness, position, Instant::now());
+        self.stillness.insert(stillness).is_at_rest(asked_at)
+    }
+
+    /// Adds the replicas of the data, if it is this node's turn.
     async fn complete(
         &mut self,
         details: Details,
         session: &mut Session,
         facts: &Facts,
     ) -> Details {
-        let (index, history) = (facts.commit_index, details.history);
-        let same = self.position.filter(|it| (it.0, it.1) == (index, history));
-        let (.., since) = *self.position.insert(same.unwrap_or((index, history, Instant::now())));
+        let history = details.history;
         let is_due = |(known, at): &(Arc<Placement>, Instant)| {
             // A ring on gossip changes without group 0.
             (known.history != history || facts.is_on_gossip()) && at.elapsed() >= PLACEMENT_EVERY
@@ -503,12 +546,7 @@ impl Poll {
             self.placement = read.ok().map(|it| (Arc::new(it), Instant::now()));
         }
         let placement = self.placement.as_ref().map(|(placement, _)| placement.clone());
-        Details {
-            is_at_rest: Some(since.elapsed() >= AT_REST_AFTER),
-            placement,
-            defers_placement,
-            ..details
-        }
+        Details { placement, defers_placement, ..details }
     }
 
     /// Takes a sample for the health of the cluster, if that is due.

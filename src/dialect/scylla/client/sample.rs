@@ -7,6 +7,7 @@ use super::{
     placement::PlacementError,
     route::Route,
     sessions::Sessions,
+    stillness::Stillness,
 };
 use crate::{
     dialect::scylla::{
@@ -68,6 +69,7 @@ struct Reading {
     at: Instant,
     vitals: Vitals,
     heartbeats: Heartbeats,
+    stillness: Stillness,
 }
 
 #[derive(Default)]
@@ -86,6 +88,9 @@ pub(crate) struct Sampler<'a> {
     pub sessions: Option<Sessions>,
     /// The hosts that a journal knows to be of the cluster.
     pub own_hosts: BTreeSet<Uuid>,
+    /// The hosts that a person has declared lost, and that the caller polls after this reading. If one of them
+    /// is silent for one time limit, those polls take the place of further attempts.
+    pub lost: BTreeSet<Uuid>,
     directory: Directory,
     depth: Depth,
     began: Instant,
@@ -98,6 +103,7 @@ impl<'a> Sampler<'a> {
             access,
             sessions: None,
             own_hosts: BTreeSet::new(),
+            lost: BTreeSet::new(),
             directory: Directory::default(),
             depth,
             began: Instant::now(),
@@ -146,6 +152,15 @@ impl<'a> Sampler<'a> {
         node
     }
 
+    /// Returns the first sample of a node for which nobody waits any longer.
+    pub fn give_up(&self, route: &Route) -> Node {
+        self.notes().hanging.insert(route.to_string());
+
+        let why = format!("no answer within {} s", self.access.limit.as_secs_f32());
+        let answer = Err(ReadFailure::Other(why));
+        Node { name: route.to_string(), host_id: None, answer, api: Api::default() }
+    }
+
     async fn read(
         &self,
         route: &Route,
@@ -168,7 +183,8 @@ impl<'a> Sampler<'a> {
             let heartbeats =
                 session.heard_at.map(|_| gossip::heartbeats(&session.gossip)).unwrap_or_default();
             self.close(route, session);
-            Ok((facts, api, Reading { at, vitals, heartbeats }))
+            let stillness = Stillness::of(&vitals, Instant::now().into_std());
+            Ok((facts, api, Reading { at, vitals, heartbeats, stillness }))
         };
         let (answer, api, reading) = match read.await {
             Ok((facts, api, reading)) => (Ok(facts), api, Some(reading)),
@@ -187,6 +203,11 @@ impl<'a> Sampler<'a> {
             Some((host, taken.readings.get(&host)?.vitals.clone()))
         });
         Survey { at: Timestamp::now(), vitals: vitals.collect(), nodes, ..Survey::default() }
+    }
+
+    /// Returns the position of each node in the first sample. The second one forgets that.
+    pub fn stillness(&self) -> BTreeMap<Uuid, Stillness> {
+        self.notes().readings.iter().map(|(host, reading)| (*host, reading.stillness)).collect()
     }
 
     /// Asks each node again, `gap` after its first answer. A node that has kept the first sample
@@ -223,7 +244,8 @@ impl<'a> Sampler<'a> {
         pairs.iter().flatten().for_each(|it| survey.hear(it));
         survey.earlier = std::mem::take(&mut survey.vitals);
         for (node, reading, probe) in answers {
-            if let Some((host, Reading { at, vitals, heartbeats })) = node.host_id.zip(reading) {
+            if let Some((host, Reading { at, vitals, heartbeats, .. })) = node.host_id.zip(reading)
+            {
                 survey.vitals.insert(host, vitals);
                 if let Some(first) = self.notes().readings.remove(&host) {
                     let between = (at - first.at).try_into().unwrap_or(SignedDuration::MAX);
@@ -267,6 +289,11 @@ impl<'a> Sampler<'a> {
             let reading = first.host_id.and_then(|host| notes.readings.get(&host));
             (reading.map(|it| it.at), notes.hanging.contains(&route.to_string()))
         };
+        if first.answer.is_err() && first.host_id.is_some_and(|host| self.lost.contains(&host)) {
+            let probe = self.probe(&first, route, has_hung).await;
+            return (first, None, probe);
+        }
+
         let mut limit = Duration::MAX;
         if has_hung {
             limit = gap;

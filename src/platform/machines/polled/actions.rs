@@ -18,6 +18,7 @@ use crate::{
     platform::machines::host::{Restart, Successor},
 };
 use std::time::{Duration, Instant};
+use tokio::time::timeout_at;
 use uuid::Uuid;
 
 /// While one task goes on, or tables are repaired, the record gets the progress only so often.
@@ -107,8 +108,27 @@ impl Machines {
         Ok(())
     }
 
+    /// Fails if a host answers whose first poll the plan has not awaited.
+    async fn confirm_silence(&self) -> Result<(), Failure> {
+        let deadline = self.polled_since + self.shared.access.limit;
+        let lost = self.lost();
+
+        for machine in self.all.values().filter(|machine| !machine.is_awaited) {
+            drop(timeout_at(deadline.into(), machine.follow.first_answer()).await);
+
+            let answer = machine.follow.last();
+            if answer.known().is_some_and(|node| lost.contains(&node.facts.host_id)) {
+                return Err(Failure::Refused(format!("the lost node {} answers", machine.route)));
+            }
+        }
+
+        Ok(())
+    }
+
     /// Fails unless the survivors see the lost hosts down right now.
     async fn confirm_loss(&mut self) -> Result<(), Failure> {
+        self.confirm_silence().await?;
+
         let survivors = self.survivors();
         let views = self.witnesses.read(&self.shared.access, &self.hooks, &survivors).await;
 

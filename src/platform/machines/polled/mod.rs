@@ -25,9 +25,11 @@ use crate::{
                 ask::Access,
                 copying::{Copying, METRICS_PORT},
                 job::Job,
+                pace,
                 poll::{self, Focus, Refuses, Shared},
                 route::Route,
                 ssh::Ssh,
+                stillness::Stillness,
             },
             cluster::{
                 addresses::addresses,
@@ -59,13 +61,22 @@ use tokio::time::timeout;
 use uuid::Uuid;
 use views::{Witness, Witnesses};
 
-/// Every eight nodes add this time to the pause between two polls. That pause delays each step of a recovery.
-const POLL_EVERY: Duration = Duration::from_millis(200);
+/// A member, as an earlier reading has seen it.
+pub(crate) struct Member {
+    pub name: String,
+    pub route: Route,
+    pub host: Uuid,
+    pub stillness: Option<Stillness>,
+    /// Whether it is declared lost, and that reading has tried it in vain.
+    pub is_lost_and_silent: bool,
+}
 
 struct Machine {
     route: Route,
     /// The member that was known to have its address.
     host: Option<Uuid>,
+    /// Whether no plan is made before the end of its first poll. Otherwise only the guarded tasks wait for that.
+    is_awaited: bool,
     refuses: Refuses,
     follow: Follow<ScyllaNode>,
 }
@@ -94,6 +105,7 @@ pub(crate) struct Machines {
     hooks: Hooks,
     shared: Shared,
     every: Duration,
+    polled_since: Instant,
     all: BTreeMap<PodName, Machine>,
     job: Job,
     /// The task that was printed last.
@@ -103,11 +115,11 @@ pub(crate) struct Machines {
 }
 
 impl Machines {
-    /// Begins to poll these nodes, each with its name, its route and its host.
+    /// Begins to poll these members.
     pub fn new(
         (keeper, object): (Keeper<Store>, Group0Upgrade),
         access: Access,
-        nodes: Vec<(String, Route, Option<Uuid>)>,
+        members: Vec<Member>,
         hooks: Hooks,
         events: Events,
     ) -> Self {
@@ -119,7 +131,7 @@ impl Machines {
         };
         shared.focus.update(&object, std::iter::empty());
 
-        let every = POLL_EVERY * u32::try_from(nodes.len().div_ceil(8)).unwrap_or(1).clamp(1, 10);
+        let every = pace::quick(members.len());
         let (all, job) = (BTreeMap::new(), Job::default());
         let mut platform = Self {
             object,
@@ -137,6 +149,7 @@ impl Machines {
             hooks,
             shared,
             every,
+            polled_since: Instant::now(),
             all,
             job,
             told: None,
@@ -145,16 +158,19 @@ impl Machines {
             uncovered: BTreeSet::new(),
         };
 
-        for (name, route, host) in nodes {
-            platform.follow(&name, route, host);
+        for member in members {
+            platform.follow(member);
         }
 
         platform
     }
 
-    fn follow(&mut self, name: &str, route: Route, host: Option<Uuid>) {
-        let (refuses, follow) = poll::machine(&self.shared, route.clone(), self.every);
-        self.all.insert(PodName::of_machine(name), Machine { route, host, refuses, follow });
+    fn follow(&mut self, Member { name, route, host, stillness, is_lost_and_silent }: Member) {
+        let (refuses, follow) = poll::machine(&self.shared, route.clone(), self.every, stillness);
+        let machine =
+            Machine { route, host: Some(host), is_awaited: !is_lost_and_silent, refuses, follow };
+
+        self.all.insert(PodName::of_machine(&name), machine);
     }
 
     fn host<'a>(&'a self, route: &'a Route) -> Host<'a> {
@@ -162,7 +178,8 @@ impl Machines {
     }
 
     async fn first_answers(&self) {
-        let first = join_all(self.all.values().map(|machine| machine.follow.first_answer()));
+        let awaited = self.all.values().filter(|machine| machine.is_awaited);
+        let first = join_all(awaited.map(|machine| machine.follow.first_answer()));
         drop(timeout(self.shared.access.limit, first).await);
     }
 
@@ -220,11 +237,14 @@ impl Machines {
             let Some(name) = addresses.first().map(ToString::to_string) else { continue };
 
             if !followed.contains(&host) && !self.all.contains_key(&PodName::of_machine(&name)) {
-                self.follow(
-                    &name,
-                    Route::to_machine(&name, self.usual_port(), self.ssh.as_ref()),
-                    Some(host),
-                );
+                let route = Route::to_machine(&name, self.usual_port(), self.ssh.as_ref());
+                self.follow(Member {
+                    name,
+                    route,
+                    host,
+                    stillness: None,
+                    is_lost_and_silent: false,
+                });
             }
         }
     }
