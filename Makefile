@@ -155,9 +155,9 @@ reverts: build
 	GROUP0_OWN_NETWORK=1 unshare --map-root-user --net sh -c 'ip link set lo up && exec "$$@"' - tests/scylla/gitops/run.py $(BUILT)/group0-operator $(or $(STORIES),revert_through)
 
 .PHONY: qualify
-# Each story on machines that the real servers in the folder SERVERS permit. STORIES chooses among them, and AGAIN=1 repeats those that have failed.
+# Each story that the real servers in the folder SERVERS permit. STORIES chooses among them, and AGAIN=1 repeats those that have failed.
 qualify: build
-	set -f; tests/scylla/qualify/run --binaries $(BUILT) $(if $(AGAIN),--again) "$(or $(SERVERS),$(error name the folder of the servers in SERVERS))" $(STORIES)
+	set -f; tests/scylla/qualify/run --binaries $(BUILT) $(if $(AGAIN),--again) $(if $(AT_ONCE),--at-once $(AT_ONCE)) "$(or $(SERVERS),$(error name the folder of the servers in SERVERS))" $(STORIES)
 
 .PHONY: crash
 # Kill a node at each persisted step, before and after, those of the upgrade ROUNDS times each.
@@ -232,12 +232,16 @@ e2e-all: STORIES = all
 # The same with everything in between that tests/kubernetes/e2e/stories has.
 e2e-all: e2e
 
-.PHONY: e2e-scylla
-# Real ScyllaDB pods in kind are moved, drained and recovered. OPTIONS names the images: see tests/kubernetes/e2e/scylla/run --help.
-e2e-scylla: PROFILE = release
-e2e-scylla: images
+.PHONY: kind-scylla e2e-scylla
+# The cluster for the next target, with the operator's image and those in ARCHIVES.
+kind-scylla: PROFILE = release
+kind-scylla: images
 	tests/support/cluster/tools gitops
 	tests/support/cluster/up $(IMAGES)/group0-operator.tar $(ARCHIVES)
+
+# Real ScyllaDB pods in kind are moved, drained and recovered. OPTIONS names the images: see tests/kubernetes/e2e/scylla/run --help.
+e2e-scylla: PROFILE = release
+e2e-scylla: kind-scylla
 	tests/support/cluster/engine run tests/kubernetes/e2e/scylla/run --program $(BUILT)/group0-operator $(OPTIONS) $(or $(STORIES),usual usual-lost managed again plain synced routed drains lost)
 
 .PHONY: clean

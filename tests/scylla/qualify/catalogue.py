@@ -1,4 +1,4 @@
-"""The stories on machines that qualify a commit, and the servers that each needs."""
+"""The real stories that qualify a commit, and the servers that each needs."""
 from collections.abc import Iterator
 from dataclasses import dataclass
 from enum import Enum
@@ -11,6 +11,11 @@ S5_4, S6_0, S6_1, S6_2 = (5, 4), (6, 0), (6, 1), (6, 2)
 S2025_1, S2025_2, S2026_1, S2026_2, S2026_3 = (2025, 1), (2025, 2), (2026, 1), (2026, 2), (2026, 3)
 ROUTE = [S5_4, S6_0, S6_1, S6_2, S2025_1, S2026_1, S2026_2]
 
+# Begins the name of a story in kind. A plus joins the stories that continue with one cluster.
+KIND = "kind:"
+# These need the whole machine.
+HEAVY = {"far", "large"}
+
 
 class Job(Enum):
     """A column of the manual's table."""
@@ -19,6 +24,7 @@ class Job(Enum):
     MOVE = "move to Raft"
     ROLL = "roll, jump to the next"
     RECOVERY = "recovery"
+    KIND = "pods in kind"
 
 
 class Next(Enum):
@@ -27,6 +33,7 @@ class Next(Enum):
     NONE = "none"
     PATCH = "a later patch level"
     SERIES = "the next series of the route"
+    PATCH_AND_SERIES = "both"
     ROUTE = "each later series of the route"
 
 
@@ -38,10 +45,23 @@ class Story:
     first: Series
     last: Series
     further: Next
+    needs_scylla_operator: bool = False
+
+    @property
+    def is_in_kind(self) -> bool:
+        return self.job is Job.KIND
+
+    @property
+    def is_heavy(self) -> bool:
+        return self.name in HEAVY
 
 
 def group(job: Job, first: Series, last: Series, names: str, further: Next = Next.NONE) -> Iterator[Story]:
     return (Story(name, job, first, last, further) for name in names.split())
+
+
+def in_kind(first: Series, last: Series, names: str, further: Next = Next.NONE, is_managed: bool = False) -> Iterator[Story]:
+    return (Story(KIND + name, Job.KIND, first, last, further, is_managed) for name in names.split())
 
 
 def seeds(name: str, numbers: range) -> str:
@@ -76,10 +96,21 @@ STORIES = [
     *group(Job.RECOVERY, S2025_1, S2025_1, "jump jump-moved jump-snapshot jump-index jump-halfway jump-lost-dc", Next.SERIES),
     *group(Job.RECOVERY, S2025_1, S2025_1, seeds("faults", range(3)), Next.SERIES),
     *group(Job.RECOVERY, S2026_1, S2026_1, " ".join([seeds("faults", range(10)), seeds("in-flight", range(20)), *CRASHES, "crash-follower-log"])),
+    *group(Job.RECOVERY, S2026_1, S2026_1, "large", Next.SERIES),
+
+    *in_kind(S2026_1, S2026_3, "plain"),
+    *in_kind(S6_0, S2026_1, "usual+usual-lost+usual-stable"),
+    *in_kind(S2026_1, S2026_1, "seeded usual+usual-alone usual+usual-emptied members+members-seed+members-halted+members-rack"),
+    *in_kind(S5_4, S5_4, "old+old-drains+old-lost"),
+    *in_kind(S5_4, S2026_1, "lasting", Next.SERIES),
+    *in_kind(S2025_1, S2025_1, "jump jump5 foreign+foreign-jump+foreign-lost", Next.SERIES),
+    *in_kind(S2026_1, S2026_1, "histories", Next.PATCH_AND_SERIES),
+    *in_kind(S2026_1, S2026_1, "managed+again synced+routed+drains+lost racks five", is_managed=True),
+    *in_kind(S2026_1, S2026_1, "held", Next.SERIES, is_managed=True),
 ]
 
 # These measure or record, or need a former release of this project.
-OTHERS = ["bench-roll", "bench-recover", "journals", "roll-journals", "handover"]
+OTHERS = ["bench-roll", "bench-recover", "bench-pods", "journals", "roll-journals", "handover"]
 
 
 @dataclass(frozen=True, order=True)
@@ -104,12 +135,22 @@ class Run:
     # The cluster begins with the first.
     releases: tuple[Release, ...]
 
+    @property
+    def chain(self) -> str:
+        return " ".join(map(str, self.releases))
 
-def runs(releases: list[Release]) -> list[Run]:
-    """Returns each run that these servers permit. A series takes part with its latest patch level."""
+
+def runs(programs: list[Release], images: list[Release], has_scylla_operator: bool) -> list[Run]:
+    """Returns each run that these servers permit."""
+    stories = [story for story in STORIES if has_scylla_operator or not story.needs_scylla_operator]
+    return [run for story in stories for run in runs_of(story, images if story.is_in_kind else programs)]
+
+
+def runs_of(story: Story, releases: list[Release]) -> list[Run]:
+    """A series takes part with its latest patch level."""
     latest = {release.series: release for release in sorted(releases)}
-    return [Run(story, chain) for story in STORIES for series in latest if story.first <= series <= story.last
-            if (chain := chain_of(story.further, latest[series], releases))]
+    chains = [chain_of(story.further, release, releases) for series, release in latest.items() if story.first <= series <= story.last]
+    return [Run(story, chain) for chain in chains if chain]
 
 
 def chain_of(further: Next, release: Release, releases: list[Release]) -> tuple[Release, ...]:
@@ -120,6 +161,10 @@ def chain_of(further: Next, release: Release, releases: list[Release]) -> tuple[
     if further is Next.PATCH:
         earlier = [it for it in releases if it.series == release.series and it < release]
         return (max(earlier), release) if earlier else ()
+
+    if further is Next.PATCH_AND_SERIES:
+        patch, jump = chain_of(Next.PATCH, release, releases), chain_of(Next.SERIES, release, releases)
+        return patch + jump[1:] if patch and jump else ()
 
     later = [after for before, after in pairwise(ROUTE) if before >= release.series]
     wanted = later if further is Next.ROUTE else later[:1]

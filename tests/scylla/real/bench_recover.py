@@ -5,7 +5,7 @@ import threading
 import time
 from collections.abc import Callable
 
-from cluster import Node, until
+from cluster import Node, record, until
 from health import healthy
 from loss import ROWS, Loss, fill, lose, read, start
 from recover import Agent
@@ -34,7 +34,7 @@ class Client:
 
     def await_service(self, name: str, probe: Callable[[], bool]) -> None:
         while name not in self.seconds:
-            with contextlib.suppress(OSError, AssertionError, IndexError):
+            with contextlib.suppress(OSError, AssertionError, IndexError, record.LoginRefused):
                 if probe():
                     self.note(name)
             time.sleep(0.2)
@@ -63,6 +63,20 @@ def group_of(node: Node) -> str | None:
     return group
 
 
+def forget(node: Node) -> None:
+    node.cql("TRUNCATE system.discovery")
+    node.cql("DELETE value FROM system.scylla_local WHERE key = 'raft_group0_id'")
+
+
+def exclude(node: Node, loss: Loss) -> None:
+    node.rest("POST", f"/storage_service/exclude_node?hosts={','.join(loss.lost)}")
+
+
+def delete_log(node: Node, group: str | None) -> None:
+    for table in "raft_snapshots", "raft_snapshot_config", "raft":
+        node.cql(f"DELETE FROM system.{table} WHERE group_id = {group}")
+
+
 def by_script(user: User, loss: Loss, agent: Agent) -> None:
     [survivor] = loss.survivors
     group = group_of(survivor)
@@ -74,12 +88,11 @@ def by_script(user: User, loss: Loss, agent: Agent) -> None:
         until("CQL", lambda: "rows" in node.try_cql("SELECT key FROM system.local"))
 
     on_machine(survivor, f"nodetool snapshot -t floor && sudo sed -i '1i recovery_leader: {survivor.host_id()}' /etc/scylla/scylla.yaml")
-    survivor.cql("TRUNCATE system.discovery")
-    survivor.cql("DELETE value FROM system.scylla_local WHERE key = 'raft_group0_id'")
+    forget(survivor)
     on_machine(survivor, "sudo systemctl restart scylla-server")
     await_cql(survivor)
 
-    survivor.rest("POST", f"/storage_service/exclude_node?hosts={','.join(loss.lost)}")
+    exclude(survivor, loss)
     on_machine(survivor, "sudo sed -i '/^recovery_leader:/d' /etc/scylla/scylla.yaml")
     survivor.cql(f"UPDATE system.config SET value = '{NO_LEADER}' WHERE name = 'recovery_leader'")
 
@@ -91,8 +104,7 @@ def by_script(user: User, loss: Loss, agent: Agent) -> None:
     on_machine(survivor, "nodetool cluster repair")
     for node in [survivor, *user.cluster.nodes[-len(loss.lost):]]:
         on_machine(node, "nodetool repair -pr")
-    for table in "raft_snapshots", "raft_snapshot_config", "raft":
-        survivor.cql(f"DELETE FROM system.{table} WHERE group_id = {group}")
+    delete_log(survivor, group)
 
 
 def by_recover(user: User, loss: Loss, agent: Agent) -> None:
@@ -121,7 +133,10 @@ def measure(user: User, program: str) -> None:
         healthy(user)
         assert all(len(read(survivor, table)) == ROWS for table in tables)
 
-    floor, ours = times
+    compare(user, *times)
+
+
+def compare(user: User, floor: dict[str, float], ours: dict[str, float]) -> None:
     for name in SCHEMA, QUORUM, END:
-        user.say(f"to {name}: script {floor[name]:.1f} s, recover {ours[name]:.1f} s, "
+        user.say(f"to {name}: script {floor[name]:.1f} s, group0 {ours[name]:.1f} s, "
                  f"of which {ours[name] - floor[name]:.1f} s are ours; {ours[name] / floor[name]:.2f} x")

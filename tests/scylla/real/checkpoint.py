@@ -1,5 +1,6 @@
 """Saves the disks of a running cluster, so that a long story can continue from there."""
 import shutil
+import tempfile
 from pathlib import Path
 
 from cluster import Cluster, until
@@ -9,10 +10,14 @@ from hosts import output
 FOLDER = "@FOLDER@"
 
 
-def save(cluster: Cluster, place: Path) -> None:
+def copy(*paths: Path) -> None:
+    output("cp", "-a", "--sparse=always", *paths)
+
+
+def save(cluster: Cluster, place: Path, replaces: bool = True) -> None:
     """The nodes only pause, because a restart could cure what the story should find."""
-    draft = place.with_name(place.name + ".part")
-    shutil.rmtree(draft, ignore_errors=True)
+    place.parent.mkdir(parents=True, exist_ok=True)
+    draft = Path(tempfile.mkdtemp(".part", place.name, place.parent))
     for node in cluster.nodes:
         for keyspace in node.rest("GET", "/storage_service/keyspaces"):
             node.rest("POST", f"/storage_service/keyspace_flush/{keyspace}")
@@ -20,12 +25,18 @@ def save(cluster: Cluster, place: Path) -> None:
         node.run("systemctl kill -s STOP scylla-server")
     for node in cluster.nodes:
         (disk := draft / node.address).mkdir(parents=True)
-        output("cp", "-a", "--sparse=always", node.folder / "data", node.folder / "cassandra-rackdc.properties", disk)
+        copy(node.folder / "data", node.folder / "cassandra-rackdc.properties", disk)
         (disk / "scylla.yaml").write_text((node.folder / "scylla.yaml").read_text().replace(str(cluster.folder), FOLDER))
     for node in cluster.nodes:
         node.run("systemctl kill -s CONT scylla-server")
-    shutil.rmtree(place, ignore_errors=True)
-    draft.rename(place)
+    if replaces:
+        shutil.rmtree(place, ignore_errors=True)
+    try:
+        draft.rename(place)
+    except OSError:
+        # Another story has saved the same cluster meanwhile.
+        assert place.exists() and not replaces
+        shutil.rmtree(draft)
 
 
 def restore(cluster: Cluster, place: Path, program: str) -> None:
@@ -35,7 +46,7 @@ def restore(cluster: Cluster, place: Path, program: str) -> None:
         disk = place / node.address
         assert disk.exists(), f"{place} has other addresses: give this story the same position among the stories as before"
         node.configure(program)
-        output("cp", "-a", *disk.iterdir(), node.folder)
+        copy(*disk.iterdir(), node.folder)
         (node.folder / "scylla.yaml").write_text((disk / "scylla.yaml").read_text().replace(FOLDER, str(cluster.folder)))
         node.spawn(program)
         node.has_served = True

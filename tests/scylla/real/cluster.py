@@ -69,24 +69,25 @@ class Node(Machine):
 
     def spawn(self, program: str) -> None:
         self.configure(program)
-        self.install(program, settings.options(self.number))
+        self.install(program, settings.options(self.number, self.cluster.shard_mebibytes))
         self.run("mkdir -p /etc/scylla/data; chown -Rf scylla /etc/scylla/data || true; systemctl start --no-block scylla-server")
 
-    def start(self, program: str, needs_login: bool = True) -> None:
-        def serves() -> bool:
-            if self.is_on() and int(self.run("systemctl show -P NRestarts scylla-server")):
-                self.stop(signal.SIGKILL)
-            if not self.runs():
-                lines = self.log().splitlines()
-                errors = [line for line in lines if "Startup failed" in line or "Aborting" in line]
-                raise Ended(f"{self.address}: {(errors or lines)[-1]}")
-            try:
-                return "rows" in self.try_cql("SELECT key FROM system.local")
-            except record.LoginRefused:
-                return not needs_login
+    def serves(self, needs_login: bool = True) -> bool:
+        """Fails if the server has ended."""
+        if self.is_on() and int(self.run("systemctl show -P NRestarts scylla-server")):
+            self.stop(signal.SIGKILL)
+        if not self.runs():
+            lines = self.log().splitlines()
+            errors = [line for line in lines if "Startup failed" in line or "Aborting" in line]
+            raise Ended(f"{self.address}: {(errors or lines)[-1]}")
+        try:
+            return "rows" in self.try_cql("SELECT key FROM system.local")
+        except record.LoginRefused:
+            return not needs_login
 
+    def start(self, program: str, needs_login: bool = True) -> None:
         self.spawn(program)
-        until(f"{self.address} to serve CQL", serves)
+        until(f"{self.address} to serve CQL", lambda: self.serves(needs_login), self.cluster.start_seconds)
         self.has_served = True
 
     def runs(self) -> bool:
@@ -150,6 +151,7 @@ class Cluster(Network):
         self.sites: dict[str, Site] = {}
         self.access: list[str] = []
         self.client_port = 9042
+        self.shard_mebibytes, self.start_seconds = 800, 600
         # Each machine's firewall then offers its REST API. For pods that stands in for the kubelet's port-forward.
         self.offers_rest = False
 

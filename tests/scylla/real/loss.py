@@ -3,6 +3,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+import founding
 from cluster import Node, until
 from health import healthy
 from settings import WITHOUT_HINTS
@@ -68,8 +69,15 @@ def read_or_none(node: Node, table: str) -> dict[int, int] | None:
 
 
 def start(user: User, program: str, data_centers: list[str], **settings: object) -> list[Node]:
-    user.cluster.settings |= settings
-    return [started(user.cluster.add(name, "r1"), program) for name in data_centers]
+    cluster = user.cluster
+    cluster.settings |= settings
+    if cluster.nodes or cluster.sites:
+        return [started(cluster.add(name, "r1"), program) for name in data_centers]
+
+    nodes = [cluster.add(name, "r1") for name in data_centers]
+    is_reused = founding.start_all(cluster, program, user.programs.founded)
+    user.say(f"{len(nodes)} nodes run{', on the disks of an earlier story' if is_reused else ''}")
+    return nodes
 
 
 def started(node: Node, program: str) -> Node:

@@ -24,7 +24,17 @@ class Kubelet:
         self.nodes = {f"{name}-{ordinal}": node for ordinal, node in enumerate(user.cluster.nodes)}
         self.pods: dict[str, str] = {}
         self.claims: dict[str, str] = {}
+        # The pods whose start has begun, and those whose node then served.
         self.starts: list[str] = []
+        self.started: list[str] = []
+
+    def notice(self, loss: Loss) -> list[str]:
+        """Returns the lost pods."""
+        self.loss = loss
+        lost = [pod for pod, node in self.nodes.items() if node in loss.lost.values()]
+        for pod in lost:
+            self.api.report_running(self.user.name, pod, self.nodes[pod].address, is_ready=False)
+        return lost
 
     def uid(self, kind: str, name: str) -> str | None:
         found = self.api.get(self.user.name, kind, name)
@@ -45,6 +55,7 @@ class Kubelet:
         node.settings = dict(re.findall(r"^(\w+): (.*)$", text, re.MULTILINE))
         node.start(self.loss.program)
         self.api.report_running(namespace, pod, node.address)
+        self.started.append(pod)
 
     def run(self) -> None:
         while self.is_running:
@@ -96,15 +107,23 @@ class Story:
         self.operator = self.api.run_operator(self.user.programs.binaries / "group0-operator", self.user.name, self.user.cluster)
 
     def watch(self) -> None:
-        """Puts the healthy cluster into pods, and lets the operator rehearse."""
+        self.adopt()
+        self.rehearse()
+
+    def adopt(self) -> None:
+        """Puts the healthy cluster into pods."""
         user, api = self.user, self.api
         api.prepare(user.name, user.cluster)
         name = plain(user, api)
         self.kubelet = Kubelet(user, api, Loss("", [], {}, {}), name)
         for pod, node in self.kubelet.nodes.items():
             self.kubelet.adopt(pod, node)
+
+    def rehearse(self) -> None:
+        """Starts the operator, and waits until it has rehearsed a recovery."""
+        user, api = self.user, self.api
         self.start_operator()
-        reference = {"dialect": "ScyllaDB", "statefulSets": [name], "container": "scylla", "tlsSecretRef": "authority",
+        reference = {"dialect": "ScyllaDB", "statefulSets": ["db"], "container": "scylla", "tlsSecretRef": "authority",
                      "scylla": {"credentialsSecretRef": "login", "skipNameCheck": True}}
         api.kubectl(user.name, "apply", "-f", "-", given={
             "apiVersion": "group0.dev/v1alpha1", "kind": "Group0Upgrade", "metadata": {"name": "db"}, "spec": {"clusterRef": reference}})
@@ -114,11 +133,9 @@ class Story:
     def recover(self, loss: Loss) -> None:
         """The operator is killed at each kind of task, and a person deletes the first claim."""
         user, kubelet = self.user, self.kubelet
-        kubelet.loss, claims = loss, dict(kubelet.claims)
-        lost = [pod for pod, node in kubelet.nodes.items() if node in loss.lost.values()]
-        for pod in lost:
-            self.api.report_running(user.name, pod, kubelet.nodes[pod].address, is_ready=False)
-        threading.Thread(target=kubelet.run, daemon=True).start()
+        claims, lost = dict(kubelet.claims), kubelet.notice(loss)
+        starter = threading.Thread(target=kubelet.run, daemon=True)
+        starter.start()
         self.edit(carryOut=True, confirmDead=[{"hostID": host, "reason": "killed"} for host in loss.lost])
         until("the plan", lambda: self.status().get("blockedBy") == "AwaitingApproval")
         shown = self.status()["recovery"]
@@ -128,6 +145,7 @@ class Story:
         seen: set[str] = set()
 
         def is_done() -> dict[str, Any] | None:
+            assert starter.is_alive(), "a node has failed to start"
             status = self.status()
             journal = status["journal"].get("databaseRecovery", {})
             kind = re.sub(r"[0-9a-f-]{36}", "", json.dumps(journal.get("last", {}).get("task")))

@@ -30,9 +30,9 @@ def placed(address: str, seed: str, data: Path) -> dict[str, Any]:
             "endpoint_snitch": "GossipingPropertyFileSnitch"}
 
 
-def options(number: int) -> str:
+def options(number: int, shard_mebibytes: int) -> str:
     shards = 2 if number == 3 else 1
-    return f"--smp {shards} --memory {shards * 800}M {OPTIONS}"
+    return f"--smp {shards} --memory {shards * shard_mebibytes}M {OPTIONS}"
 
 
 def shipped(program: str) -> Path:

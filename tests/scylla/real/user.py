@@ -18,6 +18,7 @@ class Programs:
     scenes: Path | None
     via: tuple[str, ...] = ()
     checkpoints: Path | None = None
+    founded: Path | None = None
 
 
 class User:
