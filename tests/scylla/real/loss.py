@@ -40,6 +40,8 @@ def fill(user: User, keyspaces: dict[str, str]) -> list[str]:
         tablets = "{'enabled': false}" if name == "ring" else "{'initial': 8}"
         first.cql(f"CREATE KEYSPACE {name} WITH replication = {{'class': 'NetworkTopologyStrategy', {copies}}} AND tablets = {tablets}")
         first.cql(f"CREATE TABLE {name}.rows (id int PRIMARY KEY)")
+        # A replica refuses writes until it has applied the new table.
+        until("the table", lambda name=name: "rows" in first.try_cql(f"INSERT INTO {name}.rows (id) VALUES (0)", "ALL"), 60)
         write(first, f"{name}.rows", range(ROWS), "ALL")
     healthy(user)
     return [f"{name}.rows" for name in keyspaces]
