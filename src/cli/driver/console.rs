@@ -9,7 +9,7 @@ use crate::{
     },
     platform::machines::polled::tasks::read_line,
 };
-use k8s_openapi::jiff::Timestamp;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -141,15 +141,25 @@ fn as_text(event: &Event) -> String {
             timed(&format!("{node}: {} ({done} of {total} done)", state.name()), &[])
         }
         Event::Progress { done, total, unit, last_advance, expected_end } => {
-            let now = Timestamp::now();
-            let age = span(*last_advance, now);
-            let rest = match expected_end.filter(|end| end.as_second() > now.as_second() + 1) {
-                Some(end) => format!("; about {} left", span(now, end)),
-                None => String::new(),
-            };
-
-            timed(&format!("{done} of {total} {unit}; last advance {age} ago{rest}"), &[])
+            let pace = pace(*last_advance, *expected_end, Timestamp::now());
+            timed(&format!("{done} of {total} {unit}; {pace}"), &[])
         }
+    }
+}
+
+/// A step that stands still says for how long, because its estimate then means little.
+fn pace(last_advance: Timestamp, expected_end: Option<Timestamp>, now: Timestamp) -> String {
+    const STANDS_STILL_AFTER: SignedDuration = SignedDuration::from_mins(1);
+
+    let advances = now.duration_since(last_advance) < STANDS_STILL_AFTER;
+    let Some(end) = expected_end.filter(|end| advances && *end > now) else {
+        return format!("last advance {} ago", span(last_advance, now));
+    };
+
+    match end.duration_since(now).as_secs() {
+        ..60 => "less than a minute left".into(),
+        seconds @ ..3570 => format!("about {} min left", (seconds + 30) / 60),
+        _ => format!("about {} left", span(now, end + SignedDuration::from_secs(30))),
     }
 }
 
@@ -159,4 +169,20 @@ fn timed(text: &str, commands: &[String]) -> String {
     let first =
         wrapped(text, &format!("{}  ", Timestamp::now().strftime("%T")), INDENT, text_width());
     commands.iter().fold(first, |all, line| format!("{all}{INDENT}  {}\n", printable(line)))
+}
+
+#[test]
+fn only_a_step_that_advances_says_how_long_it_will_take() {
+    let at = |second| Timestamp::from_second(second).unwrap();
+
+    for (last_advance, end, text) in [
+        (95, None, "last advance 5 s ago"),
+        (95, Some(99), "last advance 5 s ago"),
+        (30, Some(400), "last advance 1 min 10 s ago"),
+        (95, Some(130), "less than a minute left"),
+        (95, Some(390), "about 5 min left"),
+        (95, Some(3690), "about 1 h 0 min left"),
+    ] {
+        assert_eq!(pace(at(last_advance), end.map(at), at(100)), text);
+    }
 }

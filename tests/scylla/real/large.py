@@ -162,7 +162,7 @@ def lose_and_replace(user: User, nodes: list[Node], *options: str) -> None:
     cost = measured(user, "recover", "--yes", "--lost", ",".join(loss.lost), *agent.options(), *options)
     agent.shutdown()
 
-    assert any(re.search(r"\d+ of \d+ .*; about .* left", line) for line in cost.lines), "no step has shown its expected end"
+    assert any(re.search(r"\d+ of \d+ .*; .* left$", line) for line in cost.lines), "no step has shown its expected end"
     healthy(user)
     has_all_data(user)
 

@@ -395,21 +395,29 @@ impl LeaderRecovery<'_> {
         }
 
         let mut orders = Vec::new();
-        let mut left = 0;
+        let (mut left_with_tablets, mut left_with_vnodes) = (0, 0);
         for (node, tablets) in repairs {
             let order = self.order(node.name, Request::Repair { tablets }, is_over, led);
             if !order.done
                 && let (Some(begun), Some(placement)) = (self.journal(), self.placement())
             {
-                left += begun.unrepaired(node.name, tablets, placement.to_repair(tablets)).len();
+                let left = if tablets { &mut left_with_tablets } else { &mut left_with_vnodes };
+                *left += begun.unrepaired(node.name, tablets, placement.to_repair(tablets)).len();
             }
             orders.push(order);
         }
 
+        // One request takes one table with tablets, but many with vnodes, so neither pace predicts the other.
+        let counts = [
+            ("tables with tablets are repaired", left_with_tablets),
+            ("repairs of tables with vnodes are done", left_with_vnodes),
+        ];
+        let present = counts.into_iter().find(|(_, left)| *left > 0);
+
         let note = "`repair -pr` skips tablets, which `cluster repair` repairs once. Run it on \
                     the new nodes, too.";
         RecoveryStep {
-            left: (left > 0).then(|| ("repairs of tables are done".into(), left)),
+            left: present.map(|(unit, left)| (unit.into(), left)),
             ..RecoveryStep::new(StepKind::Repair, "Repair the data", note, orders)
         }
     }
