@@ -145,8 +145,23 @@ def releases(user):
     return {it.rest("GET", "/storage_service/scylla_release_version").partition("-")[0] for it in user.cluster.nodes if it.runs()}
 
 
+def use_features(node, key):
+    """Counters, lightweight transactions and service levels each keep state of their own."""
+    node.cql(f"UPDATE ring.hits SET count = count + 7 WHERE id = {key}", "QUORUM")
+    assert node.cql(f"SELECT count FROM ring.hits WHERE id = {key}", "QUORUM") == [[7]]
+
+    claim = f"INSERT INTO ring.claims (id) VALUES ({key}) IF NOT EXISTS"
+    assert [node.cql(claim, "QUORUM")[0][0] for _ in range(2)] == [True, False]
+    assert node.cql("LIST ATTACHED SERVICE LEVEL OF clerk") == [["clerk", "reports"]]
+
+
 def story(user):
     lagging, other, *rest = found(user)
+    for statement in ("CREATE TABLE ring.hits (id int PRIMARY KEY, count counter)", "CREATE TABLE ring.claims (id int PRIMARY KEY)",
+                      "CREATE SERVICE LEVEL reports", "ATTACH SERVICE LEVEL reports TO clerk"):
+        other.cql(statement)
+    use_features(other, 1)
+
     assert "with an install of" in " ".join(user.run("health").stdout.split())
     recovery = Recovery(user, lose_with_unequal_logs(user, lagging, other, rest))
     before = [it.whole_log().count("Starting scylla-server") for it in recovery.loss.survivors]
@@ -157,6 +172,7 @@ def story(user):
     assert recovery.runs == 1
     assert [it.whole_log().count("Starting scylla-server") - 1 for it in recovery.loss.survivors] == before
     recovery.verify()
+    use_features(other, 2)
 
 
 def moved_leader(user):

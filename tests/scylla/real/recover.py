@@ -98,10 +98,10 @@ def with_hooks(user: User, program: str) -> None:
     recover(user, two_of_five(user, program), hooks=own_hooks(user))
 
 
-def with_vnodes(user: User, program: str) -> None:
+def on_survivor(user: User, program: str) -> None:
     """With more tokens, a replacement lasts long enough to be measured."""
     user.cluster.settings |= {"num_tokens": 48}
-    recover(user, one_of_three(user, program))
+    recover(user, one_of_three(user, program), is_on_survivor=True)
     shown = re.findall(r"\d+ of 100 percent of the vnodes are copied to .*", (user.cluster.folder / "recover.txt").read_text())
     user.say("\n".join(shown))
     assert shown
