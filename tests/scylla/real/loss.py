@@ -33,6 +33,12 @@ def read(node: Node, table: str) -> dict[int, int]:
     return {key: token for key, token in node.cql(f"SELECT id, token(id) FROM {table}", "ALL")}
 
 
+def await_table(user: User, table: str) -> None:
+    """A replica refuses writes until it has applied a new table."""
+    nodes = [node for node in user.cluster.nodes if node.runs() and node.has_served]
+    until(table, lambda: all("rows" in node.try_cql(f"SELECT id FROM {table} LIMIT 1") for node in nodes), 60)
+
+
 def fill(user: User, keyspaces: dict[str, str]) -> list[str]:
     """Creates a table in each keyspace, whose replication is given, and writes rows at ALL. `ring` has no tablets."""
     first = user.cluster.nodes[0]
@@ -40,8 +46,7 @@ def fill(user: User, keyspaces: dict[str, str]) -> list[str]:
         tablets = "{'enabled': false}" if name == "ring" else "{'initial': 8}"
         first.cql(f"CREATE KEYSPACE {name} WITH replication = {{'class': 'NetworkTopologyStrategy', {copies}}} AND tablets = {tablets}")
         first.cql(f"CREATE TABLE {name}.rows (id int PRIMARY KEY)")
-        # A replica refuses writes until it has applied the new table.
-        until("the table", lambda name=name: "rows" in first.try_cql(f"INSERT INTO {name}.rows (id) VALUES (0)", "ALL"), 60)
+        await_table(user, f"{name}.rows")
         write(first, f"{name}.rows", range(ROWS), "ALL")
     healthy(user)
     return [f"{name}.rows" for name in keyspaces]
