@@ -148,8 +148,8 @@ def releases(user):
 
 def use_features(node, key):
     """Counters, lightweight transactions and service levels each keep state of their own."""
-    node.cql(f"UPDATE ring.hits SET count = count + 7 WHERE id = {key}", "QUORUM")
-    assert node.cql(f"SELECT count FROM ring.hits WHERE id = {key}", "QUORUM") == [[7]]
+    node.cql(f"UPDATE ring.hits SET total = total + 7 WHERE id = {key}", "QUORUM")
+    assert node.cql(f"SELECT cast(total AS bigint) FROM ring.hits WHERE id = {key}", "QUORUM") == [[7]]
 
     claim = f"INSERT INTO ring.claims (id) VALUES ({key}) IF NOT EXISTS"
     assert [node.cql(claim, "QUORUM")[0][0] for _ in range(2)] == [True, False]
@@ -158,7 +158,7 @@ def use_features(node, key):
 
 def story(user):
     lagging, other, *rest = found(user)
-    for statement in ("CREATE TABLE ring.hits (id int PRIMARY KEY, count counter)", "CREATE TABLE ring.claims (id int PRIMARY KEY)",
+    for statement in ("CREATE TABLE ring.hits (id int PRIMARY KEY, total counter)", "CREATE TABLE ring.claims (id int PRIMARY KEY)",
                       "CREATE SERVICE LEVEL reports", "ATTACH SERVICE LEVEL reports TO clerk"):
         other.cql(statement)
     use_features(other, 1)
