@@ -118,6 +118,7 @@ def recover(user: User, loss: Loss, kills: str | None = None, hooks: list[str] |
     if hooks:
         arguments, user.ssh = arguments + hooks, []
     seen: set[str] = set()
+    last_step = ""
     while True:
         line = user.command("recover", *arguments, hosts=[it for it in loss.survivors if it.runs()] or [first])
         line = as_user_of(first, line) if is_on_survivor else line
@@ -132,7 +133,8 @@ def recover(user: User, loss: Loss, kills: str | None = None, hooks: list[str] |
                 user.say(text[10:].rstrip())
                 named = next((it for it in loss.survivors if re.search(rf"{it.address}\b", text)), None)
                 if kills and kind_of(text) not in seen and "waiting" not in text and "complete" not in text:
-                    seen.add(kind_of(text))
+                    last_step = kind_of(text)
+                    seen.add(last_step)
                     time.sleep(1 if "replace" in text else random.uniform(0, 0.05))
                     if kills == "command":
                         process.kill()
@@ -142,7 +144,7 @@ def recover(user: User, loss: Loss, kills: str | None = None, hooks: list[str] |
         if process.returncode != -signal.SIGKILL:
             break
         with agent.lock:
-            if len(seen) in (3, 4):
+            if last_step.startswith(("restart", "exclude")):
                 is_recognised(user, loss)
     assert process.returncode == 0, (user.cluster.folder / "recover.txt").read_text()[-2000:]
     agent.shutdown()
