@@ -165,7 +165,9 @@ def is_recognised(user: User, loss: Loss) -> None:
     assert plan.returncode == 0 and "leader only  [done]" in plan.stdout and "Repair the data\n" in plan.stdout, plan.stdout
     for command in ("health", "check"):
         result = user.run(command)
-        assert result.returncode != 0 and "recovery-plan" in result.stdout, result.stdout
+        # A command that has read the record on the machines names that run instead.
+        ways_on = "recovery-plan", "the recovery from the loss"
+        assert result.returncode != 0 and any(way in " ".join(result.stdout.split()).lower() for way in ways_on), result.stdout
 
 
 def on_gossip(user: User) -> None:
