@@ -15,8 +15,9 @@ use crate::{
             client::{
                 ask::Access,
                 copying::{Copying, METRICS_PORT},
+                focus::Focus,
                 job::Job,
-                poll::{self, Focus, Refuses, Shared},
+                poll::{self, Refuses, Shared},
                 route::Route,
             },
             cluster::{

@@ -10,6 +10,7 @@ pub(crate) mod copying;
 pub mod cql;
 pub(crate) mod directory;
 pub(crate) mod error;
+pub(crate) mod focus;
 mod gossip;
 mod idle;
 pub(crate) mod job;

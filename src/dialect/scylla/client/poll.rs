@@ -2,7 +2,7 @@
 
 use super::{
     ask::{Access, Session, forget_others},
-    directory::Directory,
+    focus::Focus,
     idle::LastAnswer,
     pace::{self, Outcome},
     route::Route,
@@ -18,31 +18,24 @@ use crate::{
                 details::{Details, questions, suggest_recovery},
                 fact::Fact,
                 facts::{Facts, Table},
-                identity::{belongs, main_cluster},
                 quorum,
                 rehearsal::{self, Rehearsal},
-                states::Mode,
-                survey::{Probe, Samples, Signs},
+                survey::Samples,
             },
             heartbeats::HeartbeatLog,
             node::ScyllaNode,
             placement::Placement,
         },
     },
-    model::{
-        crd::{Dialect, Group0Upgrade, MAX_NODES, Phase},
-        journal::{DatabaseTask, Journal},
-        observe::NodeFacts as _,
-    },
+    model::crd::{Dialect, MAX_NODES},
 };
 use k8s_openapi::jiff::Timestamp;
 use std::{
-    collections::BTreeMap,
     fmt::{self, Write as _},
     hash::{DefaultHasher, Hasher as _},
     net::IpAddr,
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc,
         atomic::{AtomicBool, Ordering},
     },
     time::{Duration, Instant},
@@ -60,12 +53,6 @@ const SAMPLE_EVERY: Duration = Duration::from_secs(10);
 
 /// The time between two requests to the process of a node whose CQL port is closed.
 const PROBE_EVERY: Duration = Duration::from_secs(5);
-
-/// A cluster that has been calm for this time gets [cheaper polls](super::idle).
-const IDLE_AFTER: Duration = Duration::from_mins(1);
-
-/// One more than the proof of life needs.
-const LISTENERS: usize = 3;
 
 /// The least time between two readings of the tablets, of which there may be a million.
 const PLACEMENT_EVERY: Duration = Duration::from_secs(3);
@@ -85,117 +72,6 @@ pub struct Refuses(Arc<AtomicBool>);
 impl Refuses {
     pub fn get(&self) -> bool {
         self.0.load(Ordering::Relaxed)
-    }
-}
-
-/// Tells the pollers of a cluster whether a recovery or a roll is due, and which host then reads the
-/// replicas of the data. Clones share their value.
-#[derive(Clone, Default)]
-pub struct Focus {
-    reader: Arc<Mutex<Option<Uuid>>>,
-    /// The nodes of a large cluster that report heartbeats. Only an approved run and a recovery have any.
-    listeners: Arc<Mutex<Vec<Uuid>>>,
-    directory: Directory,
-    calm_since: Arc<Mutex<Option<Instant>>>,
-    /// Whether a recovery copies or repairs data, which takes hours.
-    moves_data: Arc<AtomicBool>,
-    /// See [`pace::hurry`].
-    hurry: Arc<Mutex<Option<Duration>>>,
-    lost: Arc<Mutex<Vec<Uuid>>>,
-    /// The processes without CQL that are in maintenance mode, or are those of lost hosts.
-    probes: Arc<Mutex<BTreeMap<String, Probe>>>,
-}
-
-impl Focus {
-    /// Chooses the leader of the recovery, or else the node that is furthest.
-    pub fn update<'a>(&self, object: &Group0Upgrade, nodes: impl Iterator<Item = &'a ScyllaNode>) {
-        let journal = object.status.as_ref().and_then(|status| status.journal.as_deref());
-        let active = journal.and_then(|journal| journal.active_database_recovery());
-        let lost: Vec<_> = object.spec.recovery.declared_dead().collect();
-        *self.lost.lock().unwrap_or_else(PoisonError::into_inner) =
-            lost.iter().map(|host| host.0).collect();
-        let leader = active.and_then(|it| it.led.as_ref()).map(|led| led.leader);
-        let task = active.and_then(|it| Some(&it.last.as_ref()?.task));
-        self.moves_data.store(task.is_some_and(DatabaseTask::moves_data), Ordering::Relaxed);
-        let rank = |node: &&ScyllaNode| {
-            (
-                leader == Some(node.host()),
-                quorum::rank(&node.facts, node.details.as_ref().and_then(|it| it.history)),
-            )
-        };
-        let mut nodes: Vec<_> = nodes.collect();
-        *self.hurry.lock().unwrap_or_else(PoisonError::into_inner) =
-            active.and_then(|recovery| pace::hurry(recovery, nodes.len(), Timestamp::now()));
-        let own = journal.map(|it| it.own_hosts.clone()).unwrap_or_default();
-        let cluster = main_cluster(nodes.iter().map(|it| &it.facts), &own);
-        nodes.retain(|it| belongs(&it.facts, &cluster));
-        let rolls = object.spec.enabled_roll().is_some()
-            && nodes.iter().any(|it| {
-                it.facts.disables_raft || (it.facts.forces_gossip && it.facts.is_on_gossip())
-            });
-        let is_approved = object.status.as_ref().is_some_and(|it| {
-            it.phase != Phase::Complete && object.spec.approved_run_id.as_ref() == Some(&it.run_id)
-        });
-        let count = if is_approved || active.is_some() || !lost.is_empty() { LISTENERS } else { 0 };
-        *self.listeners.lock().unwrap_or_else(PoisonError::into_inner) = nodes
-            .iter()
-            .filter(|it| it.api.mode.is_some())
-            .take(count)
-            .map(|it| it.facts.host_id)
-            .collect();
-        let furthest =
-            nodes.into_iter().filter(|node| !lost.contains(&node.host())).max_by_key(rank);
-        let is_needed = active.is_some()
-            || !lost.is_empty()
-            || rolls
-            || journal.is_some_and(Journal::rolls_out);
-        *self.reader.lock().unwrap_or_else(PoisonError::into_inner) =
-            is_needed.then(|| furthest.map(|node| node.facts.host_id).unwrap_or_default());
-    }
-
-    /// Records whether the cluster is healthy, and has no work.
-    pub(crate) fn notice_calm(&self, is_calm: bool) {
-        let mut since = self.calm_since.lock().unwrap_or_else(PoisonError::into_inner);
-        *since = is_calm.then(|| since.unwrap_or_else(Instant::now));
-    }
-
-    /// Records the answer of the process on this route, or that there is none.
-    fn note_probe(&self, route: &Route, probe: Option<Probe>) {
-        let lost = self.lost.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut probes = self.probes.lock().unwrap_or_else(PoisonError::into_inner);
-
-        if let Some(Probe::Runs { mode, host: Some(host), .. }) = probe
-            && (Mode::read(&mode) == Mode::Maintenance || lost.contains(&host))
-        {
-            // The start would differ by milliseconds in each answer, and so look like a change.
-            let steady = Probe::Runs { mode, host: Some(host), since: None, serves_cql: None };
-            probes.insert(route.to_string(), steady);
-        } else {
-            probes.remove(&route.to_string());
-        }
-    }
-
-    fn signs(&self) -> Option<Box<Signs>> {
-        let probes = self.probes.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        (!probes.is_empty()).then(|| Box::new(Signs { probes, ..Signs::default() }))
-    }
-
-    fn hurry(&self) -> Option<Duration> {
-        *self.hurry.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn is_idle(&self) -> bool {
-        let since = *self.calm_since.lock().unwrap_or_else(PoisonError::into_inner);
-        since.is_some_and(|since| since.elapsed() >= IDLE_AFTER) && self.get().is_none()
-    }
-
-    fn listens(&self, host: Uuid) -> bool {
-        !self.directory.is_large()
-            || self.listeners.lock().unwrap_or_else(PoisonError::into_inner).contains(&host)
-    }
-
-    fn get(&self) -> Option<Uuid> {
-        *self.reader.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -304,7 +180,7 @@ impl Poll {
 
     async fn ask(&mut self) -> Result<ScyllaNode, ReadFailure> {
         // The quick polls of a machine only shorten the restarts, and would slow its streams down.
-        if self.shared.focus.moves_data.load(Ordering::Relaxed) {
+        if self.shared.focus.moves_data() {
             sleep(Dialect::ScyllaDb.poll_every().saturating_sub(self.every)).await;
         }
 
@@ -434,7 +310,7 @@ impl Poll {
     ) -> Result<ScyllaNode, ReadFailure> {
         let asked_at = Instant::now();
         session.forget_gossip();
-        session.directory = self.shared.focus.directory.clone();
+        session.directory = self.shared.focus.directory();
         let facts =
             if self.is_brief { session.own_facts().await } else { session.partial_facts().await };
         let mut facts = facts?;
@@ -473,7 +349,7 @@ impl Poll {
             under_way = session.work(&facts).await?;
         }
         let mut details = None;
-        if self.shared.focus.get().is_some() || (!self.is_brief && suggest_recovery(&facts)) {
+        if self.shared.focus.reader().is_some() || (!self.is_brief && suggest_recovery(&facts)) {
             let answers = session.answers(&questions()).await.map_err(|why| why.to_string());
             match answers.and_then(|answers| Details::read(&answers)) {
                 Ok(read) => details = Some(self.complete(read, &mut session, &facts).await),
@@ -535,7 +411,7 @@ impl Poll {
             // A ring on gossip changes without group 0.
             (known.history != history || facts.is_on_gossip()) && at.elapsed() >= PLACEMENT_EVERY
         };
-        let defers_placement = self.shared.focus.get() != Some(facts.host_id);
+        let defers_placement = self.shared.focus.reader() != Some(facts.host_id);
         if defers_placement {
             self.placement = None;
         } else if self.placement.as_ref().is_none_or(is_due) {
@@ -552,7 +428,7 @@ impl Poll {
     /// Takes a sample for the health of the cluster, if that is due.
     async fn sample(&mut self, session: &mut Session, route: &Route, facts: &Facts, api: &Api) {
         let age = self.sampled.map(|at| at.elapsed());
-        let is_focus = self.shared.focus.get() == Some(facts.host_id);
+        let is_focus = self.shared.focus.reader() == Some(facts.host_id);
 
         // The plan of a recovery needs the operations as soon as it has the replicas.
         let is_new_focus = is_focus && !self.was_focus;

@@ -24,9 +24,10 @@ use crate::{
             client::{
                 ask::Access,
                 copying::{Copying, METRICS_PORT},
+                focus::Focus,
                 job::Job,
                 pace,
-                poll::{self, Focus, Refuses, Shared},
+                poll::{self, Refuses, Shared},
                 route::Route,
                 ssh::Ssh,
                 stillness::Stillness,
