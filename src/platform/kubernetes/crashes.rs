@@ -126,9 +126,28 @@ pub(super) async fn add_errors(
             && let Ok(Some(pod)) = reader.pod(&name.name)
         {
             let serves = nodes.get(name).is_some_and(|view| view.node.known().is_some());
-            inspection.last_error = last_error(&pods, &pod, &object.spec.cluster_ref, serves).await;
+            let cluster = &object.spec.cluster_ref;
+
+            inspection.last_error = if stops {
+                last_lines(&pods, &pod, cluster).await
+            } else {
+                last_error(&pods, &pod, cluster, serves).await
+            };
         }
     }
+}
+
+/// Shows what a stop waits for. An error further up in the log belongs to a former start.
+async fn last_lines(pods: &Api<Pod>, pod: &Pod, cluster: &ClusterRef) -> Option<String> {
+    let parameters = LogParams {
+        container: Some(container_of(pod, cluster)),
+        tail_lines: Some(LAST_LINES),
+        ..LogParams::default()
+    };
+
+    let read = pods.logs(pod.metadata.name.as_deref()?, &parameters);
+    let text = timeout(LOG_MAX, read).await.ok()?.ok()?;
+    log::tail(&log::lines(&text))
 }
 
 /// The official image starts a crashed server again in the same container. Another image ends with

@@ -141,6 +141,11 @@ pub(super) fn explained(context: Context<'_>, mut waiting: Plan) -> Plan {
         waiting.report.guidance.needs.machines.insert(node.clone());
     }
 
+    // The log of a pod that ends has the errors of its former starts.
+    if input.pod(node).is_some_and(|pod| pod.state == PodState::Ending) {
+        return waiting;
+    }
+
     // The rescue cures a start that has lacked its key.
     let is_refusal = |error: &&String| {
         REFUSALS.iter().any(|words| error.contains(words)) && !error.contains(interrupted::NO_GROUP)

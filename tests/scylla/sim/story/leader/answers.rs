@@ -19,6 +19,9 @@ impl World<Leader> {
         if self.story.is_cut_off && self.is_lost(of) {
             return None;
         }
+        if self.story.ending == Some(of) && self.story.logged.is_some() {
+            return None;
+        }
         let mut answer = self.cluster.answer(of, self.now, false).unwrap().ok()?;
         answer.rehearsal = Some(Rehearsal { is_denied: false, role: None, has_tablets: Ok(true) });
         if self.story.ending == Some(of) {

@@ -180,8 +180,8 @@ fn the_fence_is_due_before_the_approval_and_names_a_machine_once() {
     }
 }
 
-#[test]
-fn a_survivor_that_answers_while_its_pod_ends_is_reported_as_restarting() {
+/// Returns a world in which the pod of the first restart ends.
+fn with_an_ending_pod() -> World<Leader> {
     let mut world = world_at(0, MOMENTS[0]);
     let restarted = (0..100).find_map(|_| {
         world.reconcile();
@@ -190,6 +190,20 @@ fn a_survivor_that_answers_while_its_pod_ends_is_reported_as_restarting() {
         matches!(last.task, DatabaseTask::RestartPod { .. }).then_some(last.node.ordinal as usize)
     });
     world.story.ending = Some(restarted.unwrap());
+    world
+}
+
+#[test]
+fn an_error_in_the_log_of_a_pod_that_ends_is_no_failed_start() {
+    let mut world = with_an_ending_pod();
+    world.story.logged = Some("Startup failed: a crash of last week".into());
+
+    assert_eq!(world.go_on(), (0, "RecoveryStepRunning".into()));
+}
+
+#[test]
+fn a_survivor_that_answers_while_its_pod_ends_is_reported_as_restarting() {
+    let mut world = with_an_ending_pod();
     assert_eq!(world.go_on(), (0, "RecoveryStepRunning".into()));
     let status = world.api.object.status.unwrap();
     let running = status.recovery.unwrap().running.unwrap();

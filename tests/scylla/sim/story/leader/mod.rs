@@ -113,6 +113,8 @@ pub struct Leader {
     deleted: Option<usize>,
     /// The pod that is being deleted, and whose node still answers.
     ending: Option<usize>,
+    /// The last error in the log of that pod, whose node is then silent.
+    logged: Option<String>,
     /// The node that shuts down, and returns only some of its tables.
     closing: Option<usize>,
     /// The pod that the template names as a seed.
@@ -150,6 +152,7 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
             job_pods: Vec::new(),
             deleted: None,
             ending: None,
+            logged: None,
             closing: None,
             seed: None,
             fence: None,
@@ -276,9 +279,12 @@ impl Story for Leader {
         });
         let home = |(of, host): (usize, &Host)| {
             let claims = vec![tasks::claim(of, host.id)];
+            let mut inspection = inspection(&world.file());
+            inspection.last_error =
+                world.story.logged.clone().filter(|_| world.story.ending == Some(of));
             let home = builders::home()
                 .claims(claims)
-                .inspection(inspection(&world.file()))
+                .inspection(inspection)
                 .traces(HostId(host.id), host.address().parse().unwrap())
                 .creation((world.story.deleted == Some(of)).then(|| "kubectl create".to_owned()))
                 .fence(world.story.fence.clone().filter(|_| world.is_lost(of)))
