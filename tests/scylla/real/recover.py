@@ -168,7 +168,8 @@ def is_recognised(user: User, loss: Loss) -> None:
         result = user.run(command)
         # A command that has read the record on the machines names that run instead.
         ways_on = "recovery-plan", "the recovery from the loss"
-        assert result.returncode != 0 and any(way in " ".join(result.stdout.split()).lower() for way in ways_on), result.stdout
+        screen = " ".join(result.stdout.split()).lower()
+        assert result.returncode != 0 and any(way in screen for way in ways_on) and "manual procedure" not in screen, result.stdout
 
 
 def on_gossip(user: User) -> None:

@@ -13,7 +13,7 @@ use crate::{
         quorum::created,
         release::Behavior,
     },
-    model::{finding::Code, text::listed},
+    model::{finding::Code, open_run::RunCommand, text::listed},
 };
 use k8s_openapi::jiff::SignedDuration;
 use uuid::Uuid;
@@ -54,7 +54,7 @@ impl Cluster<'_> {
             self.if_any(
                 Code::InRecovery,
                 |node| is_moving(node) && node.auth == Migration::Raft,
-                unfinished,
+                self.unless_recovering(unfinished),
             ),
             self.if_any(
                 Code::SchemaNotOnRaft,
@@ -62,10 +62,23 @@ impl Cluster<'_> {
                 if is_held { held } else { moving },
             ),
             self.schema_moving(),
-            self.if_any(Code::NoGroup0, |node| lacks_group(node) && !is_led, no_group),
+            self.if_any(
+                Code::NoGroup0,
+                |node| lacks_group(node) && !is_led,
+                self.unless_recovering(no_group),
+            ),
             self.other_group().filter(|_| !is_led),
         ];
         self.recovery().chain(findings.into_iter().flatten()).chain(self.ghosts()).collect()
+    }
+
+    /// The message advises a recovery. While `recover` has an unfinished run, that would be a second one.
+    fn unless_recovering(&self, message: &'static str) -> &'static str {
+        if self.survey.runs.iter().any(|run| run.command == Some(RunCommand::Recover)) {
+            return "The node is outside group 0 during the unfinished recovery. Leave it to that run.";
+        }
+
+        message
     }
 
     fn schema_moving(&self) -> Option<ExplainedFinding> {
@@ -130,7 +143,11 @@ impl Cluster<'_> {
         let findings = [
             self.interrupted_join(),
             self.if_any(Code::InRecovery, |node| is_stored(node, true), &fatal),
-            self.if_any(Code::InRecovery, |node| is_stored(node, false), in_mode),
+            self.if_any(
+                Code::InRecovery,
+                |node| is_stored(node, false),
+                self.unless_recovering(in_mode),
+            ),
             self.if_any(Code::InRecovery, |node| node.recovery_leader.is_some(), led)
                 .map(|it| it.cured_by(cure)),
         ];

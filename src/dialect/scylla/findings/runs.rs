@@ -61,3 +61,26 @@ fn nobody_is_told_to_start_a_node_that_drains_or_that_a_run_holds() {
         Probe::Runs { mode: "DRAINING".into(), since: None, serves_cql: None, host: None }
     ))));
 }
+
+#[test]
+fn an_unfinished_recovery_is_the_only_way_on_for_a_node_without_its_group() {
+    use crate::{
+        dialect::scylla::cluster::{survey::Survey, view::View},
+        model::open_run::RunCommand,
+    };
+
+    let file: serde_json::Value =
+        serde_json::from_str(include_str!("../../../../examples/dead-node.json")).unwrap();
+    let message = |command| {
+        let mut survey: Survey =
+            serde_json::from_value(file["clusters"][0]["survey"].clone()).unwrap();
+        survey.nodes[0].answer.as_mut().unwrap().group = None;
+        survey.runs.push(OpenRun { command: Some(command), ..OpenRun::default() });
+
+        let findings = super::of(&View::of(&survey).unwrap(), super::STUCK_AFTER);
+        findings.iter().find(|it| it.code == Code::NoGroup0).unwrap().message.clone()
+    };
+
+    assert!(message(RunCommand::Roll).ends_with("manual procedure."));
+    assert!(message(RunCommand::Recover).ends_with("Leave it to that run."));
+}
