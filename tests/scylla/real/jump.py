@@ -214,8 +214,7 @@ def snapshot(user):
         node.start(user.programs.old)
     create, *load = re.findall(r"^    (.*)", printed.split("\n3. ")[1], re.MULTILINE)
     login = f"SSL_VALIDATE=false cqlsh --ssl -u {cluster.access[1]} -p \"$(cat password)\""
-    created = user.shell(f"{place}NEW={new[0].address}\n{create.replace('cqlsh', login)} 2>&1 || true", new[0])
-    assert all("Role admin already exists" in error for error in re.findall(r"schema\.cql:.*", created)), created
+    user.shell(f"{place}NEW={new[0].address}\n{create.replace('cqlsh', login)}", new[0])
 
     user.say(user.shell(place + "\n".join(load), new[0]))
     assert new[-1].cql("LIST ALL PERMISSIONS OF clerk")

@@ -29,6 +29,9 @@ pub(super) const SAVE_ROWS: &str =
 const DATA: &str = r#""${DATA:-/var/lib/scylla/data}""#;
 const SET_DATA: &str = "Set DATA if the data is not in /var/lib/scylla/data.";
 const TAG: &str = "copy";
+/// ScyllaDB describes only the role `cassandra` with `IF NOT EXISTS`.
+const KEEP_ROLES: &str =
+    "sed -i -E 's/^CREATE ROLE (IF NOT EXISTS )?/CREATE ROLE IF NOT EXISTS /' schema.cql";
 
 /// Returns the steps to which these objections refer.
 pub(crate) fn way_on(objections: &[Objection], commands: &Commands) -> Vec<Section> {
@@ -164,10 +167,8 @@ fn fill_new_cluster() -> [Section; 3] {
     );
     let loading = [
         Entry::item("Set NEW to its address, and add your login to cqlsh."),
-        Entry::item(
-            "cqlsh may say that your own role exists already. It goes on after that error.",
-        ),
-        Entry::Command(r#"cqlsh "$NEW" -f schema.cql"#.into()),
+        Entry::item("A role that the new cluster has already, such as yours, keeps its password."),
+        Entry::Command(format!(r#"{KEEP_ROLES} && cqlsh "$NEW" -f schema.cql"#)),
     ];
 
     [

@@ -122,7 +122,7 @@ def refusals(database):
         assert code == 3 and commands and database.get("configmap/scylla-config")["data"]["scylla.yaml"] == database.settings
         for command in commands:
             say(f"person: {command}")
-            subprocess.run(["bash", "-c", command])
+            subprocess.run(["bash", "-c", command], check=True)
             obeyed += command
     assert code == 0 and all(it in obeyed for it in ("automaticOrphanedNodeCleanup", "scylla/replace-", "delete node", "pvc/")), obeyed
     database.verify(database.pods[2])
