@@ -43,4 +43,5 @@ def resume(cluster: Cluster, place: Path, program: str) -> None:
     addresses = {node.address for node in cluster.nodes}
     for node in cluster.nodes:
         until("CQL", node.serves, cluster.start_seconds)
+    for node in cluster.nodes:
         until("all peers", lambda node=node: set(node.rest("GET", "/gossiper/endpoint/live/")) == addresses)

@@ -162,7 +162,7 @@ def recover(user: User, loss: Loss, kills: str | None = None, hooks: list[str] |
 def is_recognised(user: User, loss: Loss) -> None:
     """Without the journal, the commands that only read see the recovery, and what is left of it."""
     # The restart outlives the killed command.
-    plan = until("a plan", lambda: (it := user.run("recovery-plan", "--lost", ",".join(loss.lost))).returncode == 0 and it, 120)
+    plan = until("a plan", lambda: (it := user.run("recovery-plan", "--lost", ",".join(loss.lost))).returncode == 0 and it)
     assert "leader only  [done]" in plan.stdout and "Repair the data\n" in plan.stdout, plan.stdout
     for command in ("health", "check"):
         result = user.run(command)

@@ -223,7 +223,10 @@ impl Commands {
             (Request::Nodetool(arguments), _) => {
                 vec![target.inside("", &target.nodetool(arguments))]
             }
-            (Request::Restart | Request::Rejoin, _) => {
+            (Request::Restart | Request::Rejoin, None) => {
+                [self.restart(&target, None), vec![self.await_clients(&target)]].concat()
+            }
+            (Request::Restart | Request::Rejoin, Some(_)) => {
                 self.restart(&target, is_led.then_some(true))
             }
             (Request::RestartWithoutLeader, _) => self.restart(&target, Some(false)),
@@ -295,6 +298,15 @@ impl Commands {
         // scylla-operator's StatefulSet would not recreate a pod while an earlier one is lost.
         let stop = shell_word(&pods::restart_script(has_leader, &target.nodetool("drain")));
         vec![target.inside("", &format!("bash -c {stop}")), wait(false), wait(true)]
+    }
+
+    /// Returns the line that waits until a machine's server has opened CQL, or has ended. ScyllaDB
+    /// tells systemd that it has started before it joins its cluster.
+    fn await_clients(&self, target: &Target<'_>) -> String {
+        let (unit, status) = (self.unit(), target.nodetool("statusbinary"));
+        format!(
+            "while systemctl -q is-active {unit} && ! {status} 2>&1 | grep -qx running; do sleep 2; done"
+        )
     }
 }
 
