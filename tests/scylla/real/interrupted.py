@@ -49,7 +49,7 @@ def story(user: User, program: str, kills_leader: bool = False, fails_to_start: 
     agent = Agent(user, loss)
     line = user.command("recover", "--lost", lost, "--remove-host", lost, "--journal", str(journal), "--yes", "-o", "json", *agent.options())
 
-    plan = until("a plan", lambda: json.loads(user.run("recovery-plan", "--lost", lost, "-o", "json").stdout)[0].get("plan"))
+    plan = until("a plan", lambda: json.loads(user.run("recovery-plan", "--lost", lost, "-o", "json").stdout)["clusters"][0].get("plan"))
     victim = next(it for it in loss.survivors if (it.host_id() == plan["led"]["leader"]) == kills_leader)
     set_key(victim, HOLD)
     joins = victim.log().count(HELD)

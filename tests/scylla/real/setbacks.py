@@ -101,7 +101,7 @@ def setbacks(user: User, program: str) -> None:
     administrator.stops("not allowed for seed nodes", ("^restart", lambda: (time.sleep(1), break_ssh(survivor))))
     agent.sets_seeds = True
     administrator.stops("never starts again", (r"^[1-9]\d* of .* rebuilt", lambda: kill(agent.node)))
-    repairs = r"^[1-9]\d* of .* repairs"
+    repairs = r"^\d+ of .* repair"
     administrator.run((repairs, lambda: break_ssh(survivor)), (repairs, lambda: administrator.process.kill()))
     left = administrator.finishes()
     assert "ring.by_id" in left and "seeds" in left, left
