@@ -37,6 +37,11 @@ def named(user: User, code: str, host: str, *options: str) -> dict[str, Any]:
     return finding
 
 
+def with_commands(user: User, code: str, host: str) -> dict[str, Any]:
+    """At first, the remedy of some problems is only to wait."""
+    return until("the remedy", lambda: (it := named(user, code, host))["commands"] and it)
+
+
 def healthy(user: User) -> None:
     def is_at_rest() -> bool:
         report = health(user)
@@ -100,7 +105,7 @@ def troubles(user: User, program: str) -> None:
     for suffix in ("", "_for_specified_group"):  # Its name depends on the release.
         node.inject("raft_drop_incoming_append_entries" + suffix, value=group)
     in_background(lambda: first.try_cql("ALTER TABLE shop.orders ADD item text"))
-    follow(user, named(user, "Group0Behind", hosts[node]))
+    follow(user, with_commands(user, "Group0Behind", hosts[node]))
     healthy(user)
 
     node = follower()
@@ -139,7 +144,7 @@ def troubles(user: User, program: str) -> None:
 
     third.stop(signal.SIGKILL)
     move_tablet()
-    follow(user, until("the remedy", lambda: (it := named(user, "OperationBlocked", hosts[third]))["commands"] and it))
+    follow(user, with_commands(user, "OperationBlocked", hosts[third]))
     named(user, "Excluded", hosts[third])
 
     def has_moved() -> bool:

@@ -2,6 +2,7 @@
 import json
 import random
 import re
+import shlex
 import signal
 import subprocess
 import threading
@@ -118,9 +119,9 @@ def recover(user: User, loss: Loss, kills: str | None = None, hooks: list[str] |
     if hooks:
         arguments, user.ssh = arguments + hooks, []
     seen: set[str] = set()
-    last_step = ""
+    last_step, retries = "", []
     while True:
-        line = user.command("recover", *arguments, hosts=[it for it in loss.survivors if it.runs()] or [first])
+        line = retries[-1] if retries else user.command("recover", *arguments, hosts=[it for it in loss.survivors if it.runs()] or [first])
         line = as_user_of(first, line) if is_on_survivor else line
         with subprocess.Popen(line, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, stdin=subprocess.DEVNULL) as process:
             limit = threading.Timer(PATIENCE, process.terminate)
@@ -141,6 +142,13 @@ def recover(user: User, loss: Loss, kills: str | None = None, hooks: list[str] |
                     else:
                         agent.crash(named or first)
             limit.cancel()
+
+        # ScyllaDB rejects a new node while a survivor is down.
+        ending = (user.cluster.folder / "recover.txt").read_text().rpartition("The replacement of host")[2]
+        if kills == "survivor" and process.returncode == 2 and "This command goes on:" in ending and len(retries) < len(loss.lost):
+            retries.append(shlex.split(ending.splitlines()[-1]))
+            continue
+
         if process.returncode != -signal.SIGKILL:
             break
         with agent.lock:
@@ -149,7 +157,7 @@ def recover(user: User, loss: Loss, kills: str | None = None, hooks: list[str] |
     assert process.returncode == 0, (user.cluster.folder / "recover.txt").read_text()[-2000:]
     agent.shutdown()
     assert "refuses your key" not in (user.cluster.folder / "recover.txt").read_text()
-    assert len(agent.replaced) in (0, len(loss.lost)), "no node is replaced twice"
+    assert len(agent.replaced) in (0, len(loss.lost) + len(retries)), "only a printed retry replaces a node twice"
     if kills:
         user.say(f"killed the {kills} at {len(seen)} steps")
     else:
