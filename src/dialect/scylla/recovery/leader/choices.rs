@@ -17,7 +17,10 @@ use crate::{
         observe::HostId,
     },
 };
-use std::{collections::BTreeMap, net::IpAddr};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::IpAddr,
+};
 use uuid::Uuid;
 
 impl LeaderRecovery<'_> {
@@ -216,11 +219,12 @@ pub(crate) fn afterwards(
     }
 
     if !machines.is_empty() {
-        let addresses: Vec<_> = machines.iter().map(|fate| fate.node.as_str()).collect();
+        // A failed replacement has had the address of its lost host.
+        let addresses: BTreeSet<_> = machines.iter().map(|fate| fate.node.as_str()).collect();
         left.push(format!(
             "In scylla.yaml of every node, take these out of seeds unless a new node has the \
              address: {}.",
-            addresses.join(", ")
+            Vec::from_iter(addresses).join(", ")
         ));
     }
 
