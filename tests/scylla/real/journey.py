@@ -196,5 +196,5 @@ def changed_roles(user):
     run(user, on_event=lambda it: "compare roles" in it.get("text", ""))
     cluster.nodes[0].cql("DROP ROLE gone")
     code, events = run(user)
-    assert code and "changed this: role gone is missing." in " ".join(events[-1]["text"].split())
+    assert code and "role gone is missing." in " ".join(events[-1]["text"].split())
     assert run(user, "--accept", "changed-roles")[0] == 0

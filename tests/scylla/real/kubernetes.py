@@ -11,6 +11,12 @@ from cluster import SUPERUSER, Cluster, until
 ROOT = Path(__file__).resolve().parents[3]
 CACHE = Path(os.environ.get("GROUP0_CACHE") or Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "group0")
 TOOLS = CACHE / "cluster" / "bin"
+CLAIM = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
+
+
+def data_mount(cluster: Cluster) -> dict[str, str]:
+    """The operator checks that a claim has the data, and each server keeps its data below the cluster's folder."""
+    return {"name": "data", "mountPath": str(cluster.folder)}
 
 
 class Kubernetes:
@@ -64,10 +70,12 @@ class Kubernetes:
         """Creates the StatefulSet `db` for the first `pods` nodes."""
         self.prepare(namespace, cluster)
         labels = {"app": "db"}
-        template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "scylla", "image": "scylla"}]}}
+        container = {"name": "scylla", "image": "scylla", "volumeMounts": [data_mount(cluster)]}
+        template = {"metadata": {"labels": labels}, "spec": {"containers": [container]}}
         self.kubectl(namespace, "apply", "-f", "-", given={
             "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"},
-            "spec": {"replicas": pods, "serviceName": "db", "selector": {"matchLabels": labels}, "template": template}})
+            "spec": {"replicas": pods, "serviceName": "db", "selector": {"matchLabels": labels}, "template": template,
+                     "volumeClaimTemplates": [CLAIM]}})
         for ordinal, node in enumerate(cluster.nodes[:pods]):
             self.report_running(namespace, f"db-{ordinal}", node.address)
 

@@ -73,18 +73,15 @@ class Kubelet:
 
 def plain(user: User, api: Kubernetes) -> str:
     labels = {"app": "db"}
-    # The operator checks that a claim has the data, and each server keeps its data below this folder.
-    data = str(user.cluster.nodes[0].folder.parent)
-    mounts = [{"name": "settings", "mountPath": "/etc/scylla"}, {"name": "data", "mountPath": data}]
+    mounts = [{"name": "settings", "mountPath": "/etc/scylla"}, data_mount(user.cluster)]
     pod = {"containers": [{"name": "scylla", "image": "scylla", "volumeMounts": mounts}],
            "volumes": [{"name": "settings", "configMap": {"name": MAP}}]}
-    claim = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
     api.kubectl(user.name, "create", "configmap", MAP, f"--from-literal=scylla.yaml={SETTINGS}")
     api.kubectl(user.name, "apply", "-f", "-", given={
         "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"},
         "spec": {"replicas": len(user.cluster.nodes), "serviceName": "db", "podManagementPolicy": "Parallel",
                  "selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod},
-                 "volumeClaimTemplates": [claim]}})
+                 "volumeClaimTemplates": [CLAIM]}})
     return "db"
 
 
