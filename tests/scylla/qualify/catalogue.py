@@ -100,7 +100,7 @@ STORIES = [
 
     *in_kind(S2026_1, S2026_3, "plain"),
     *in_kind(S6_0, S2026_1, "usual+usual-lost+usual-stable"),
-    *in_kind(S2026_1, S2026_1, "seeded usual+usual-alone usual+usual-emptied members+members-seed+members-halted+members-rack"),
+    *in_kind(S2026_1, S2026_1, "members+members-upkeep+members-seed+members-halted+members-rack seeded usual+usual-alone usual+usual-emptied"),
     *in_kind(S5_4, S5_4, "old+old-drains+old-lost"),
     *in_kind(S5_4, S2026_1, "lasting", Next.SERIES),
     *in_kind(S2025_1, S2025_1, "jump jump5 foreign+foreign-jump+foreign-lost", Next.SERIES),

@@ -60,6 +60,11 @@ def lose_volume(database, pod):
     deletion = "delete", "--wait=false", f"pvc/data-{pod}"
     run(*re.search(r"kubectl annotate .*=true", refusal(database, *deletion))[0].split())
     database.kubectl(*deletion)
+
+    # The pod still serves, but its stop would now lose the node.
+    gate = subprocess.run([*database.plugin, "ok-to-stop", pod], capture_output=True, text=True, check=False)
+    assert gate.returncode == 1 and f"data-{pod}" in gate.stdout, gate
+
     database.kubectl("delete", "pod", "--grace-period=1", pod)
 
     database.status(lambda status: any(it["reason"] == "EmptyVolume" and pod in it["message"] for it in status["conditions"]))
