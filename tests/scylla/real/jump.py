@@ -102,7 +102,8 @@ class Recovery:
                 time.sleep(20)
                 [other] = [it for it in self.loss.survivors if it is not node]
                 assert other.host_id() == leader[1]
-                other.run("systemctl restart scylla-server")
+                assert "kill its server" in text
+                other.run("timeout 60 systemctl restart scylla-server || { systemctl kill -s KILL scylla-server; systemctl start scylla-server; }")
         elif "interrupted while it joined" in text:
             for command in ending["commands"]:
                 self.user.shell(command, node)

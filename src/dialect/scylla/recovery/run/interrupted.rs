@@ -67,7 +67,8 @@ pub(super) fn failed_start(context: Context<'_>, node: &PodName) -> Option<Block
         let deletion = format!("DELETE FROM system.raft WHERE group_id = {group}");
         format!(
             "{ENDED_IN_JOIN} Its log of that group has a gap. {} While it starts, restart the \
-             leader, host {leader}, which still takes that log for stored.",
+             leader, host {leader}, which still takes that log for stored. If the leader stops \
+             for over a minute, kill its server: the commit log keeps the rows.",
             in_maintenance_mode(&deletion)
         )
     } else if error.contains(NO_QUORUM) && error.contains(&recovery.group.to_string()) {
