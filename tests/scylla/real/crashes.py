@@ -1,6 +1,8 @@
 """A survivor is killed after each write of the start in which it gets the new release, and joins the new group 0."""
 import json
+import os
 import re
+import signal
 import threading
 import time
 
@@ -31,6 +33,13 @@ def kill_at(node, point, seconds=3):
     node.run("systemctl kill -s KILL scylla-server || true")
 
 
+def kill_before_restart(node, command):
+    """The command has seen the deletion of the group id, and has announced the restart."""
+    os.killpg(command.pid, signal.SIGSTOP)
+    node.run("systemctl kill -s KILL scylla-server")
+    os.killpg(command.pid, signal.SIGCONT)
+
+
 def kill_with_log(node):
     """The follower has entries of the new group, but not its id. No injection holds that moment, so the id is deleted."""
     until("the join", lambda: len(node.cql("SELECT DISTINCT group_id FROM system.raft")) == 2)
@@ -56,17 +65,16 @@ def story(user, point):
 
     def act(event):
         text = json.dumps(event)
-        if kills or victim.address not in text:
+        if kills or event["event"] == "plan" or f"{victim.address}, and keep its data" not in text:
             return
-        if moment == "forgotten" and "forget group 0" in text:
-            until("the deletion", lambda: not any(it for it, in victim.cql("SELECT value FROM system.scylla_local WHERE key = 'raft_group0_id'")))
-            victim.run("systemctl kill -s KILL scylla-server")
-            kills.append(text)
-        elif moment == "log" and "and keep its data" in text:
+
+        if moment == "forgotten":
+            kill_before_restart(victim, recovery.process)
+        elif moment == "log":
             until("the stop", lambda: "Stopping scylla-server" in victim.whole_log())
             recovery.process.terminate()
             kill_with_log(victim)
-            kills.append(text)
+        kills.append(text)
 
     recovery.finish(act)
     assert "status=9/KILL" in victim.whole_log()
