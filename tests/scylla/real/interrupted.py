@@ -81,11 +81,11 @@ def story(user: User, program: str, kills_leader: bool = False, fails_to_start: 
     else:
         for text in user.run("recovery-plan", "--lost", lost).stdout, json.dumps(health(user)):
             assert "IF value = 'synchronize'" in text and "new cluster" not in text, text
-        update, restart = ending["commands"]
+        update, *restart = ending["commands"]
         user.shell(update, victim)
         # The tables now look well, but the process keeps its state.
         recover(2)
-        user.shell(restart, victim)
+        user.shell(" && ".join(restart), victim)
     recover(0)
 
     agent.shutdown()
