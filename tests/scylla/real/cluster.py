@@ -95,10 +95,10 @@ class Node(Machine):
 
     def stop(self, how: int = signal.SIGTERM) -> None:
         if self.runs():
-            # systemd would start a killed server again.
+            # systemd would start a killed server again. A restart by the program under test can cancel the first stop.
             once = "/run/units/scylla-server.service.d"
             self.run(f"mkdir -p {once}; printf '[Service]\\nRestart=no\\n' >{once}/once.conf; systemctl daemon-reload;"
-                     f"systemctl kill -s {int(how)} scylla-server || true; systemctl stop scylla-server;"
+                     f"systemctl kill -s {int(how)} scylla-server || true; systemctl stop scylla-server || systemctl stop scylla-server;"
                      f"rm -r {once}; systemctl daemon-reload")
 
     def successor(self) -> "Node":

@@ -39,7 +39,7 @@ def named(user: User, code: str, host: str, *options: str) -> dict[str, Any]:
 
 def with_commands(user: User, code: str, host: str) -> dict[str, Any]:
     """At first, the remedy of some problems is only to wait."""
-    return until("the remedy", lambda: (it := named(user, code, host))["commands"] and it)
+    return until("the remedy", lambda: (it := named(user, code, host))["commands"] and it or time.sleep(20))
 
 
 def healthy(user: User) -> None:
@@ -118,8 +118,8 @@ def troubles(user: User, program: str) -> None:
 
     third.inject("pause_before_barrier_and_drain")
     move_tablet()
-    finding = named(user, "BarrierStuck", hosts[third])
-    assert [it["hosts"] for it in health(user, "--api-port", "1")["findings"] if it["code"] == "BarrierStuck"] == [[]]
+    finding = named(user, "BarrierStuck", hosts[third], "--stuck-after", "20s")
+    assert [it["hosts"] for it in health(user, "--api-port", "1", "--stuck-after", "20s")["findings"] if it["code"] == "BarrierStuck"] == [[]]
     follow(user, finding)
     healthy(user)
 
@@ -149,7 +149,7 @@ def troubles(user: User, program: str) -> None:
 
     def has_moved() -> bool:
         """On 2026.2, writes to the dead node can hold the barrier up for ever."""
-        report = health(user)
+        report = health(user, "--stuck-after", "1m")
         for finding in (it for it in report["findings"] if it["code"] == "BarrierStuck" and it["commands"]):
             user.say(f"BarrierStuck: {finding['evidence']}")
             follow(user, finding)
