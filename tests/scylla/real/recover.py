@@ -119,7 +119,7 @@ def recover(user: User, loss: Loss, kills: str | None = None, hooks: list[str] |
     if hooks:
         arguments, user.ssh = arguments + hooks, []
     seen: set[str] = set()
-    last_step, retries = "", []
+    last_step, stops, retries = "", 0, []
     while True:
         line = retries[-1] if retries else user.command("recover", *arguments, hosts=[it for it in loss.survivors if it.runs()] or [first])
         line = as_user_of(first, line) if is_on_survivor else line
@@ -143,10 +143,14 @@ def recover(user: User, loss: Loss, kills: str | None = None, hooks: list[str] |
                         agent.crash(named or first)
             limit.cancel()
 
-        # ScyllaDB rejects a new node while a survivor is down.
-        ending = (user.cluster.folder / "recover.txt").read_text().rpartition("The replacement of host")[2]
-        if kills == "survivor" and process.returncode == 2 and "This command goes on:" in ending and len(retries) < len(loss.lost):
-            retries.append(shlex.split(ending.splitlines()[-1]))
+        # The kill can make a snapshot fail, or ScyllaDB reject a new node. Each such ending names its way on.
+        if kills == "survivor" and process.returncode == 2 and stops < len(seen):
+            stops += 1
+            *_, before, last = (user.cluster.folder / "recover.txt").read_text().splitlines()
+            if "--retry" in last:
+                retries.append(shlex.split(last))
+            else:
+                assert "run this command again" in " ".join(f"{before} {last}".split()), last
             continue
 
         if process.returncode != -signal.SIGKILL:
