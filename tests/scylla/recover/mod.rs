@@ -40,6 +40,11 @@ fn an_unforeseen_loss_of_a_last_replica_ends_with_the_commands_that_load_it() {
 }
 
 #[test]
+fn a_declared_host_that_answers_late_stops_the_recovery() {
+    tell("late_answer");
+}
+
+#[test]
 fn a_removal_fills_no_survivor() {
     tell("room");
 }

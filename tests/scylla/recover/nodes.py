@@ -35,6 +35,7 @@ class Cluster:
         # What becomes of the next replacements: "hook fails", "rolled back" or "ends". Later ones work.
         self.fates = []
         self.after_exclusion = lambda: None
+        self.before_query = lambda _: None
         # The tables with tablets whose repair runs until somebody asks for it. So it outlasts a kill, however slow the next start is.
         self.unseen_repairs = set()
         self.hosts = [self.add(self.former, number < 2).host for number in range(5)]
@@ -95,6 +96,7 @@ class Cluster:
         }.get(name.partition(".")[2], recorded)
 
     def cql(self, node, query):
+        self.before_query(node)
         with self.lock:
             if query.startswith("DESCRIBE"):
                 return replay.error(replay.INVALID, "this stand-in has no schema")

@@ -120,6 +120,19 @@ def dropped():
     assert len(loads) == 2 and all(f"/snapshots/{tag};" in it for it in loads) and f"clearsnapshot -t {tag}`" in ending
 
 
+def late_answer():
+    """A declared host misses the first reading, and then answers slowly. The survivors see it down."""
+    slow = cluster.members()[2]
+    delays = iter([60, 4])
+    cluster.before_query = lambda node: node is slow and time.sleep(next(delays, 0))
+    slow.serves = True
+    cluster.open_ports()
+
+    code, events = run([it if it != "20" else "6" for it in RECOVER])
+    assert code == 2 and "Plan for" in str(events) and "declared lost, but it answers" in str(events), code
+    assert not cluster.writes, cluster.writes
+
+
 def newer():
     cluster.version = "2027.1.0"
     assert run([*RECOVER, "--dry-run"])[0] == 2
