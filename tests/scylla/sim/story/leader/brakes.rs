@@ -340,3 +340,18 @@ fn the_status_has_the_commands_for_a_survivor_that_has_crashed_in_its_join() {
         assert!(world.has_ended() && world.cluster.harm.is_empty(), "{:?}", world.cluster.harm);
     }
 }
+
+#[test]
+fn a_step_that_has_advanced_has_its_expected_end_in_the_status() {
+    let shows_an_end = |seed| {
+        let mut world = world_at(seed, MOMENTS[0]);
+        (0..600).any(|_| {
+            world.reconcile();
+            world.pass(SECOND);
+            let recovery = world.api.object.status.as_ref().and_then(|it| it.recovery.as_ref());
+            recovery.is_some_and(|recovery| recovery.expected_end.is_some())
+        })
+    };
+
+    assert!((0..SEEDS).any(shows_an_end));
+}
