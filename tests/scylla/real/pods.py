@@ -7,7 +7,7 @@ import time
 from typing import Any
 
 from cluster import Node, until
-from kubernetes import TOOLS, Kubernetes
+from kubernetes import CLAIM, TOOLS, Kubernetes, data_mount
 from loss import Loss, verify
 from user import User
 
