@@ -77,6 +77,7 @@ def story(user, point):
         kills.append(text)
 
     recovery.finish(act)
-    assert "status=9/KILL" in victim.whole_log()
+    # On 2026.1, the injection after the join ends the start by itself, sometimes before the kill.
+    assert re.search(r"status=9/KILL|Startup failed: .*injection: stop_after", victim.whole_log())
     user.say(f"{point}: {recovery.runs} runs of `recover`")
     recovery.verify()
