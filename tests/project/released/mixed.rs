@@ -4,6 +4,7 @@
 use crate::released::{
     local::{Local, NODES},
     release::{Programs, Release},
+    stored,
 };
 use group0_operator::model::crd::Phase;
 use group0_testkit::cluster::{Cluster, Start, members::CHANGES_MIN, workload::Workload};
@@ -58,10 +59,7 @@ async fn operators(first: &Programs, second: &Programs) {
         .await;
     local.kill_operator();
     local.start(second);
-    let ended = local
-        .folder
-        .until("complete", |status| status.phase == Phase::Complete && status.blocked_by.is_empty())
-        .await;
+    let ended = local.folder.until("complete", stored::is_over).await;
     assert!(ended.epoch > begun.epoch, "the second operator has an epoch of its own");
     let runs: Vec<_> = ended.history.iter().map(|run| run.run_id.as_str()).collect();
     assert_eq!(runs, [begun.run_id.as_str()], "both operators carried out one run");

@@ -71,6 +71,11 @@ pub async fn rows(node: &Node) -> String {
     node.schema().await.map_or_else(|error| error.to_string(), |rows| rows.join("\n") + "\n")
 }
 
+/// An operator records the end of its run only after it has fenced every node.
+pub fn is_over(status: &Group0UpgradeStatus) -> bool {
+    status.phase == Phase::Complete && status.blocked_by.is_empty() && status.completed_at.is_some()
+}
+
 async fn continues(state: State) {
     for release in Release::all() {
         let today = Programs::today();
@@ -84,9 +89,6 @@ async fn continues(state: State) {
             local.folder.set(&today.operator, "approvedRunID", &recorded.run_id);
         }
         local.folder.set(&today.operator, "paused", "false");
-        let is_over = |status: &Group0UpgradeStatus| {
-            status.phase == Phase::Complete && status.blocked_by.is_empty()
-        };
         let ended = local.folder.until("complete", is_over).await;
         assert_eq!(ended.run_id, recorded.run_id, "today's operator continues the recorded run");
         let runs: Vec<_> = ended
