@@ -72,9 +72,13 @@ impl Cluster<'_> {
         self.recovery().chain(findings.into_iter().flatten()).chain(self.ghosts()).collect()
     }
 
+    pub(super) fn has_open_recovery(&self) -> bool {
+        self.survey.runs.iter().any(|run| run.command == Some(RunCommand::Recover))
+    }
+
     /// The message advises a recovery. While `recover` has an unfinished run, that would be a second one.
     fn unless_recovering(&self, message: &'static str) -> &'static str {
-        if self.survey.runs.iter().any(|run| run.command == Some(RunCommand::Recover)) {
+        if self.has_open_recovery() {
             return "The node is outside group 0 during the unfinished recovery. Leave it to that run.";
         }
 

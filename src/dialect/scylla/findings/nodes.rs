@@ -181,8 +181,12 @@ impl Cluster<'_> {
         };
         let excluded =
             |message, remedy: &str| Some(about(members, Code::Excluded, message)?.remedy(remedy));
-        let is_recovering =
-            self.facts().any(|it| it.schema == Migration::Recovery || it.recovery_leader.is_some());
+        // While a run replaces or removes the lost hosts, no node shows the recovery any more.
+        let is_given_up = matches!(kind, Absence::Excluded | Absence::LeftBehind);
+        let is_recovering = (is_given_up && self.has_open_recovery())
+            || self
+                .facts()
+                .any(|it| it.schema == Migration::Recovery || it.recovery_leader.is_some());
         let if_lost = self.if_lost(members, is_recovering);
         match kind {
             Absence::Off if is_recovering => down(

@@ -84,3 +84,29 @@ fn an_unfinished_recovery_is_the_only_way_on_for_a_node_without_its_group() {
     assert!(message(RunCommand::Roll).ends_with("manual procedure."));
     assert!(message(RunCommand::Recover).ends_with("Leave it to that run."));
 }
+
+#[test]
+fn an_unfinished_recovery_is_the_only_way_on_for_an_excluded_member() {
+    use crate::{
+        dialect::scylla::cluster::{survey::Survey, view::View},
+        model::open_run::RunCommand,
+    };
+
+    let file: serde_json::Value =
+        serde_json::from_str(include_str!("../../../../examples/dead-node.json")).unwrap();
+    let remedy = |command| {
+        let mut survey: Survey =
+            serde_json::from_value(file["clusters"][0]["survey"].clone()).unwrap();
+        for facts in survey.nodes.iter_mut().filter_map(|node| node.answer.as_mut().ok()) {
+            let dead = facts.members.iter().filter(|member| !member.up);
+            facts.excluded = dead.filter_map(|member| member.host_id).collect();
+        }
+        survey.runs.push(OpenRun { command: Some(command), ..OpenRun::default() });
+
+        let findings = super::of(&View::of(&survey).unwrap(), super::STUCK_AFTER);
+        findings.iter().find(|it| it.code == Code::Excluded).unwrap().remedy.clone()
+    };
+
+    assert!(remedy(RunCommand::Roll).contains("recover --lost"));
+    assert!(remedy(RunCommand::Recover).ends_with("continue the recovery."));
+}
