@@ -29,6 +29,9 @@ pub(super) const SAVE_ROWS: &str =
 const DATA: &str = r#""${DATA:-/var/lib/scylla/data}""#;
 const SET_DATA: &str = "Set DATA if the data is not in /var/lib/scylla/data.";
 const TAG: &str = "copy";
+/// A snapshot consists of hard links. When a compaction deletes the other link, GNU tar takes the
+/// file for changed, and exits with 1. Its errors have the code 2.
+const TAR: &str = r#"sh -c 'tar -c --warning=no-file-changed -- "$@" || [ $? = 1 ]' tar"#;
 /// ScyllaDB describes only the role `cassandra` with `IF NOT EXISTS`.
 const KEEP_ROLES: &str =
     "sed -i -E 's/^CREATE ROLE (IF NOT EXISTS )?/CREATE ROLE IF NOT EXISTS /' schema.cql";
@@ -156,7 +159,7 @@ fn saved_rows(nodes: &[String], commands: &Commands) -> Vec<Section> {
 
 fn pack(number: usize, node: &str, tag: &str) -> Entry {
     Entry::Command(format!(
-        "(cd {DATA} && sudo tar -c -- */*/snapshots/group0-{tag}) >survivor-{number}.tar  # on {node}"
+        "(cd {DATA} && sudo {TAR} */*/snapshots/group0-{tag}) >survivor-{number}.tar  # on {node}"
     ))
 }
 
