@@ -93,7 +93,12 @@ impl Cluster {
         let others = self.members().map(|(_, host)| host).filter(|host| host.ended.is_none());
         let takers: Vec<_> = [own].into_iter().chain(others.map(|host| host.id)).collect();
 
-        for replicas in &mut self.tablets {
+        // One tablet without a new place ends the whole plan of the balancer.
+        let is_blocked = self.tablets.iter().any(|replicas| {
+            replicas.contains(&lost) && takers.iter().all(|host| replicas.contains(host))
+        });
+
+        for replicas in self.tablets.iter_mut().filter(|_| !is_blocked) {
             let taker = takers.iter().find(|host| !replicas.contains(host));
             if let Some((replica, taker)) = replicas.iter_mut().find(|it| **it == lost).zip(taker) {
                 *replica = *taker;
@@ -111,9 +116,9 @@ impl Cluster {
     /// Whether this replacement has work left that needs no further node.
     pub fn rebuilds(&self, host: &Host) -> bool {
         let Some(lost) = host.replaces else { return false };
-        let mut open = self.tablets.iter().filter(|replicas| replicas.contains(&lost)).peekable();
+        let mut open = self.tablets.iter().filter(|replicas| replicas.contains(&lost));
 
-        open.peek().is_none() || open.any(|replicas| !replicas.contains(&host.id))
+        open.all(|replicas| !replicas.contains(&host.id))
     }
 
     fn follow_leader(&mut self, of: usize, now: Millis) {
@@ -188,7 +193,8 @@ impl Cluster {
             self.hosts[of].replaces = Some(lost);
             if take(&mut self.lacks_replica) {
                 let own = self.hosts[of].id;
-                self.tablets.iter_mut().for_each(|replicas| replicas.push(own));
+                let short = self.tablets.iter_mut().filter(|replicas| replicas.len() < 3);
+                short.for_each(|replicas| replicas.push(own));
             }
             self.join(of, group, now + self.rebuild_takes);
         }

@@ -223,7 +223,7 @@ pub struct Cluster {
     pub tablets: Vec<Vec<Uuid>>,
     /// The time that a replacement needs to rebuild its tablets.
     pub rebuild_takes: Millis,
-    /// Whether the replication was raised, so that the next new node gets a replica of each tablet.
+    /// Whether the replication was raised to 3, so that the next new node gets the missing replicas.
     #[serde(skip)]
     pub lacks_replica: bool,
     pub needs_login: bool,

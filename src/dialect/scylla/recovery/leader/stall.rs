@@ -2,7 +2,8 @@
 //!
 //! A new node opens CQL only when no tablet names its predecessor. After a raise of the replication,
 //! ScyllaDB may first give it the added replica of such a tablet. Only another node can then take
-//! the replica of the predecessor, so the next replacement must not wait.
+//! the replica of the predecessor. Until then the balancer rebuilds no other tablet either, so the
+//! next replacement must not wait.
 
 use crate::{
     dialect::scylla::{cluster::facts::Facts, placement::Placement},
@@ -11,7 +12,7 @@ use crate::{
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
-/// Returns the new nodes that are up, and have a replica of each tablet that is still to be rebuilt.
+/// Returns the new nodes that are up, and have a replica of a tablet that is still to be rebuilt.
 /// There are none unless a further replacement follows.
 pub(in crate::dialect::scylla::recovery) fn awaiting_next_node(
     recovery: &RecoveryState,
@@ -30,12 +31,9 @@ pub(in crate::dialect::scylla::recovery) fn awaiting_next_node(
     let to_rebuild: Vec<_> = tablets
         .filter(|tablet| replaced.iter().any(|host| tablet.replicas.contains(&host.0)))
         .collect();
-    if to_rebuild.is_empty() {
-        return BTreeSet::new();
-    }
 
     let up = leader.members.iter().filter(|member| member.up).filter_map(|member| member.host_id);
     up.filter(|host| !recovery.served.contains(&HostId(*host)))
-        .filter(|host| to_rebuild.iter().all(|tablet| tablet.replicas.contains(host)))
+        .filter(|host| to_rebuild.iter().any(|tablet| tablet.replicas.contains(host)))
         .collect()
 }

@@ -438,6 +438,10 @@ fn after_a_raise_the_next_replacement_does_not_wait_for_the_first() {
         for (number, replicas) in world.cluster.tablets.iter_mut().enumerate() {
             *replicas = vec![survivor, *world.lost.iter().nth(number % 2).unwrap()];
         }
+        // In every other story, one tablet already has its third replica.
+        if stalls % 2 == 1 {
+            world.cluster.tablets[0] = world.cluster.hosts.iter().map(|host| host.id).collect();
+        }
         world.story.tablets.clone_from(&world.cluster.tablets);
         world.cluster.lacks_replica = true;
 
@@ -446,7 +450,7 @@ fn after_a_raise_the_next_replacement_does_not_wait_for_the_first() {
         assert!(world.has_ended());
         stalls += 1;
     }
-    assert!(stalls > 0);
+    assert!(stalls > 1);
 }
 
 #[test]
