@@ -1,4 +1,5 @@
 """The StatefulSet that people write: the entry point of ScyllaDB's image, --seeds with pod 0, and Kubernetes' defaults."""
+import json
 import re
 import subprocess
 import tempfile
@@ -17,6 +18,8 @@ REPAIR = """from urllib.request import urlopen
 api = "http://127.0.0.1:10000/storage_service/"
 number = int(urlopen(api + "repair_async/system_auth", b"").read())
 assert b"SUCCESSFUL" in urlopen(f"{api}repair_status?id={number}").read()"""
+DOWN = """from urllib.request import urlopen
+print(urlopen("http://127.0.0.1:10000/gossiper/endpoint/down/").read().decode())"""
 
 
 def create(database, source):
@@ -71,6 +74,9 @@ def read(database):
     database.kubectl("create", "rolebinding", "reader", "--role=reader", "--user=reader")
     assert "pods/exec" in (screen := health(database, "--as", "reader")), screen
     database.inside("db-1", "echo 'SCYLLA_DOCKER_ARGS=--no-such-option' >/etc/scylla.d/z.conf; " + outages.CRASH)
+    # An earlier login would audit itself on db-1, and that write would hold every barrier for an hour.
+    for pod in "db-0", "db-2":
+        until(f"{pod} to see db-1 down", lambda pod=pod: json.loads(database.inside(pod, f"python3 -c '{DOWN}'")), 120)
     say(until("the crash", lambda: "has crashed" in (it := health(database)) and it, 120))
     database.kubectl("delete", "pod", "db-1")
     until("a healthy cluster", lambda: ": healthy" in health(database), 300)
