@@ -89,8 +89,17 @@ class Recovery:
                 if "text" in event:
                     self.user.say(" ".join(event["text"].split()))
                     last = event
+                    self.end_slow_stop(event)
                 on_event(event)
         return self.process.returncode, last
+
+    def end_slow_stop(self, event):
+        """Runs the printed kill if the survivor hangs where the advice says."""
+        stop = re.match(r"(\S+) still stops(.*?)A large", " ".join(event["text"].split()))
+        if stop and "native transport server" in stop[2]:
+            [node] = [it for it in self.loss.survivors if it.address == stop[1]]
+            for command in event["commands"]:
+                self.user.shell(command, node)
 
     def follow_advice(self, ending):
         text = ending.get("text", "")
