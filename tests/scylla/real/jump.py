@@ -8,7 +8,7 @@ import upgrade
 from cluster import until
 from health import healthy
 from interrupted import cure_in_maintenance_mode
-from loss import LATE, ROWS, await_table, exposure, lose, read, start, verify, write
+from loss import LATE, ROWS, await_rest, await_table, exposure, lose, read, start, verify, write
 from recover import PATIENCE, Agent, release_of
 from settings import WITHOUT_HINTS
 
@@ -35,6 +35,7 @@ def found(user, count=5):
     for table in TABLES:
         await_table(user, table)
         write(first, table, range(ROWS), "ALL")
+    await_rest(first)
     healthy(user)
     return nodes
 

@@ -1,4 +1,5 @@
 """Clusters with rows that lose their majority, and the comparison of the missing rows with the plan."""
+import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
@@ -12,6 +13,8 @@ from user import User
 ROWS = 400
 # Rows from this key on are written at QUORUM, while a later survivor is down.
 LATE = 1000
+# The balancer begins its next migration within this time.
+REST_SECONDS = 10
 
 
 @dataclass(frozen=True)
@@ -39,6 +42,18 @@ def await_table(user: User, table: str) -> None:
     until(table, lambda: all("rows" in node.try_cql(f"SELECT id FROM {table} LIMIT 1") for node in nodes), 60)
 
 
+def await_rest(node: Node) -> None:
+    """Waits until no tablet moves. A loss during a migration has its own stories, and another ending."""
+    def rests() -> bool:
+        for _ in range(REST_SECONDS):
+            if any(stage for stage, in node.cql("SELECT stage FROM system.tablets")):
+                return False
+            time.sleep(1)
+        return True
+
+    until("the tablets to rest", rests)
+
+
 def fill(user: User, keyspaces: dict[str, str]) -> list[str]:
     """Creates a table in each keyspace, whose replication is given, and writes rows at ALL. `ring` has no tablets."""
     first = user.cluster.nodes[0]
@@ -48,6 +63,7 @@ def fill(user: User, keyspaces: dict[str, str]) -> list[str]:
         first.cql(f"CREATE TABLE {name}.rows (id int PRIMARY KEY)")
         await_table(user, f"{name}.rows")
         write(first, f"{name}.rows", range(ROWS), "ALL")
+    await_rest(first)
     healthy(user)
     return [f"{name}.rows" for name in keyspaces]
 

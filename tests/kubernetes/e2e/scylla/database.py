@@ -10,7 +10,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[4]
 sys.path.append(str(ROOT / "tests/scylla/real"))
 from cluster import SALTED, SUPERUSER, record, until  # noqa: E402
-from loss import ROWS, exposure, read, write  # noqa: E402
+from loss import ROWS, await_rest, exposure, read, write  # noqa: E402
 from settings import SMALL, WITHOUT_RAFT, changed  # noqa: E402
 
 SETTINGS = SMALL | {"authenticator": "PasswordAuthenticator", "authorizer": "CassandraAuthorizer",
@@ -18,8 +18,6 @@ SETTINGS = SMALL | {"authenticator": "PasswordAuthenticator", "authorizer": "Cas
 # The sidecars hold up to 400 connections to the REST API.
 OPTIONS = "--memory=800M --max-networking-io-control-blocks=2000 --task-quota-ms=20 --unsafe-bypass-fsync=1 --kernel-page-cache=1"
 FORCED = "force_gossip_topology_changes: true\n"
-# The balancer begins its next migration within this time.
-REST_SECONDS = 10
 TABLETS = "'enabled': true, 'initial': 8"
 SPREAD = {"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "podAffinityTerm": {
     "topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "scylla"}}}}]}}
@@ -166,9 +164,8 @@ class Database:
                 write(client, f"{name}.rows", range(ROWS), "ALL")
                 self.tokens[f"{name}.rows"] = read(client, f"{name}.rows")
 
-            # A loss during a migration has its own stories, and another ending.
             if release >= [6]:
-                until("the tablets to rest", client.tablets_rest)
+                await_rest(client)
 
     def verify(self, *survivors):
         """The cluster is healthy, exactly the predicted rows are missing, and nothing of the recovery is left."""
@@ -192,13 +189,6 @@ class Database:
 class Client(record.Cql):
     def __init__(self, port, limit, address="127.0.0.1"):
         super().__init__(address, limit, SUPERUSER, port=port)
-
-    def tablets_rest(self):
-        for _ in range(REST_SECONDS):
-            if any(stage for stage, in self.cql("SELECT stage FROM system.tablets")):
-                return False
-            time.sleep(1)
-        return True
 
     def cql(self, statement, level="ONE"):
         answer = self.select(statement, level)
