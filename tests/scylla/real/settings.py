@@ -9,8 +9,10 @@ SMALL = {"num_tokens": 8, "tablets_initial_scale_factor": 1}
 OPTIONS = ("--overprovisioned --developer-mode 1 --task-quota-ms 20 --unsafe-bypass-fsync 1 --kernel-page-cache 1 "
            "--max-networking-io-control-blocks 200 --blocked-reactor-notify-ms 100000")
 
+TABLETS_MODE = "tablets_mode_for_new_keyspaces"
+
 # What a story is about. Stories also set the keys of the procedure that they follow.
-ON_GOSSIP = {"force_gossip_topology_changes": True, "tablets_mode_for_new_keyspaces": "disabled"}
+ON_GOSSIP = {"force_gossip_topology_changes": True, TABLETS_MODE: "disabled"}
 WITHOUT_RAFT = {"consistent_cluster_management": False}
 ABORTING = {"abort_on_internal_error": True}
 WITHOUT_HINTS = {"hinted_handoff_enabled": False}
@@ -44,7 +46,12 @@ def shipped(program: str) -> Path:
 
 
 def text(program: str, changes: dict[str, Any]) -> str:
-    return changed(shipped(program).read_text(), changes)
+    original, changes = shipped(program).read_text(), dict(changes)
+
+    # Before 2025.1, another key switches the tablets.
+    if TABLETS_MODE in changes and re.search("^enable_tablets:", original, re.MULTILINE):
+        changes["enable_tablets"] = changes.pop(TABLETS_MODE) != "disabled"
+    return changed(original, changes)
 
 
 def changed(result: str, changes: dict[str, Any]) -> str:
