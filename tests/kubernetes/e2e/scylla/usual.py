@@ -125,12 +125,18 @@ def obey(database):
     raise AssertionError(f"{RUNS_MAX} runs have not completed the recovery")
 
 
+def await_peers(client, tables):
+    """`health` allows a node that has just started some time until it sees the others."""
+    until("all replicas", lambda: all("rows" in client.select(f"SELECT id FROM {table}", "ALL") for table in tables), 60)
+
+
 def verify(database):
     database.ready()
     say(until("a healthy cluster", lambda: ": healthy" in (it := health(database)) and it, 180))
     loss, groups = database.get("g0u/db")["status"]["journal"]["databaseRecovery"]["loss"], set()
     for pod in database.pods:
         with database.client(pod) as client:
+            await_peers(client, database.tokens)
             groups.add(client.cql("SELECT value FROM system.scylla_local WHERE key = 'raft_group0_id'")[0][0])
             assert len(database.pods) > 3 or len(client.cql("SELECT id FROM shop.rows")) == ROWS
             for table, before in database.tokens.items():
