@@ -152,9 +152,10 @@ def journey(user, is_late=False):
             user.expect(0)
 
 
-def recover(user, printed):
+def recover(user, printed, exit_code=0):
     user.say(printed)
-    assert subprocess.run(shlex.split(printed), input="yes\n", cwd=user.cluster.folder, text=True, timeout=3600, check=False).returncode == 0
+    result = subprocess.run(shlex.split(printed), input="yes\n", cwd=user.cluster.folder, text=True, timeout=3600, check=False)
+    assert result.returncode == exit_code
     give_up_replicas(user)
     assert run(user)[0] == 0
     healthy(user)
@@ -181,9 +182,10 @@ def losses(user):
         node.switch_off()
     user.expect(1, "NoAnswer", "QuorumLost")
     user.record("majority-lost", "Two of three voters are lost.")
-    recover(user, run(user)[1][-1]["commands"][0])
+    # One node is too few for a QUORUM of three replicas, so this recovery ends as not complete.
+    recover(user, run(user)[1][-1]["commands"][0], exit_code=2)
     first.cql("CREATE TABLE shop.later (id int PRIMARY KEY)")
-    assert len(first.cql("SELECT id FROM shop.rows")) == 100
+    assert len(first.cql("SELECT id FROM shop.rows", "QUORUM")) == 100
 
 
 def changed_roles(user):
