@@ -51,9 +51,10 @@ def follow(user):
     for node in cluster.nodes[1:]:
         node.switch_off()
     user.expect(1, "NoAnswer", "QuorumLost")
-    find, *rest, verify = commands("recover")
+    find, plan, recover, verify = (re.sub("HOST_ID[,A-Z_]*", lost, line) for line in commands("recover"))
     run(find, 2)
-    for line in rest:
-        run(re.sub("HOST_ID[,A-Z_]*", lost, line))
-    # No node was added, so a keyspace has more replicas than nodes.
+    run(plan)
+
+    # No node is added, so a keyspace has more replicas than nodes.
+    assert "NOT complete" in run(recover, 2)
     assert re.findall(r"(?m)^problem (\w+)", run(verify, 1)) == ["TooFewNodes"]

@@ -69,11 +69,13 @@ def move(database):
 
 def recover(database):
     outages.lose_machines(database)
-    assert outages.recover(database)[0] == 0
+    # One node is too few for a QUORUM of three replicas.
+    code, text = outages.recover(database)
+    assert code == 1 and "NOT complete" in " ".join(text.split())
     left = "\n".join(database.get("g0u/db")["status"]["recovery"]["plan"])
     with database.client() as client:
         for statement in re.findall(r"ALTER KEYSPACE .*;", left):
             client.cql(statement)
     expect_state(database, database.pods[2:], "use_post_raft_procedures")
     with database.client() as client:
-        assert len(client.cql("SELECT id FROM shop.rows")) == ROWS
+        assert len(client.cql("SELECT id FROM shop.rows", "QUORUM")) == ROWS
