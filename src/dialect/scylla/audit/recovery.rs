@@ -189,7 +189,7 @@ impl Audit<'_> {
     }
 
     /// Whether this task begins a replacement, without which this new node could never serve: it
-    /// already has a replica of each tablet that names a replaced host.
+    /// already has a replica of a tablet that names a replaced host.
     fn awaits_replacement(&self, host: Uuid, task: &DatabaseTask) -> bool {
         let begins_replacement = matches!(
             task,
@@ -209,8 +209,8 @@ impl Audit<'_> {
         };
 
         let tablets = placement.tables.iter().flat_map(|table| &table.tablets);
-        let mut open = tablets.filter(|tablet| tablet.replicas.iter().any(is_replaced)).peekable();
-        open.peek().is_some() && open.all(|tablet| tablet.replicas.contains(&host))
+        let mut open = tablets.filter(|tablet| tablet.replicas.iter().any(is_replaced));
+        open.any(|tablet| tablet.replicas.contains(&host))
     }
 
     fn is_harmless(&self, node: &PodName, task: &DatabaseTask) -> bool {
