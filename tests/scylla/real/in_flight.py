@@ -151,7 +151,7 @@ class Administrator:
                     log.write(printed)
                 if "systemctl kill" in printed:
                     node, advice = re.findall(r"(\S+) still stops(.*?)A\s+large", text, re.DOTALL)[-1]
-                    if "native transport server" in " ".join(advice.split()):
+                    if "native transport server." in " ".join(advice.split()):
                         self.user.shell(printed, self.node(node))
 
         return process.returncode, text
