@@ -129,8 +129,11 @@ def late_answer():
     cluster.open_ports()
 
     code, events = run([it if it != "20" else "6" for it in RECOVER])
-    assert code == 2 and "Plan for" in str(events) and "declared lost, but it answers" in str(events), code
+    assert code == 2 and "declared lost, but it answers" in str(events), code
     assert not cluster.writes, cluster.writes
+
+    # The answer can arrive before the plan is shown, or after it. Either text proves that the first reading missed it.
+    assert "Plan for" in str(events) or "read which nodes have the replicas" in str(events), "a later guard stops the recovery"
 
 
 def newer():
