@@ -135,10 +135,11 @@ pub(crate) enum Cause {
     StopHook,
     DataNotKept,
     OutdatedPod,
+    FormerAddress,
 }
 
 impl Cause {
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::MissingFile,
         Self::InvalidYaml,
         Self::OtherClusterName,
@@ -149,6 +150,7 @@ impl Cause {
         Self::StopHook,
         Self::DataNotKept,
         Self::OutdatedPod,
+        Self::FormerAddress,
     ];
 
     /// Returns the released code under which it is reported.
@@ -164,6 +166,7 @@ impl Cause {
             | Self::StopHook
             | Self::DataNotKept => Code::BadConfiguration,
             Self::OutdatedPod => Code::RunHalted,
+            Self::FormerAddress => Code::MissingFeature,
         }
     }
 }

@@ -15,7 +15,7 @@ use crate::{
         cluster::{
             answer::{Api, Node, ReadFailure},
             facts::{Answers, Facts, Migration, Query, Table, Unread},
-            may_read_cluster_status,
+            former_addresses, may_read_cluster_status,
             questions::{CLUSTER_STATUS, harmless, version, without_lists},
             release::Behavior,
             rows::kept,
@@ -27,7 +27,7 @@ use crate::{
 };
 use cassandra_protocol::frame::message_error::ErrorType;
 use serde_json::Value;
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, net::IpAddr, time::Duration};
 use tokio::{
     io::AsyncReadExt as _,
     time::{Instant, timeout},
@@ -74,6 +74,8 @@ pub struct Session {
     pub(super) features: Option<usize>,
     /// Those of them that an option can switch off.
     pub(super) optional_features: BTreeSet<String>,
+    /// The addresses without a member that kept it from enabling the feature for Raft.
+    pub(super) former_addresses: BTreeSet<IpAddr>,
     /// The hosts that gossip knew when it was last read.
     pub(super) gossip: Vec<Endpoint>,
     /// When this very node was asked for that list. Only then are its heartbeats evidence.
@@ -124,6 +126,7 @@ impl Access {
             commit_index: None,
             features: None,
             optional_features: BTreeSet::new(),
+            former_addresses: BTreeSet::new(),
             gossip: Vec::new(),
             heard_at: None,
             directory: Directory::default(),
@@ -290,6 +293,9 @@ impl Session {
 
         let optional = names.into_iter().flatten().filter(|name| is_optional_feature(name));
         self.optional_features = optional.map(str::to_owned).collect();
+
+        let former = enabled_features(answers).map(|it| former_addresses::in_the_way(answers, it));
+        self.former_addresses = former.unwrap_or_default();
     }
 
     async fn is_state_newer_than_process(&mut self) -> Result<bool, CqlFailure> {

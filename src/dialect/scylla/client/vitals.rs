@@ -83,6 +83,7 @@ impl Session {
             leader: api.leader,
             features: self.features,
             optional_features: self.optional_features.clone(),
+            former_addresses: self.former_addresses.clone(),
             options,
             down: (!facts.lacks_gossip).then(|| down.collect()),
             joiners: joiners.chain(facts.has_unnamed_joiner.then(Uuid::nil)).collect(),

@@ -13,6 +13,7 @@ pub(crate) mod disks;
 pub(crate) mod downgrade;
 pub(crate) mod fact;
 pub mod facts;
+pub(crate) mod former_addresses;
 pub(crate) mod gossip_key;
 mod hosts;
 pub(crate) mod identity;

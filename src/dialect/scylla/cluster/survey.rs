@@ -105,6 +105,9 @@ pub(crate) struct Vitals {
     /// Those of them that an option can switch off.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub optional_features: BTreeSet<String>,
+    /// The addresses without a member that keep it from enabling the feature for Raft.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub former_addresses: BTreeSet<IpAddr>,
     /// The options on which a start depends. `None` if they were not read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub options: Option<RunningOptions>,

@@ -9,7 +9,7 @@ use crate::{
     },
 };
 use serde::Serialize;
-use std::fmt::Debug;
+use std::{fmt::Debug, net::IpAddr};
 use uuid::Uuid;
 
 /// A finding. Only `evidence` changes while the cluster stays as it is.
@@ -84,6 +84,8 @@ pub(crate) enum Remedy {
     Kill,
     Remove(Uuid),
     Exclude(Vec<Uuid>),
+    /// Removes an address from its gossip.
+    Forget(IpAddr),
     Nodetool(&'static str),
     Cql(&'static str),
     /// Shows the end of its log.

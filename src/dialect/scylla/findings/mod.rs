@@ -4,6 +4,7 @@
 mod answers;
 mod barrier;
 pub(crate) mod finding;
+mod former_addresses;
 mod group0;
 mod joiners;
 mod log;
@@ -57,6 +58,7 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedF
     all.extend(cluster.releases());
     all.extend(cluster.of_logs());
     let rule = releases::rule(view.survey);
+    all.extend(cluster.former_addresses());
     all.extend(rule.iter().flat_map(|_| cluster.group0()));
     all.extend(cluster.of_voters());
     all.extend(cluster.shortfalls());

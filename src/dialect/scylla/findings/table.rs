@@ -81,7 +81,8 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::TooFewAuthNodes | C::TooFewDistributedNodes => (Problem, Both,             No,      No,      Yes,     None),
         C::SchemaNotOnRaft | C::TopologyNotOnRaft      => (Note,    Both,             No,      No,      Yes,     None),
         C::AuthNotOnRaft | C::ViewsNotOnRaft           => (Note,    Both,             No,      No,      Yes,     None),
-        C::NotNormal | C::MissingFeature               => (Note,    Check,            No,      No,      Yes,     None),
+        C::MissingFeature                              => (Note,    Both,             No,      No,      Yes,     None),
+        C::NotNormal                                   => (Note,    Check,            No,      No,      Yes,     None),
         C::MixedReleases                               => (Note,    Both,             No,      Yes,     Yes,     Some(R::MixedReleases)),
         // Operations. The gate objects to the operation itself, with or without a finding.
         C::NodeJoining | C::NodeLeaving                => (Note,    As(C::NotNormal), No,      No,      Yes,     None),

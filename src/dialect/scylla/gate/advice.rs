@@ -59,6 +59,7 @@ fn stopped(view: &View<'_>, (node, remedy): &(String, Remedy)) -> Option<Uuid> {
         Remedy::Start
         | Remedy::Remove(_)
         | Remedy::Exclude(_)
+        | Remedy::Forget(_)
         | Remedy::Nodetool(_)
         | Remedy::Cql(_)
         | Remedy::Log

@@ -164,6 +164,9 @@ impl Commands {
             (Remedy::Log, Some((kubectl, namespace, container))) => {
                 format!("{kubectl} logs -n {namespace} {pod} -c {container} --tail=100")
             }
+            (Remedy::Forget(address), _) => {
+                target.rest("POST", &format!("/gossiper/force_remove_endpoint/{address}"))
+            }
             (Remedy::Rest(method, path), _) => target.rest(method, path),
             (Remedy::Start, None) => format!("sudo systemctl start {unit}"),
             (Remedy::Stop, None) => format!("sudo systemctl stop {unit}"),

@@ -26,6 +26,16 @@ def fix_addresses(database):
     database.configure(database.settings.replace("db-0.db.", "db-0."))
     for pod in database.pods:
         restart(database, pod, "--ignore-keyspace=system_auth")
+    remove_former_addresses(database)
+
+
+def remove_former_addresses(database):
+    """Runs the commands that `health` prints, if former pod IPs have stayed in gossip."""
+    screen = until("a healthy cluster", lambda: run(*database.plugin, "health"), 180)
+    say(screen)
+    for command in re.findall(r"kubectl exec .*force_remove_endpoint.*", screen):
+        run("sh", "-c", command)
+    assert "FormerAddress" not in run(*database.plugin, "health")
 
 
 def approve(database):
