@@ -33,80 +33,94 @@ pub(super) fn defer(finding: &mut ExplainedFinding) {
     }
 }
 
-#[test]
-fn nobody_is_told_to_start_a_node_that_drains_or_that_a_run_holds() {
-    use super::finding::Remedy;
-    use crate::dialect::scylla::cluster::{
-        survey::{Probe, Survey},
-        view::View,
-    };
-    let file: serde_json::Value =
-        serde_json::from_str(include_str!("../../../../examples/dead-node.json")).unwrap();
-    let starts = |change: fn(&mut Survey)| {
-        let mut survey = serde_json::from_value(file["clusters"][0]["survey"].clone()).unwrap();
-        change(&mut survey);
-        let findings = super::of(&View::of(&survey).unwrap(), super::STUCK_AFTER);
-        findings
-            .iter()
-            .flat_map(|it| &it.operations)
-            .any(|it| matches!(it.1, Remedy::Start | Remedy::Restart))
-    };
-    assert!(starts(|_| {}));
-    assert!(!starts(|it| it.runs.push(OpenRun {
-        held: it.nodes.iter().filter_map(|it| it.host_id).collect(),
-        ..OpenRun::default()
-    })));
-    assert!(!starts(|it| drop(it.probes.insert(
-        "10.0.0.3".into(),
-        Probe::Runs { mode: "DRAINING".into(), since: None, serves_cql: None, host: None }
-    ))));
-}
-
-#[test]
-fn an_unfinished_recovery_is_the_only_way_on_for_a_node_without_its_group() {
+#[cfg(test)]
+mod tests {
+    use super::*;
     use crate::{
-        dialect::scylla::cluster::{survey::Survey, view::View},
+        dialect::scylla::{
+            cluster::{
+                survey::{Probe, Survey},
+                view::View,
+            },
+            findings::{self, STUCK_AFTER, finding::Remedy},
+            readiness,
+        },
         model::open_run::RunCommand,
     };
 
-    let file: serde_json::Value =
-        serde_json::from_str(include_str!("../../../../examples/dead-node.json")).unwrap();
-    let message = |command| {
-        let mut survey: Survey =
-            serde_json::from_value(file["clusters"][0]["survey"].clone()).unwrap();
-        survey.nodes[0].answer.as_mut().unwrap().group = None;
-        survey.runs.push(OpenRun { command: Some(command), ..OpenRun::default() });
+    /// Returns a cluster of which one node is dead.
+    fn survey() -> Survey {
+        let text = include_str!("../../../../examples/dead-node.json");
+        let file: serde_json::Value = serde_json::from_str(text).unwrap();
+        serde_json::from_value(file["clusters"][0]["survey"].clone()).unwrap()
+    }
 
-        let findings = super::of(&View::of(&survey).unwrap(), super::STUCK_AFTER);
-        findings.iter().find(|it| it.code == Code::NoGroup0).unwrap().message.clone()
-    };
+    fn during(command: RunCommand) -> Survey {
+        let what = "the unfinished work".into();
+        let run = OpenRun { command: Some(command), what, ..OpenRun::default() };
+        Survey { runs: vec![run], ..survey() }
+    }
 
-    assert!(message(RunCommand::Roll).ends_with("manual procedure."));
-    assert!(message(RunCommand::Recover).ends_with("Leave it to that run."));
-}
+    fn findings(survey: &Survey) -> Vec<ExplainedFinding> {
+        findings::of(&View::of(survey).unwrap(), STUCK_AFTER)
+    }
 
-#[test]
-fn an_unfinished_recovery_is_the_only_way_on_for_an_excluded_member() {
-    use crate::{
-        dialect::scylla::cluster::{survey::Survey, view::View},
-        model::open_run::RunCommand,
-    };
+    fn finding(survey: &Survey, code: Code) -> ExplainedFinding {
+        findings(survey).into_iter().find(|it| it.code == code).unwrap()
+    }
 
-    let file: serde_json::Value =
-        serde_json::from_str(include_str!("../../../../examples/dead-node.json")).unwrap();
-    let remedy = |command| {
-        let mut survey: Survey =
-            serde_json::from_value(file["clusters"][0]["survey"].clone()).unwrap();
-        for facts in survey.nodes.iter_mut().filter_map(|node| node.answer.as_mut().ok()) {
-            let dead = facts.members.iter().filter(|member| !member.up);
-            facts.excluded = dead.filter_map(|member| member.host_id).collect();
-        }
-        survey.runs.push(OpenRun { command: Some(command), ..OpenRun::default() });
+    #[test]
+    fn nobody_is_told_to_start_a_node_that_drains_or_that_a_run_holds() {
+        let starts = |survey: &Survey| {
+            let mut operations = findings(survey).into_iter().flat_map(|it| it.operations);
+            operations.any(|it| matches!(it.1, Remedy::Start | Remedy::Restart))
+        };
+        assert!(starts(&survey()));
 
-        let findings = super::of(&View::of(&survey).unwrap(), super::STUCK_AFTER);
-        findings.iter().find(|it| it.code == Code::Excluded).unwrap().remedy.clone()
-    };
+        let held = survey().nodes.iter().filter_map(|it| it.host_id).collect();
+        let run = OpenRun { held, ..OpenRun::default() };
+        assert!(!starts(&Survey { runs: vec![run], ..survey() }));
 
-    assert!(remedy(RunCommand::Roll).contains("recover --lost"));
-    assert!(remedy(RunCommand::Recover).ends_with("continue the recovery."));
+        let mut draining = survey();
+        let probe =
+            Probe::Runs { mode: "DRAINING".into(), since: None, serves_cql: None, host: None };
+        draining.probes.insert("10.0.0.3".into(), probe);
+        assert!(!starts(&draining));
+    }
+
+    #[test]
+    fn an_unfinished_recovery_is_the_only_way_on_for_a_node_without_its_group() {
+        let message = |command| {
+            let mut survey = during(command);
+            survey.nodes[0].answer.as_mut().unwrap().group = None;
+            finding(&survey, Code::NoGroup0).message
+        };
+
+        assert!(message(RunCommand::Roll).ends_with("manual procedure."));
+        assert!(message(RunCommand::Recover).ends_with("Leave it to that run."));
+    }
+
+    #[test]
+    fn an_unfinished_recovery_is_the_only_way_on_for_an_excluded_member() {
+        let remedy = |command| {
+            let mut survey = during(command);
+            for facts in survey.nodes.iter_mut().filter_map(|node| node.answer.as_mut().ok()) {
+                let dead = facts.members.iter().filter(|member| !member.up);
+                facts.excluded = dead.filter_map(|member| member.host_id).collect();
+            }
+            finding(&survey, Code::Excluded).remedy
+        };
+
+        assert!(remedy(RunCommand::Roll).contains("recover --lost"));
+        assert!(remedy(RunCommand::Recover).ends_with("continue the recovery."));
+    }
+
+    #[test]
+    fn the_verdict_of_check_names_an_unfinished_run() {
+        let survey = during(RunCommand::Recover);
+        let verdict = readiness::of(&survey, View::of(&survey).as_ref(), &findings(&survey));
+
+        let note = verdict.notes.iter().find(|it| it.code == Code::RunOpen).unwrap();
+        assert!(note.message.contains("the unfinished work") && note.message.contains("`health`"));
+    }
 }

@@ -95,8 +95,9 @@ pub(crate) const fn policy(code: Code) -> Policy {
         // Remarks.
         C::VotersInOneDataCenter | C::VotersInOneRack  => (Risk,    Health,           No,      No,      No,      None),
         C::SharedMachine | C::RecoveryObstacle         => (Risk,    Health,           No,      No,      No,      None),
-        C::RunHalted                                   => (Risk,    Health,           No,      No,      No,      None),
-        C::RunOpen | C::NotCovered                     => (Note,    Health,           No,      No,      No,      None),
+        C::RunHalted                                   => (Risk,    Both,             No,      No,      No,      None),
+        C::RunOpen                                     => (Note,    Both,             No,      No,      No,      None),
+        C::NotCovered                                  => (Note,    Health,           No,      No,      No,      None),
         C::NoRecovery                                  => (Risk,    Health,           No,      No,      No,      Some(R::Tablets)),
         C::TabletsMoving | C::NonVoters | C::NoRestApi => (Note,    Health,           No,      No,      No,      None),
         C::UntestedRelease | C::UnusedAddress          => (Note,    Both,             No,      No,      No,      None),

@@ -88,6 +88,10 @@ fn shown(survey: &Survey, finding: &ExplainedFinding) -> Option<Finding> {
     };
     let code = if let Shown::As(code) = policy.shown { code } else { finding.code };
     let mut message = finding.text();
+    if matches!(code, Code::RunOpen | Code::RunHalted) && finding.cause.is_none() {
+        message += " `health` prints the commands that go on.";
+    }
+
     // A verdict has no evidence, which changes with the time. The errors of the connections do not.
     if code == Code::NoAnswer
         && finding.code != Code::NodeRestarting
