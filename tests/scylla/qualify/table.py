@@ -10,13 +10,12 @@ BEGIN, END = "<!-- `make qualify` writes this table. -->", "<!-- End of the tabl
 
 
 def table(results: list[Result]) -> str:
-    """Counts only the results of the code that has run last."""
-    current = [it for it in results if it.code == results[-1].code]
-    releases = sorted({founding_release(it) for it in current})
+    """A story counts as passed only with the code that has run last."""
+    releases = sorted({founding_release(it) for it in results})
 
-    lines = [f"These are the results of the code of commit `{current[-1].commit}`:", "",
+    lines = [f"**Passed** means with the code of commit `{results[-1].commit}`. **Earlier** means that the story has passed only with earlier code.", "",
              row("release", *(job.value for job in Job)), "|---" * (len(Job) + 1) + "|"]
-    lines += [row(str(release), *(cell(current, release, job) for job in Job)) for release in releases]
+    lines += [row(str(release), *(cell(results, release, job) for job in Job)) for release in releases]
     return "\n".join(lines)
 
 
@@ -35,9 +34,10 @@ def cell(results: list[Result], release: Release, job: Job) -> str:
 
     own = [it for it in results if it.story in names and founding_release(it) == release]
     failed = {it.story for it in own if it.outcome != PASSED}
-    passed = {it.story for it in own} - failed
+    earlier = {it.story for it in own if it.code != results[-1].code} - failed
+    passed = {it.story for it in own} - failed - earlier
 
-    counts = {"{} passed": passed, "**{} failed**": failed, "{} not run": names - passed - failed}
+    counts = {"{} passed": passed, "**{} failed**": failed, "{} earlier": earlier, "{} not run": names - passed - failed - earlier}
     return ", ".join(text.format(len(stories)) for text, stories in counts.items() if stories)
 
 

@@ -95,8 +95,9 @@ class Results(unittest.TestCase):
         text = table.table([replace(GATES, releases="6.0.4"), GATES, newer])
 
         self.assertIn("`bbbbbbbb`", text)
-        self.assertNotIn("6.0.4", text)
-        self.assertRegex(text, r"2026.1.11 \| \d+ not run \| \*\*1 failed\*\*, \d+ not run \|")
+        self.assertNotIn("1 passed", text)
+        self.assertRegex(text, r"6.0.4 \| 1 earlier\b")
+        self.assertRegex(text, r"2026.1.11 \| 1 earlier, \d+ not run \| \*\*1 failed\*\*, \d+ not run \|")
 
     def test_the_manual_shows_the_file(self):
         self.assertEqual(table.PAGE.read_text(), table.page_with(results.load(results.FILE)))
