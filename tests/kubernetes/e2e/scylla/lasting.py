@@ -23,6 +23,10 @@ def create(database):
     database.configure(changed(database.shipped(), own))
     database.kubectl("apply", "-f", ROOT / "examples/stable-addresses/services.yaml")
     plain = {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"}, "spec": usual.template(database, None, seed="db-0")}
+    if release(database.image).startswith("2025.1."):
+        # The next image has another user than root. The story foreign-jump follows the operator's refusal of that change.
+        plain["spec"]["template"]["spec"]["securityContext"] = {"runAsUser": 0}
+
     patched = database.kubectl("patch", "--local", "-f", "-", "-o", "json", "--patch-file", ROOT / "examples/stable-addresses/patch.yaml", given=plain)
     database.kubectl("apply", "-f", "-", given=json.loads(patched))
     database.apply("policy/v1", "PodDisruptionBudget", "db", spec={"maxUnavailable": 1, "selector": {"matchLabels": {"app": "scylla"}}})
