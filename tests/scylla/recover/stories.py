@@ -57,6 +57,9 @@ def kills(former=PROGRAM):
         # The later nodes repair as the first one does.
         return cluster.writes.count(write) == 1 and (write[1] != "repair" or write[0] == FIRST)
 
+    # The former releases take no snapshot before a node forgets its group.
+    cluster.needs_snapshots = former == PROGRAM
+
     killed = 0
     while (result := run([former if killed < 12 else PROGRAM, *RECOVER[1:]], is_new))[0] == -9:
         # This spares the 30 s before a task is repeated.
