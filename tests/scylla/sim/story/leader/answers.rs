@@ -9,9 +9,12 @@ use crate::sim::{
     world::World,
 };
 use group0_operator::dialect::scylla::{
-    ScyllaNode, readiness::facts::Table, recovery::rehearsal::Rehearsal,
+    ScyllaNode,
+    readiness::facts::{Facts, Table},
+    recovery::rehearsal::Rehearsal,
 };
 use std::sync::Arc;
+use uuid::Uuid;
 
 impl World<Leader> {
     /// Returns the answer of a node, falsified if a guard is taken out.
@@ -38,6 +41,9 @@ impl World<Leader> {
             (&mut answer.facts, answer.details.insert(self.cluster.details(of, self.now)));
         for peer in facts.peers.iter_mut().filter(|_| self.story.has_stale_peers) {
             peer.peer = [127, 9, 9, 9].into();
+        }
+        if let Some(remote) = self.story.remote {
+            move_to_second_data_center(facts, remote);
         }
         let mut placement = details.placement.as_deref()?.clone();
         let replicas = placement.tables[0].tablets.iter_mut().flat_map(|it| &mut it.replicas);
@@ -83,5 +89,15 @@ impl World<Leader> {
         }
         details.placement = Some(Arc::new(placement));
         Some(answer)
+    }
+}
+
+fn move_to_second_data_center(facts: &mut Facts, host: Uuid) {
+    if facts.host_id == host {
+        facts.data_center = "dc2".into();
+    }
+
+    for peer in facts.peers.iter_mut().filter(|peer| peer.host_id == Some(host)) {
+        peer.data_center = Some("dc2".into());
     }
 }

@@ -5,6 +5,7 @@ mod answers;
 mod brakes;
 mod jumps;
 mod minority;
+mod refills;
 mod reverts;
 mod tasks;
 
@@ -25,7 +26,7 @@ use group0_operator::{
         act::{Failure, Stored},
         builders,
         crd::DueKind,
-        journal::{Action, MaintenanceTask},
+        journal::{Action, Advance, MaintenanceTask},
         observe::{Fence, HostId, Part, PodState, Reach, Seeding},
     },
 };
@@ -131,6 +132,10 @@ pub struct Leader {
     template: Option<Family>,
     /// The value of `ignore_dead_nodes_for_replace` in the shared file.
     ignored: Option<String>,
+    /// The host that is alone in a second data centre.
+    remote: Option<Uuid>,
+    /// The progress that was shown during each repair of a new node.
+    refills: Vec<Option<Advance>>,
 }
 
 fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
@@ -161,6 +166,8 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
             is_first_poll: false,
             template: None,
             ignored: None,
+            remote: None,
+            refills: Vec::new(),
             is_managed: seed % 3 == 2,
         },
         cluster,

@@ -116,6 +116,9 @@ impl World<Leader> {
             _ if !node.is_normal(self.now) => {
                 return Err(Failure::Refused("connection refused".into()));
             }
+            DatabaseTask::Refill { .. } => {
+                self.story.refills.push(self.api.recovery().unwrap().advance.clone());
+            }
             DatabaseTask::Write { write, group } => self.write_to(of, *write, group.0)?,
             DatabaseTask::Exclude { .. } if node.role == Role::Member(FORMER) => {
                 return Err(Failure::Refused("there is no raft quorum".into()));

@@ -223,6 +223,11 @@ impl<'a> Planned<'a> {
 
     /// After a start of this program, the first reconciles know no replicas and no tables.
     fn advance(&self) -> Option<Advance> {
+        // The count of the step stands still during this repair, which would look like a stall.
+        if self.order().is_some_and(|order| matches!(order.request, Request::Refill(_))) {
+            return None;
+        }
+
         let copies = matches!(self.step.kind, StepKind::ReplaceHosts | StepKind::RemoveHosts);
 
         let count = match (&self.context.hosting().copied, &self.step.left) {
