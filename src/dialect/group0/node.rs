@@ -105,6 +105,10 @@ impl NodeFacts for ObservedNode {
     fn heard(&self) -> impl Iterator<Item = (HostId, Duration)> {
         self.evidence.heard.iter().map(|(host, ago)| (*host, *ago))
     }
+
+    fn clock_offset(&self) -> SignedDuration {
+        self.clock_offset
+    }
 }
 
 /// Group 0 as one member sees it.

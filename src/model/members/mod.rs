@@ -190,11 +190,15 @@ impl Places {
 }
 
 /// Whether the answer is younger than the start of the pod's container, whose time has whole seconds.
-fn is_of_this_pod<N>(view: &NodeView<N>, now: Timestamp) -> bool {
-    let (Part::Known { age, .. }, Some(pod)) = (&view.node, view.pod.known()) else { return false };
+/// That time is from another machine, so the node's clock must agree with the operator's verdict.
+fn is_of_this_pod(view: &NodeView<impl NodeFacts>, now: Timestamp) -> bool {
+    let Part::Known { value: node, age } = &view.node else { return false };
+    let Some(pod) = view.pod.known() else { return false };
 
-    pod.state == PodState::Running
-        && now.duration_since(pod.since) > *age + SignedDuration::from_secs(1)
+    let by_operator = now.duration_since(pod.since);
+    let by_node = by_operator.saturating_add(node.clock_offset());
+
+    pod.state == PodState::Running && by_operator.min(by_node) > *age + SignedDuration::from_secs(1)
 }
 
 /// Returns the page that says how to add, remove and replace a node.

@@ -1,6 +1,7 @@
 //! The facts that a node of every dialect reports.
 
 use group0_types::HostId;
+use k8s_openapi::jiff::SignedDuration;
 use std::time::Duration;
 
 /// The answer of a node, as far as the rules for all dialects need it.
@@ -25,4 +26,8 @@ pub trait NodeFacts: Clone + Send + Sync + 'static {
     fn learners(&self) -> impl Iterator<Item = HostId>;
     /// The hosts from which it has received anything, each with the time since then.
     fn heard(&self) -> impl Iterator<Item = (HostId, Duration)>;
+    /// How far its clock is ahead of the operator's. Zero if the node does not report its time.
+    fn clock_offset(&self) -> SignedDuration {
+        SignedDuration::ZERO
+    }
 }
