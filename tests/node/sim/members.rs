@@ -53,8 +53,11 @@ impl MemberChange {
     }
 
     pub fn next(&mut self, now: Duration, status: &Group0UpgradeStatus) -> Option<Step> {
-        if self.is_over || now < self.at {
+        if now < self.at {
             return None;
+        }
+        if self.is_over {
+            return self.remove_successor(status);
         }
 
         match self.host.clone() {
@@ -112,7 +115,23 @@ impl MemberChange {
             return Step::Ask(self.pid, Ask::Admin(AdminRequest::Decommission { order: None }));
         }
 
-        let host = member.host_id.parse().expect("the status has host ids");
-        Step::Ask(0, Ask::Admin(AdminRequest::RemoveNode { order: None, host, ignore: Vec::new() }))
+        removal(member)
     }
+
+    /// If the claim of a retired node goes before its pod, a new host starts there for a moment.
+    fn remove_successor(&self, status: &Group0UpgradeStatus) -> Option<Step> {
+        let is_named = |member: &&MemberStatus| {
+            let mut conditions = status.conditions.iter();
+            conditions
+                .any(|it| it.reason == "MemberWithoutPod" && it.message.contains(&member.host_id))
+        };
+
+        let successor = status.members.iter().find(is_named)?;
+        (self.fault == Fault::Retire).then(|| removal(successor))
+    }
+}
+
+fn removal(member: &MemberStatus) -> Step {
+    let host = member.host_id.parse().expect("the status has host ids");
+    Step::Ask(0, Ask::Admin(AdminRequest::RemoveNode { order: None, host, ignore: Vec::new() }))
 }

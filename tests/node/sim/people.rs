@@ -188,10 +188,10 @@ impl People {
         status: &Group0UpgradeStatus,
         out: &mut Outbox,
     ) {
-        let Some(change) = self.member_change.as_mut().filter(|change| !change.is_over()) else {
-            return;
-        };
-        self.complete = Err(format!("the members still change: {}", status.message));
+        let Some(change) = &mut self.member_change else { return };
+        if !change.is_over() {
+            self.complete = Err(format!("the members still change: {}", status.message));
+        }
 
         let step = change.next(moment.now, status);
         if let Some(host) = change.wiped().filter(|_| self.recreates) {
