@@ -20,10 +20,14 @@ pub struct Peers {
 
 impl Peers {
     /// Reads the stored rows. Damaged ones are logged and left out, since gossip restores them.
-    pub fn load<'a>(rows: impl Iterator<Item = (&'a [u8], &'a [u8])>) -> Self {
+    ///
+    /// Releases up to 0.4.0 can store a row for the `own` host, for which its upgrade would wait
+    /// forever. That row is left out, too.
+    pub fn load<'a>(rows: impl Iterator<Item = (&'a [u8], &'a [u8])>, own: HostId) -> Self {
         let mut peers = Self::default();
         for (key, value) in rows {
             match postcard::from_bytes::<Endpoint>(value) {
+                Ok(endpoint) if endpoint.host == own => {}
                 Ok(endpoint) => peers.insert(endpoint),
                 Err(error) => {
                     tracing::error!(

@@ -288,6 +288,11 @@ impl Node {
             );
             return self.reply(id, PeerReply::JoinRing(JoinReply::Refused(why)));
         }
+        // A request to a seed address can arrive late, when its sender has that address itself.
+        if from == self.host && self.boot.is_completed() {
+            let why = "this host is in the ring already".into();
+            return self.reply(id, PeerReply::JoinRing(JoinReply::Refused(why)));
+        }
         if let Some(why) = replaces
             .filter(|_| self.boot.is_completed())
             .and_then(|replaced| self.remove_replaced_host(replaced).err())

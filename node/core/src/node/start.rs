@@ -86,7 +86,7 @@ impl Node {
         let mut random = Random::seeded(settings.random_seed);
         let host = local.host()?.unwrap_or_else(|| random.host_id());
         let generation = next_generation(local.generation()?, now);
-        let peers = Peers::load(rows(Table::Peers));
+        let peers = Peers::load(rows(Table::Peers), host);
         let ours = local.group()?;
         let stored = match ours.or_else(|| previous_group(&settings, &local)) {
             Some(id) => Some((id, raft::Stored::load(id, image)?.unwrap_or_default())),

@@ -387,6 +387,31 @@ fn a_host_cannot_request_join_approval_for_another_one() {
     assert!(!world.node(0).cluster.hosts().contains(&HostId::of(9)));
 }
 
+#[test]
+fn a_member_does_not_approve_its_own_late_request_to_join() {
+    let mut world = ring(2);
+    let (own, endpoint) = (world.id(0), world.node(0).cluster.gossip.me().clone());
+
+    let id = world.ask(0, world.header(0, own), PeerRequest::JoinRing { endpoint, replaces: None });
+
+    let reply = &world.peer_replies[&id];
+    assert!(matches!(reply, Ok(PeerReply::JoinRing(JoinReply::Refused(_)))), "{reply:?}");
+    assert!(!world.node(0).cluster.hosts().contains(&own));
+}
+
+#[test]
+fn a_host_ignores_a_stored_row_that_names_it_as_its_own_peer() {
+    let mut world = ring(2);
+    let (own, endpoint) = (world.id(0), world.node(0).cluster.gossip.me().clone());
+    world.crash(0);
+
+    let key = (crate::io::Table::Peers, own.0.as_bytes().to_vec());
+    world.hosts[0].store.insert(key, postcard::to_allocvec(&endpoint).unwrap());
+    world.start(0);
+
+    assert_eq!(*world.node(0).cluster.hosts(), [world.id(1)].into());
+}
+
 /// Before the upgrade, a leaving host sends its schema to the other hosts. It must split a schema
 /// of more than 8 MiB, because the size of a message between nodes is limited.
 #[test]

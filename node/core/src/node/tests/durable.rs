@@ -24,7 +24,7 @@ fn assert_durable(node: &Node, image: &Image) {
         of.map(|(_, key, value)| (key.as_slice(), value.as_slice()))
     };
     assert_eq!(node.local.entries(), Local::load(rows(Table::Local)).entries());
-    assert_eq!(node.cluster.hosts(), Peers::load(rows(Table::Peers)).hosts());
+    assert_eq!(node.cluster.hosts(), Peers::load(rows(Table::Peers), node.host).hosts());
     assert_eq!(node.schema.rows(), Schema::load(rows(Table::Schema)).unwrap().rows());
     assert!(node.history.rows().eq(History::load(rows(Table::History)).unwrap().rows()));
     if let Some((id, group)) = &node.group0.raft {
