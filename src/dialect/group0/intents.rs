@@ -137,19 +137,26 @@ fn waiting_for(input: &PlanInput<'_>, mut plan: Plan, action: &Action) -> Plan {
 
 /// Whether this action is over: it has taken effect, or can no longer do so.
 ///
-/// - Recreating a pod is over when the pod has a newer version or is no longer in the cluster.
-/// - A restart is over when the node reports a newer generation or epoch, or its pod is no longer
-///   in the cluster.
+/// - Recreating a pod is over when the pod has a newer version.
+/// - A restart is over when the node reports a newer generation or epoch.
 /// - A template change is over when the StatefulSet has a newer version.
-/// - A placeholder ([`Action::is_lost`]) is never over. It stands for an action that another
-///   operator may have begun. The journal drops it after this operator has changed the version of
-///   the pod or the StatefulSet.
+/// - A placeholder ([`Action::is_lost`]) stands for an action that another operator may have begun.
+///   The journal drops it after this operator has changed the version of the pod or the StatefulSet.
+/// - Each of these is also over when its pod or its StatefulSet has left the cluster.
 /// - Every other action is over immediately.
 pub(super) fn is_over(seen: &Observation, intent: &Intent) -> bool {
     let is_gone = |name: &PodName| !seen.nodes.contains_key(name);
     let known =
         |name: &PodName| seen.nodes.get(name).map(|view| (view.pod.known(), view.node.known()));
+    let sets = || seen.sets.iter().map(Part::known);
+    let is_unlisted = |name: &str| sets().all(|set| set.is_some_and(|set| set.name != name));
+
     match &intent.action {
+        Action::SetTemplate { set, .. } if is_unlisted(set) => true,
+        // A StatefulSet that cannot be read may have more pods than were observed.
+        Action::Recreate { node, .. } if intent.action.is_lost() => {
+            is_gone(node) && sets().all(|set| set.is_some())
+        }
         action if action.is_lost() => false,
         Action::Recreate { node, version, .. } => {
             let pod = known(node).and_then(|(pod, _)| pod);
@@ -162,8 +169,7 @@ pub(super) fn is_over(seen: &Observation, intent: &Intent) -> bool {
                     .is_some_and(|said| said.generation > *generation || said.epoch > intent.epoch)
         }
         Action::SetTemplate { set, version, .. } => {
-            let mut sets = seen.sets.iter().filter_map(Part::known);
-            sets.any(|seen| seen.name == *set && seen.version > *version)
+            sets().flatten().any(|seen| seen.name == *set && seen.version > *version)
         }
         _ => true,
     }
@@ -222,4 +228,31 @@ pub(super) fn lost(observed: &Observation, at: Timestamp) -> Vec<Intent> {
         observed.sets.iter().filter_map(Part::known).map(|set| Action::lost_template(&set.name));
     let actions = sets.chain(observed.nodes.keys().map(Action::lost_recreate));
     actions.map(|action| Intent { action, epoch: 0, at }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::observe::{Object, Reach};
+    use std::collections::BTreeMap;
+
+    #[test]
+    fn a_placeholder_ends_with_its_pod_or_statefulset_unless_a_statefulset_is_unread() {
+        let without_pods = |sets| Observation {
+            object: Object::default(),
+            sets,
+            budgets: Part::Unknown("forbidden".into()),
+            nodes: BTreeMap::new(),
+            reach: Reach::default(),
+        };
+        let pod = PodName::new(0, "db", 3);
+
+        for action in [Action::lost_recreate(&pod), Action::lost_template("db")] {
+            let intent = Intent { action, epoch: 0, at: Timestamp::UNIX_EPOCH };
+
+            assert!(is_over(&without_pods(Vec::new()), &intent), "{intent:?}");
+            let unread = vec![Part::Unknown("timed out".into())];
+            assert!(!is_over(&without_pods(unread), &intent), "{intent:?}");
+        }
+    }
 }
