@@ -11,6 +11,7 @@ use crate::{
         },
     },
 };
+use k8s_openapi::jiff::Timestamp;
 use std::{collections::BTreeMap, net::IpAddr, ops::Range};
 
 /// The claims of a namespace. Each pod has one, whose volume is deleted with it.
@@ -29,6 +30,8 @@ pub struct BoundClaim {
     pub volume: String,
     /// Whether only its pod still keeps the claim.
     pub is_deleted: bool,
+    /// When the claim was created, if that is known.
+    pub created_at: Option<Timestamp>,
 }
 
 fn claim_name(pod: &str) -> String {
@@ -87,6 +90,7 @@ impl Volumes {
                 let volume =
                     MemberVolume { name, uid, claim: claim_name(&pod.name), retained: false };
                 places.volumes.insert(pod.clone(), vec![volume]);
+                places.claimed_at.extend(claim.created_at.map(|at| (pod.clone(), at)));
             }
         }
 

@@ -63,6 +63,10 @@ pub fn render<N: Rules>(
     if let Some(census) = Census::of(observed, &N::removed(observed), &plan.journal.own_hosts, now)
     {
         members::add(&census, plan, &mut status, before, now);
+    } else {
+        // The record of the volumes is the proof of a later loss.
+        status.members.clone_from(&before.members);
+        status.former_members.clone_from(&before.former_members);
     }
 
     status

@@ -37,6 +37,8 @@ pub(crate) struct Places {
     pub claimed: BTreeSet<HostId>,
     /// The volumes to which the claims of each pod are bound, as far as they can be read.
     pub volumes: BTreeMap<PodName, Vec<MemberVolume>>,
+    /// When the youngest claim of each pod was created.
+    pub claimed_at: BTreeMap<PodName, Timestamp>,
     /// The members of which a volume was deleted together with its data.
     pub wiped: BTreeSet<HostId>,
     /// The pods that may run a node, in StatefulSets that no `Group0Upgrade` has.
@@ -99,8 +101,8 @@ impl<'a, N: NodeFacts> Census<'a, N> {
 
             // The last answer of a host must not give it the empty volume of its pod's successor.
             let volumes = places.volumes.get(pod).unwrap_or(&member.volumes).clone();
-            if volumes != member.volumes && !member.volumes.is_empty() && !is_of_this_pod(view, now)
-            {
+            let has_moved = volumes != member.volumes && !member.volumes.is_empty();
+            if has_moved && !is_of_these_volumes(view, places.claimed_at.get(pod).copied(), now) {
                 continue;
             }
 
@@ -189,13 +191,21 @@ impl Places {
     }
 }
 
-/// Whether the answer is younger than the start of the pod's container, whose time has whole seconds.
-/// That time is from another machine, so the node's clock must agree with the operator's verdict.
-fn is_of_this_pod(view: &NodeView<impl NodeFacts>, now: Timestamp) -> bool {
+/// Whether the answer is younger than the start of the pod's container, and than its claims. The
+/// cache of the pods can lag behind that of the claims.
+///
+/// Both times have whole seconds, and come from other machines. So the answer must be younger by
+/// the node's clock, too.
+fn is_of_these_volumes(
+    view: &NodeView<impl NodeFacts>,
+    claimed_at: Option<Timestamp>,
+    now: Timestamp,
+) -> bool {
     let Part::Known { value: node, age } = &view.node else { return false };
     let Some(pod) = view.pod.known() else { return false };
 
-    let by_operator = now.duration_since(pod.since);
+    let since = claimed_at.map_or(pod.since, |at| at.max(pod.since));
+    let by_operator = now.duration_since(since);
     let by_node = by_operator.saturating_add(node.clock_offset());
 
     pod.state == PodState::Running && by_operator.min(by_node) > *age + SignedDuration::from_secs(1)
@@ -206,5 +216,78 @@ const fn runbook(dialect: Dialect) -> &'static str {
     match dialect {
         Dialect::Group0 => "node/members",
         Dialect::ScyllaDb => "scylladb/members",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::observe::{KubernetesNode, Pod};
+    use std::{iter::empty, time::Duration};
+
+    /// A node of which only the offset of its clock matters, in seconds.
+    #[derive(Clone)]
+    struct Ahead(i64);
+
+    impl NodeFacts for Ahead {
+        fn host(&self) -> HostId {
+            HostId::of(1)
+        }
+        fn sequence(&self) -> u64 {
+            1
+        }
+        fn has_joined(&self) -> bool {
+            true
+        }
+        fn has_moved(&self) -> bool {
+            true
+        }
+        fn peers(&self) -> impl Iterator<Item = (HostId, bool)> {
+            empty()
+        }
+        fn voters(&self) -> impl Iterator<Item = HostId> {
+            empty()
+        }
+        fn learners(&self) -> impl Iterator<Item = HostId> {
+            empty()
+        }
+        fn heard(&self) -> impl Iterator<Item = (HostId, Duration)> {
+            empty()
+        }
+        fn clock_offset(&self) -> SignedDuration {
+            SignedDuration::from_secs(self.0)
+        }
+    }
+
+    /// Judges an answer of the second 100 by the operator's clock.
+    fn counts(node: Ahead, started: i64, claimed: i64) -> bool {
+        let at = |second| Timestamp::from_second(second).unwrap();
+        let pod = Pod {
+            uid: "u".into(),
+            version: 1,
+            state: PodState::Running,
+            since: at(started),
+            flag: false,
+            hold: false,
+            template_hash: "v1".into(),
+            kubernetes_node: KubernetesNode::Exists,
+            volume_gone: false,
+        };
+
+        let age = SignedDuration::from_secs(3);
+        let view = NodeView {
+            pod: Part::Known { value: pod, age },
+            node: Part::Known { value: node, age },
+        };
+        is_of_these_volumes(&view, Some(at(claimed)), at(103))
+    }
+
+    #[test]
+    fn only_an_answer_after_the_start_and_the_claim_is_of_the_present_volumes() {
+        assert!(counts(Ahead(0), 96, 95));
+        assert!(!counts(Ahead(0), 101, 95), "the container is younger");
+        assert!(!counts(Ahead(0), 10, 101), "the cache still has the former pod");
+        assert!(!counts(Ahead(-5), 96, 95), "the operator's clock is ahead");
+        assert!(!counts(Ahead(5), 101, 101), "the node's clock is ahead");
     }
 }

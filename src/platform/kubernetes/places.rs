@@ -27,9 +27,14 @@ pub(super) fn read(
     };
 
     for name in cached.members.keys() {
-        if let Some(volumes) = volumes_of(reader, &name.name) {
-            places.volumes.insert(name.clone(), volumes);
+        let Some(volumes) = volumes_of(reader, &name.name) else { continue };
+
+        let created =
+            |volume: &MemberVolume| reader.claim(&volume.claim).ok()??.creation_timestamp();
+        if let Some(youngest) = volumes.iter().filter_map(created).max() {
+            places.claimed_at.insert(name.clone(), youngest.0);
         }
+        places.volumes.insert(name.clone(), volumes);
     }
 
     if let Some(status) = &object.status {

@@ -35,6 +35,7 @@ pub struct Slot {
     unclaimed: bool,
     /// How often it has got a new volume.
     renewals: u32,
+    claimed_at: Duration,
     made: u32,
 }
 
@@ -50,6 +51,7 @@ impl Slot {
             destroyed: false,
             unclaimed: false,
             renewals: 0,
+            claimed_at: Duration::ZERO,
             made: 0,
         }
     }
@@ -63,6 +65,7 @@ impl Slot {
         BoundClaim {
             volume: format!("{}-{}", self.name, self.renewals),
             is_deleted: self.unclaimed,
+            created_at: Some(time(self.claimed_at)),
         }
     }
 
@@ -134,6 +137,7 @@ impl Kubernetes {
         let version = self.next_version();
         if self.pods[pid].destroyed || self.pods[pid].unclaimed {
             self.pods[pid].renewals += 1;
+            self.pods[pid].claimed_at = moment.now;
             out.orders.push(Order::Renew { node: pid });
         }
         let slot = &mut self.pods[pid];

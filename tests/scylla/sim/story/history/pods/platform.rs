@@ -86,9 +86,10 @@ impl World<Team> {
 
         for (of, claim) in &set.claims {
             let volume = format!("volume-{}", claim.uid);
-            volumes
-                .claims
-                .insert(set.name(*of).name, BoundClaim { volume, is_deleted: claim.is_deleted });
+            volumes.claims.insert(
+                set.name(*of).name,
+                BoundClaim { volume, is_deleted: claim.is_deleted, created_at: None },
+            );
         }
         if set.has_rack && !lists_rack {
             // The address of a pod that has never run a node is that of no member.
