@@ -99,8 +99,12 @@ impl MemberChange {
                 has_pod.then_some(Step::Change(ManualChange::ScaleDown(self.pid)))
             }
             Fault::Shrink if !has_pod => Some(Step::Change(ManualChange::ScaleUp)),
+            // A new object does not know where the host ran.
+            Fault::Wipe if member.is_some_and(|member| is_without_pod(member, status)) => {
+                Some(self.removal(member?))
+            }
             Fault::Wipe if !has_left => Some(Step::Change(ManualChange::Wipe(self.pid))),
-            Fault::Retire if !has_left => Some(self.decommission(member?)),
+            Fault::Retire if !has_left => Some(self.decommission(member?, status)),
             Fault::Retire if has_pod => Some(Step::Change(ManualChange::ScaleDown(self.pid))),
             _ => {
                 self.is_over = !status.nodes.is_empty();
@@ -110,28 +114,33 @@ impl MemberChange {
     }
 
     /// A node that has crashed after it has stored its departure never starts again.
-    fn decommission(&self, member: &MemberStatus) -> Step {
-        if member.answers {
+    fn decommission(&self, member: &MemberStatus, status: &Group0UpgradeStatus) -> Step {
+        let is_down =
+            status.nodes.iter().any(|it| it.pod_name == self.pod && it.blocked_by == "PodDown");
+        if member.answers && !is_down {
             return Step::Ask(self.pid, Ask::Admin(AdminRequest::Decommission { order: None }));
         }
 
-        removal(member)
+        self.removal(member)
     }
 
     /// If the claim of a retired node goes before its pod, a new host starts there for a moment.
     fn remove_successor(&self, status: &Group0UpgradeStatus) -> Option<Step> {
-        let is_named = |member: &&MemberStatus| {
-            let mut conditions = status.conditions.iter();
-            conditions
-                .any(|it| it.reason == "MemberWithoutPod" && it.message.contains(&member.host_id))
-        };
+        let successor = status.members.iter().find(|member| is_without_pod(member, status))?;
+        (self.fault == Fault::Retire).then(|| self.removal(successor))
+    }
 
-        let successor = status.members.iter().find(is_named)?;
-        (self.fault == Fault::Retire).then(|| removal(successor))
+    /// Asks the first node of another pod.
+    fn removal(&self, member: &MemberStatus) -> Step {
+        let host = member.host_id.parse().expect("the status has host ids");
+        let request = AdminRequest::RemoveNode { order: None, host, ignore: Vec::new() };
+
+        Step::Ask(usize::from(self.pid == 0), Ask::Admin(request))
     }
 }
 
-fn removal(member: &MemberStatus) -> Step {
-    let host = member.host_id.parse().expect("the status has host ids");
-    Step::Ask(0, Ask::Admin(AdminRequest::RemoveNode { order: None, host, ignore: Vec::new() }))
+/// Whether a condition says to remove this member if its volume is gone.
+fn is_without_pod(member: &MemberStatus, status: &Group0UpgradeStatus) -> bool {
+    let mut conditions = status.conditions.iter();
+    conditions.any(|it| it.reason == "MemberWithoutPod" && it.message.contains(&member.host_id))
 }

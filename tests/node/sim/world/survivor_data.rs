@@ -155,7 +155,15 @@ impl SurvivorData {
     }
 
     /// The part of the kept data that is missing in `rows`. `None` if no node was ever lost.
+    ///
+    /// Nodes purge old deletions. So deletions are missing only if something deleted is back.
     pub fn missing_in(&self, rows: &Rows) -> Option<Rows> {
-        self.rows.as_ref().map(|kept| kept.rows_missing_from(rows))
+        let mut missing = self.rows.as_ref()?.rows_missing_from(rows);
+
+        let deletions = Rows { deletions: missing.deletions.clone(), ..Rows::default() };
+        if merged([rows.clone(), deletions].into_iter()).cells == rows.cells {
+            missing.deletions.clear();
+        }
+        Some(missing)
     }
 }
