@@ -145,31 +145,29 @@ fn waiting_for(input: &PlanInput<'_>, mut plan: Plan, action: &Action) -> Plan {
 /// - Each of these is also over when its pod or its StatefulSet has left the cluster.
 /// - Every other action is over immediately.
 pub(super) fn is_over(seen: &Observation, intent: &Intent) -> bool {
-    let is_gone = |name: &PodName| !seen.nodes.contains_key(name);
+    let sets = || seen.sets.iter().filter_map(Part::known);
     let known =
         |name: &PodName| seen.nodes.get(name).map(|view| (view.pod.known(), view.node.known()));
-    let sets = || seen.sets.iter().map(Part::known);
-    let is_unlisted = |name: &str| sets().all(|set| set.is_some_and(|set| set.name != name));
+
+    // Only an observation of every StatefulSet shows that something has left.
+    let is_whole = !seen.sets.is_empty() && sets().count() == seen.sets.len();
+    let is_gone = |name: &PodName| is_whole && !seen.nodes.contains_key(name);
+    let is_unlisted = |name: &str| is_whole && sets().all(|set| set.name != name);
 
     match &intent.action {
         Action::SetTemplate { set, .. } if is_unlisted(set) => true,
-        // A StatefulSet that cannot be read may have more pods than were observed.
-        Action::Recreate { node, .. } if intent.action.is_lost() => {
-            is_gone(node) && sets().all(|set| set.is_some())
-        }
+        Action::Recreate { node, .. } | Action::Restart { node, .. } if is_gone(node) => true,
         action if action.is_lost() => false,
         Action::Recreate { node, version, .. } => {
             let pod = known(node).and_then(|(pod, _)| pod);
-            is_gone(node) || pod.is_some_and(|pod| pod.version > *version)
+            pod.is_some_and(|pod| pod.version > *version)
         }
         Action::Restart { node, generation } => {
             let said = known(node).and_then(|(_, node)| node);
-            is_gone(node)
-                || said
-                    .is_some_and(|said| said.generation > *generation || said.epoch > intent.epoch)
+            said.is_some_and(|said| said.generation > *generation || said.epoch > intent.epoch)
         }
         Action::SetTemplate { set, version, .. } => {
-            sets().flatten().any(|seen| seen.name == *set && seen.version > *version)
+            sets().any(|seen| seen.name == *set && seen.version > *version)
         }
         _ => true,
     }
@@ -234,25 +232,56 @@ pub(super) fn lost(observed: &Observation, at: Timestamp) -> Vec<Intent> {
 mod tests {
     use super::*;
     use crate::model::observe::{Object, Reach};
+    use k8s_openapi::jiff::SignedDuration;
     use std::collections::BTreeMap;
 
-    #[test]
-    fn a_placeholder_ends_with_its_pod_or_statefulset_unless_a_statefulset_is_unread() {
-        let without_pods = |sets| Observation {
+    fn without_pods(sets: Vec<Part<Set>>) -> Observation {
+        Observation {
             object: Object::default(),
             sets,
             budgets: Part::Unknown("forbidden".into()),
             nodes: BTreeMap::new(),
             reach: Reach::default(),
+        }
+    }
+
+    fn another_set() -> Part<Set> {
+        let set = Set {
+            name: "other".into(),
+            version: 1,
+            replicas: 0,
+            flag: false,
+            hold: false,
+            template_hash: "v1".into(),
+            replaces_nodes: None,
+            on_delete: true,
+            parallel: true,
+            kept: false,
+            settled: true,
+            owner: Some(crate::model::observe::Owner { uid: "uid".into(), exists: true }),
         };
-        let pod = PodName::new(0, "db", 3);
 
-        for action in [Action::lost_recreate(&pod), Action::lost_template("db")] {
+        Part::Known { value: set, age: SignedDuration::ZERO }
+    }
+
+    #[test]
+    fn an_action_ends_with_its_pod_or_statefulset_only_if_every_statefulset_is_read() {
+        let node = PodName::new(0, "db", 3);
+        let actions = [
+            Action::lost_recreate(&node),
+            Action::lost_template("db"),
+            Action::Recreate { node: node.clone(), uid: "u".into(), version: 4 },
+            Action::Restart { node, generation: 4 },
+            Action::SetTemplate { set: "db".into(), version: 4, flag: true },
+        ];
+
+        for action in actions {
             let intent = Intent { action, epoch: 0, at: Timestamp::UNIX_EPOCH };
+            let unread = vec![another_set(), Part::Unknown("timed out".into())];
 
-            assert!(is_over(&without_pods(Vec::new()), &intent), "{intent:?}");
-            let unread = vec![Part::Unknown("timed out".into())];
+            assert!(is_over(&without_pods(vec![another_set()]), &intent), "{intent:?}");
             assert!(!is_over(&without_pods(unread), &intent), "{intent:?}");
+            assert!(!is_over(&without_pods(Vec::new()), &intent), "{intent:?}");
         }
     }
 }
