@@ -1,4 +1,4 @@
-//! Tests the shape of the repository, and the promises of former releases.
+//! Tests the shape of the repository, and the stored data of former releases.
 
 mod released;
 mod tidy;

@@ -1,4 +1,4 @@
-//! Runs programs of a former release and today's programs in one cluster, while clients change the
+//! Runs programs of the previous release and today's programs in one cluster, while clients change the
 //! schema. The upgrade must complete, and no acknowledged change may be lost.
 
 use crate::released::{
@@ -15,32 +15,30 @@ fn with(program: &Path, flag_and_hold: bool) -> Start {
     Start { flag_and_hold, program: Some(program.to_owned()), ..Start::default() }
 }
 
-/// For each former release, starts a cluster of that release and moves it to group 0. `early` is
+/// Starts a cluster of the previous release, and moves it to group 0. `early` is
 /// the number of nodes that are updated to the current release before the move. The other nodes are
 /// updated after the move.
 async fn nodes(early: usize) {
-    for release in Release::all() {
-        let former = release.programs();
-        let (former, today) = (former.node, Programs::today().node);
-        let mut cluster = Cluster::new(NODES);
-        cluster.start(&with(&former, false)).await;
-        let workload = Workload::start(cluster.nodes()).await;
-        for index in 0..early {
-            cluster.roll(index, &with(&today, false)).await;
-            workload.each_acknowledged(CHANGES_MIN).await;
-        }
-        for index in 0..NODES {
-            cluster.roll(index, &with(if index < early { &today } else { &former }, true)).await;
-        }
-        cluster.upgrade().await;
+    let former = Release::previous().programs();
+    let (former, today) = (former.node, Programs::today().node);
+    let mut cluster = Cluster::new(NODES);
+    cluster.start(&with(&former, false)).await;
+    let workload = Workload::start(cluster.nodes()).await;
+    for index in 0..early {
+        cluster.roll(index, &with(&today, false)).await;
         workload.each_acknowledged(CHANGES_MIN).await;
-        for index in early..NODES {
-            cluster.roll(index, &with(&today, true)).await;
-            workload.each_acknowledged(CHANGES_MIN).await;
-        }
-        cluster.complete().await;
-        workload.finish(cluster.nodes()).await;
     }
+    for index in 0..NODES {
+        cluster.roll(index, &with(if index < early { &today } else { &former }, true)).await;
+    }
+    cluster.upgrade().await;
+    workload.each_acknowledged(CHANGES_MIN).await;
+    for index in early..NODES {
+        cluster.roll(index, &with(&today, true)).await;
+        workload.each_acknowledged(CHANGES_MIN).await;
+    }
+    cluster.complete().await;
+    workload.finish(cluster.nodes()).await;
 }
 
 /// Kills the first operator when one node has the Raft settings. The second operator must complete
@@ -72,45 +70,39 @@ async fn a_cluster_with_one_node_of_today_moves_to_group0() {
 }
 
 #[tokio::test]
-async fn a_cluster_with_one_node_of_a_former_release_moves_to_group0() {
+async fn a_cluster_with_one_node_of_the_previous_release_moves_to_group0() {
     nodes(2).await;
 }
 
 #[tokio::test]
 async fn todays_operator_completes_the_run_of_a_former_one() {
-    for release in Release::all() {
-        let former = release.programs();
-        let today = Programs { operator: Programs::today().operator, node: former.node.clone() };
-        operators(&former, &today).await;
-    }
+    let former = Release::previous().programs();
+    let today = Programs { operator: Programs::today().operator, node: former.node.clone() };
+    operators(&former, &today).await;
 }
 
-/// The current operator begins an upgrade, and is downgraded to a former release before the upgrade
+/// The current operator begins an upgrade, and is downgraded to the previous release before the upgrade
 /// is complete. The nodes stay on the current release. The older operator must complete the
 /// upgrade.
 #[tokio::test]
 async fn a_former_operator_completes_the_run_of_todays() {
-    for release in Release::all() {
-        let former = release.programs();
-        let today = Programs::today();
-        let back = Programs { operator: former.operator, node: today.node.clone() };
-        operators(&today, &back).await;
-    }
+    let former = Release::previous().programs();
+    let today = Programs::today();
+    let back = Programs { operator: former.operator, node: today.node.clone() };
+    operators(&today, &back).await;
 }
 
 #[test]
-fn todays_recover_completes_the_recovery_of_the_last_releases() {
-    for commit in ["d858af8a", "0363b222"] {
-        let (subnet, folder) = (Subnet::take(), tempfile::tempdir().unwrap());
-        let output = Command::new("python3")
-            .args(["-B", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/scylla/recover/stories.py")])
-            .arg(Programs::today().operator)
-            .args([&subnet.host(0).to_string(), "kills"])
-            .arg(Release::of(commit).programs().operator)
-            .current_dir(&folder)
-            .output()
-            .unwrap();
-        let text = [output.stdout, output.stderr].concat();
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&text));
-    }
+fn todays_recover_completes_the_recovery_of_the_previous_release() {
+    let (subnet, folder) = (Subnet::take(), tempfile::tempdir().unwrap());
+    let output = Command::new("python3")
+        .args(["-B", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/scylla/recover/stories.py")])
+        .arg(Programs::today().operator)
+        .args([&subnet.host(0).to_string(), "kills"])
+        .arg(Release::previous().programs().operator)
+        .current_dir(&folder)
+        .output()
+        .unwrap();
+    let text = [output.stdout, output.stderr].concat();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&text));
 }

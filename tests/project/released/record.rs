@@ -12,7 +12,6 @@ use crate::released::{
     objects,
     release::{Programs, Release},
     stored::{State, rows},
-    surface,
 };
 use group0_node::cql::client::{Answer, CqlClient};
 use group0_operator::model::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
@@ -20,7 +19,7 @@ use group0_testkit::cluster::same_schema;
 use std::{
     collections::BTreeMap,
     env, fs,
-    path::{Path, PathBuf},
+    path::PathBuf,
     sync::{
         Arc, Mutex,
         atomic::{AtomicBool, Ordering},
@@ -356,14 +355,4 @@ async fn clusters_and_objects() {
     recorder.recovering().await;
     recorder.preflight_and_cancelled().await;
     Box::pin(recorder.objects()).await;
-}
-
-#[tokio::test]
-#[ignore = "writes the files of a release: tests/project/released/record COMMIT"]
-async fn names() {
-    let release = asked().expect("GROUP0_RECORD names the commit");
-    let path: &Path = &release.surface();
-    fs::create_dir_all(release.path("objects")).expect("the folder can be written");
-    fs::write(path, surface::text(release.commit(), &surface::today().await))
-        .expect("the folder can be written");
 }

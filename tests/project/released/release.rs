@@ -6,8 +6,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The list of names. A folder without this file is no release.
-const SURFACE: &str = "surface.txt";
+/// Each recorded release has this file.
+const MARKER: &str = "before.tar.gz";
 
 /// One release, named for its commit.
 #[derive(Clone, Debug)]
@@ -30,11 +30,16 @@ impl Release {
         Self { commit: commit.to_owned() }
     }
 
+    /// The last recorded release. Only its programs must work beside today's.
+    pub fn previous() -> Self {
+        Self::of(include_str!("previous").trim())
+    }
+
     /// Every recorded release.
     pub fn all() -> Vec<Self> {
         let entries = fs::read_dir(folder()).expect("the tests are there").flatten();
         let names = entries
-            .filter(|entry| entry.path().join(SURFACE).exists())
+            .filter(|entry| entry.path().join(MARKER).exists())
             .map(|entry| entry.file_name());
         let mut releases: Vec<Self> = names.map(|name| Self::of(&name.to_string_lossy())).collect();
         releases.sort_by(|a, b| a.commit.cmp(&b.commit));
@@ -55,11 +60,6 @@ impl Release {
     /// The text of a file of this release.
     pub fn text(&self, name: &str) -> String {
         fs::read_to_string(self.path(name)).expect("each release has this file")
-    }
-
-    /// The path of its list of names.
-    pub fn surface(&self) -> PathBuf {
-        self.path(SURFACE)
     }
 
     /// Its programs. The test fails if this machine has none.

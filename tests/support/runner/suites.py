@@ -44,7 +44,7 @@ SEEDED = [f"sim::story::{it}" for it in ("leader::lost_majorities", "recovery::l
 # The node's simulator is no libtest program.
 COUNTED = "{sim}; echo 'test result: ok. 1 passed; 0 failed'"
 WHOLE_NODES = "node::tests::"
-API, MIXED = "released::rust::every_released", "released::mixed::"
+MIXED = "released::mixed::"
 DEV_TESTS = "build", "build-tests"
 SAMPLES = "build", "build-samples"
 FAST_SCYLLA = "build-fast", "build-fast-scylla"
@@ -84,8 +84,7 @@ JOBS = [
     replace(computes("deny", CI, "make deny"), needs="deny", is_optional=True),
     computes("clippy", CI, "make lint", "build", slots=[DEV]),
     computes("rustdoc", CI, "make doc", "build", slots=[DEV]),
-    computes("rust-api", CI, Tests("project", [API]), "build-project", slots=[DEV]),
-    waits("stored", CI, Tests("project", ["released::"], [API, MIXED]), "build", "build-project"),
+    waits("stored", CI, Tests("project", ["released::"], [MIXED]), "build", "build-project"),
     Job("build-releases", None, "tests/project/released/build", ["build"], [DEV], niceness=10, needs="released"),
     waits("mixed-releases", ALL, Tests("project", [MIXED]), "build", "build-project", "build-releases", slots=[HEAVY]),
     computes("doctests", ALL, "cargo test --workspace --doc", "build", slots=[DEV]),
