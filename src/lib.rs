@@ -13,11 +13,7 @@
 //! | [`cli`] | the commands, and all text for a terminal |
 
 pub mod cli;
-mod compat;
 pub mod dialect;
 pub mod engine;
 pub mod model;
 pub mod platform;
-
-#[doc(hidden)]
-pub use compat::*;

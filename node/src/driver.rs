@@ -156,9 +156,6 @@ pub struct DriverIo<S, O> {
     pub store: S,
 }
 
-/// The name of [`DriverIo`] in release 0.1.0.
-pub type Surroundings<S, O> = DriverIo<S, O>;
-
 /// Runs one machine.
 pub struct Driver<M, S, O> {
     // The fields are dropped in this order. The services stop when the inbox is dropped, and must not

@@ -21,7 +21,6 @@
 
 pub mod admin;
 pub mod clients;
-mod compat;
 pub mod config;
 pub mod cost;
 pub mod cql;

@@ -1,7 +1,5 @@
 //! Converts the node's status to a message of the Admin service.
 
-#[doc(hidden)]
-pub use crate::compat::*;
 use group0_api::{convert::texts, v1};
 use group0_core::status::{Boot, GroupStatus, PeerStatus, Status, UpgradeFigures};
 use std::time::Duration;

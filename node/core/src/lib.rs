@@ -5,7 +5,6 @@
 //! randomness of the operating system. Therefore, the same random seed and inputs give the same
 //! effects, byte for byte, in a real node and in a simulator.
 
-mod compat;
 pub mod cql;
 pub mod discovery;
 pub mod gossip;

@@ -10,8 +10,6 @@
 //! This module has no side effects. A node carries out the returned actions in [`crate::node`]; the
 //! model checker does so in a simulated cluster.
 
-#[doc(hidden)]
-pub use crate::compat::recovery::*;
 use crate::{
     ids::HostId,
     io::{RecoveryPlan, RecoveryStep},

@@ -14,7 +14,7 @@ const LAYERS: [&[&str]; 8] = [
     &["engine"],
     &["platform/kubernetes", "platform/local", "platform/machines", "platform"],
     &["cli"],
-    &["compat", "lib", "main"],
+    &["lib", "main"],
 ];
 
 /// The same for the modules of `dialect/scylla`. The audit lies below all that it checks.
@@ -42,7 +42,7 @@ fn place(path: &[String]) -> Option<(usize, &'static str)> {
     all.find(|(_, folder)| path.starts_with(&format!("{folder}/")))
 }
 
-/// Returns a complaint about each path that leads upwards, sideways, or to a former name.
+/// Returns a complaint about each path that leads upwards or sideways.
 pub fn wrong_way(files: &BTreeMap<String, String>) -> Vec<String> {
     let mut complaints = Vec::new();
     for (file, text) in files.iter().filter(|(file, _)| !is_test(file)) {
@@ -54,7 +54,7 @@ pub fn wrong_way(files: &BTreeMap<String, String>) -> Vec<String> {
             continue;
         };
         let paths = Code::of_product(text).paths.into_iter();
-        for path in paths.filter(|path| is_ours(path) && folder != "compat") {
+        for path in paths.filter(|path| is_ours(path)) {
             let is_allowed = |(to, other)| to < layer || other == folder;
             if !place(&absolute(&from, &path)).is_some_and(is_allowed) {
                 complaints.push(format!(
@@ -129,7 +129,6 @@ fn an_import_that_leads_upwards_or_sideways_is_found() {
     let found = |file: &str, code: &str| wrong_way(&[(file.into(), code.into())].into()).len();
     assert!(found("src/model/plan.rs", "use crate::{engine::act, model::crd};") > 0);
     assert!(found("src/dialect/scylla/mod.rs", "fn f() { super::group0::guard::f() }") > 0);
-    assert!(found("src/cli/mod.rs", "use crate::plan::Plan;") > 0, "a former name");
     assert!(found("src/other.rs", "") > 0);
     assert_eq!(
         found("src/engine/plan.rs", "use crate::dialect::{Observed, scylla}; use super::act;"),

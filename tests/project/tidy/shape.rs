@@ -4,13 +4,10 @@
 /// The maximum number of lines of a Rust file. Longer files mix several topics.
 const LINES_MAX: usize = 800;
 
-/// Files that may be longer, because people only look things up in them: tables, transcripts and former names.
-const TABLES: [&str; 1] = ["src/compat.rs"];
-
 /// Returns a complaint if the file has too many lines.
 pub fn too_long(path: &str, text: &str) -> Option<String> {
     let lines = text.lines().count();
-    (lines > LINES_MAX && !TABLES.contains(&path))
+    (lines > LINES_MAX)
         .then(|| format!("{path}: {lines} lines, over {LINES_MAX}: split it by its ideas"))
 }
 

@@ -9,8 +9,6 @@ use super::{
     signature,
     wire::UserTypes,
 };
-#[doc(hidden)]
-pub use crate::compat::bind::*;
 use crate::{
     io::{CqlError, ResultSet},
     value::CqlType,

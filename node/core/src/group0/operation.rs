@@ -12,9 +12,6 @@
 //! The change cannot be applied twice: each command has an id, and a command whose id is already in
 //! `system.group0_history` has no effect.
 
-#[doc(hidden)]
-pub use crate::compat::operation::*;
-
 /// The progress of a change.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Operation {

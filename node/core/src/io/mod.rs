@@ -23,8 +23,6 @@ mod peer;
 mod settings;
 mod store;
 
-#[doc(hidden)]
-pub use crate::compat::io::*;
 pub use admin::{AdminReply, AdminRequest, InjectedFault, Order, RecoveryPlan, RecoveryStep};
 pub use client::{
     ClientReply, ClientRequest, CqlError, ResultSet, SchemaChange, SchemaEvent, SchemaTarget,

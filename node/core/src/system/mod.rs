@@ -5,8 +5,6 @@
 //! from them. `history_rows` builds the rows of `system.group0_history`. The other tables of the
 //! keyspace `system` show the state of the node, so each component of the node builds its own rows.
 
-#[doc(hidden)]
-pub use crate::compat::system::*;
 use crate::{
     cql::select::{self, TableData},
     schema::{ColumnRole, Table},

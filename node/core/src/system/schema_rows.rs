@@ -1,8 +1,6 @@
 //! The rows of `system_schema`, which describe the keyspaces of users and of the system.
 
 use super::catalog::{find_table, system_schema};
-#[doc(hidden)]
-pub use crate::compat::system::*;
 use crate::{
     cql::{
         ast::{Operator, Select, SelectExpression, Term},

@@ -3,8 +3,6 @@
 //! host may join the ring.
 
 use super::UpgradeState;
-#[doc(hidden)]
-pub use crate::compat::feature::*;
 use crate::gossip::Endpoint;
 use std::collections::BTreeSet;
 

@@ -12,8 +12,6 @@ pub mod feature;
 pub mod machine;
 mod view;
 
-#[doc(hidden)]
-pub use crate::compat::upgrade::*;
 pub use group0_types::{UpgradeState, UpgradeStep};
 pub use view::View;
 
