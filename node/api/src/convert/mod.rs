@@ -5,11 +5,8 @@
 //! the invalid field and the value. Ids are text in the Admin service: [`host`] and [`hosts`] parse
 //! them, and [`texts`] formats them.
 
-mod older;
 mod recovery;
 mod upgrade;
-
-pub use upgrade::upgrade_state;
 
 use group0_types::{GroupId, HostId};
 use std::{collections::BTreeSet, str::FromStr};

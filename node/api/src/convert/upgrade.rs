@@ -1,6 +1,6 @@
 //! Converts the upgrade state of a node and the progress of its upgrade procedure.
 
-use super::{InvalidField, older, optional};
+use super::{InvalidField, optional};
 use crate::v1::{self, procedure::Phase, wait::Kind};
 use group0_types::{Micros, Procedure, UpgradeState, UpgradeStep, Wait, WaitKind};
 
@@ -29,11 +29,6 @@ impl TryFrom<v1::Stage> for UpgradeState {
             }
         }
     }
-}
-
-/// Reads the upgrade state from the status of a node of any release.
-pub fn upgrade_state(status: &v1::Status) -> Result<UpgradeState, InvalidField> {
-    UpgradeState::try_from(status.state()).or_else(|_| older::upgrade_state(&status.upgrade_state))
 }
 
 impl From<&Procedure> for v1::Procedure {
@@ -72,10 +67,7 @@ impl TryFrom<&v1::Procedure> for Procedure {
         match message.phase() {
             Phase::Idle => Ok(Self::Idle),
             Phase::Running => {
-                let waiting = match message.waits.as_slice() {
-                    [] => message.waiting.iter().map(|text| older::wait(text)).collect(),
-                    waits => waits.iter().map(Wait::try_from).collect::<Result<_, _>>()?,
-                };
+                let waiting = message.waits.iter().map(Wait::try_from).collect::<Result<_, _>>()?;
                 Ok(Self::Running { step: step()?, waiting, since: Micros(message.since_micros) })
             }
             Phase::Failed => Ok(Self::Failed { step: step()?, cause: message.cause.clone() }),
@@ -138,23 +130,11 @@ mod tests {
     use group0_types::HostId;
 
     #[test]
-    fn upgrade_states_survive_a_round_trip_and_are_read_from_names() {
+    fn upgrade_states_survive_a_round_trip() {
         for state in UpgradeState::ALL {
-            let wire = v1::Stage::from(state);
-            assert_eq!(UpgradeState::try_from(wire), Ok(state));
-            assert_eq!(
-                upgrade_state(&v1::Status { state: wire.into(), ..v1::Status::default() }),
-                Ok(state)
-            );
-            let of_older_node =
-                v1::Status { upgrade_state: state.name().into(), ..v1::Status::default() };
-            assert_eq!(upgrade_state(&of_older_node), Ok(state));
+            assert_eq!(UpgradeState::try_from(v1::Stage::from(state)), Ok(state));
         }
-        let sideways = v1::Status { upgrade_state: "sideways".into(), ..v1::Status::default() };
-        assert_eq!(
-            upgrade_state(&sideways).unwrap_err().to_string(),
-            "upgrade_state 'sideways' is not known to this release"
-        );
+        assert!(UpgradeState::try_from(v1::Stage::Unspecified).is_err());
     }
 
     #[test]

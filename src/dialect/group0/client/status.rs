@@ -26,7 +26,7 @@ pub fn observed_node(status: &v1::Status, now: Timestamp) -> Result<ObservedNode
         proceed: status.proceed,
         held: status.held,
         feature_enabled: status.feature_enabled,
-        state: convert::upgrade_state(status).map_err(|_| status.upgrade_state.clone()),
+        state: status.state().try_into().map_err(|_| status.upgrade_state.clone()),
         procedure: status
             .procedure
             .as_ref()
