@@ -11,9 +11,14 @@
 //! | [`engine`] | one reconcile: observe, plan, audit, act, report |
 //! | [`platform`] | pods in Kubernetes, or processes on this machine |
 //! | [`cli`] | the commands, and all text for a terminal |
+//!
+//! The crate is no library. It exports [`main`], and [`testing`] for the tests in this repository.
 
-pub mod cli;
-pub mod dialect;
-pub mod engine;
-pub mod model;
-pub mod platform;
+mod cli;
+mod dialect;
+mod engine;
+mod model;
+mod platform;
+pub mod testing;
+
+pub use cli::program::main;

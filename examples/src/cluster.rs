@@ -5,7 +5,7 @@ use crate::{
     progress::{self, Progress},
     screen,
 };
-use group0_operator::{
+use group0_operator::testing::{
     dialect::group0::client::admin::Admin,
     model::crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
 };

@@ -1,6 +1,6 @@
 //! On a terminal the demo draws the progress itself, so that its own lines stay above the screen.
 
-use group0_operator::{
+use group0_operator::testing::{
     cli::{local::progress::ProgressLog, terminal::Output},
     model::crd::Group0UpgradeStatus,
 };

@@ -111,7 +111,7 @@ pub struct CrdArguments {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::check::args::Host;
+    use crate::cli::connection::args::Host;
     use std::time::Duration;
     use uuid::Uuid;
 

@@ -29,14 +29,6 @@ use clap::Arg;
 use std::{collections::BTreeSet, path::Path};
 use uuid::Uuid;
 
-// The public paths of two commands.
-pub use super::{move_topology::move_topology, recover::recover};
-
-/// The arguments of `recover` and `move-topology`.
-pub mod args {
-    pub use crate::cli::{move_topology::args::MoveArguments, recover::args::RecoverArguments};
-}
-
 /// Begins to poll the members of this cluster.
 pub(super) fn machines(
     mut journal: (Keeper<Store>, Group0Upgrade),

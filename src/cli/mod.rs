@@ -13,6 +13,7 @@ pub mod line;
 pub mod local;
 pub mod machines;
 mod move_topology;
+pub mod program;
 mod recover;
 pub mod roll;
 #[cfg(feature = "simulation")]

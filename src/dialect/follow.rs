@@ -2,29 +2,11 @@
 
 use crate::model::observe::{NodeFacts, Part};
 use k8s_openapi::jiff::SignedDuration;
-use std::{
-    fmt::Display,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::{sync::Arc, time::Instant};
 use tokio::{
     sync::{Notify, watch},
     task::JoinHandle,
-    time::sleep,
 };
-
-/// After a failed request the pause is this many times longer: a wrong password must not fill the
-/// node's log.
-pub(crate) const AFTER_FAILURE: u32 = 5;
-
-/// Reads the status of a node that offers no stream of it.
-pub trait StatusSource<N>: Send + 'static {
-    /// Why the node has given no status.
-    type Error: Display;
-
-    /// The node's present status.
-    fn ask(&mut self) -> impl Future<Output = Result<N, Self::Error>> + Send;
-}
 
 /// The last status of one node's process. The node is followed until this value is dropped.
 #[derive(Debug)]
@@ -48,25 +30,6 @@ impl<N: NodeFacts> Follow<N> {
     {
         let (sender, last) = watch::channel(Last::Pending);
         Self { last, task: tokio::spawn(task(StatusSender { sender, changed })) }
-    }
-
-    /// Polls a node, with the pause `every` after each answer.
-    pub fn poll(mut source: impl StatusSource<N>, every: Duration, changed: Arc<Notify>) -> Self {
-        Self::spawn(changed, |status_sender| async move {
-            loop {
-                let pause = match source.ask().await {
-                    Ok(node) => {
-                        status_sender.received(node);
-                        every
-                    }
-                    Err(why) => {
-                        status_sender.failed(why.to_string());
-                        every * AFTER_FAILURE
-                    }
-                };
-                sleep(pause).await;
-            }
-        })
     }
 
     /// The last status and its age.

@@ -7,7 +7,6 @@ macro_rules! codes {
     ($(#[doc = $doc:literal])+ $codes:ident { $($name:ident,)+ }) => {
         $(#[doc = $doc])+
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-        #[expect(missing_docs, reason = "the manual explains each code")]
         pub enum $codes { $($name,)+ }
 
         impl $codes {

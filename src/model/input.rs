@@ -108,7 +108,7 @@ impl<N> PlanInput<'_, N> {
         let held = self.journal.gate_held_since.filter(|_| plan.journal.gate_held_since.is_some());
         plan.journal = Journal { gate_held_since: held, ..self.journal.clone() };
         plan.report.blockers.splice(0..0, why);
-        plan.report.guidance.needs.traffic = None;
+        plan.report.needs.traffic = None;
         plan.new_run = false;
         plan
     }

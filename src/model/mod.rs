@@ -7,8 +7,6 @@
 pub mod act;
 mod approval;
 pub mod blocker;
-#[cfg(feature = "simulation")]
-pub mod builders;
 pub(crate) mod command_settings;
 pub(crate) mod coverage;
 pub mod crd;
@@ -26,7 +24,6 @@ pub(crate) mod outline;
 pub(crate) mod ownership;
 pub(crate) mod patch;
 pub mod plan;
-pub(crate) mod platform_facts;
 pub(crate) mod progress;
 pub mod quorum;
 pub(crate) mod report;
@@ -41,6 +38,5 @@ pub(crate) mod text;
 pub(crate) mod timing;
 pub mod unique;
 pub(crate) mod window;
-pub mod workplace;
 pub(crate) mod writers;
 pub(crate) mod yaml;

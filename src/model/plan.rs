@@ -7,7 +7,7 @@ use super::{
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 
-pub use super::report_details::ReportDetails as Guidance;
+use super::report_details::{ForStatus, ForTerminal, Needs};
 
 /// How soon to reconcile again when nothing asks for it earlier.
 pub const RECONCILE_EVERY: SignedDuration = SignedDuration::from_secs(5);
@@ -56,8 +56,12 @@ pub struct Report {
     pub without_effect: Vec<&'static str>,
     /// The other tools that write objects of the present or the last procedure.
     pub other_writers: Vec<super::crd::OtherWriter>,
-    /// The needs of the next observation, and the output of a command.
-    pub guidance: Guidance,
+    /// The facts that the next observation must have.
+    pub(crate) needs: Needs,
+    /// The details that only a command shows.
+    pub(crate) terminal: ForTerminal,
+    /// The details that only the status shows.
+    pub(crate) status: ForStatus,
 }
 
 /// The plan for the recovery of a ScyllaDB cluster, for people.
@@ -114,7 +118,9 @@ impl Report {
             health: None,
             other_writers: Vec::new(),
             without_effect: Vec::new(),
-            guidance: Guidance::default(),
+            needs: Needs::default(),
+            terminal: ForTerminal::default(),
+            status: ForStatus::default(),
         }
     }
 }

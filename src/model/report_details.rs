@@ -1,4 +1,4 @@
-//! The details of a plan that only this program reads: the needs of the next observation, and what
+//! The details of a plan: the needs of the next observation, and what
 //! a terminal and a status show beside the reasons.
 
 use super::{
@@ -9,14 +9,6 @@ use super::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
-
-/// The private part of a [`Report`](super::plan::Report).
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ReportDetails {
-    pub(crate) needs: Needs,
-    pub(crate) terminal: ForTerminal,
-    pub(crate) status: ForStatus,
-}
 
 /// The details that only a command shows.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -5,7 +5,6 @@ use std::fmt;
 
 /// Why a step cannot end without a person.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[expect(missing_docs, reason = "each field is explained by its variant")]
 pub enum Setback {
     /// The new node `host` has ended before its tablets were rebuilt. It never starts again.
     ReplacementEnded { host: HostId, node: String },

@@ -1,7 +1,6 @@
 //! The arguments of `check` and `recovery-plan`.
 
-pub use crate::cli::connection::args::{CheckArguments, Host};
-
+use crate::cli::connection::args::CheckArguments;
 use clap::{ArgMatches, Args, FromArgMatches};
 use std::{collections::BTreeSet, str::FromStr};
 use uuid::Uuid;

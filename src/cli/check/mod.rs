@@ -4,28 +4,22 @@
 //! [`recovery`] prints the plan of a recovery. Nothing here changes a node.
 
 pub mod args;
-pub mod find;
-pub mod pods;
 pub mod recovery;
 pub mod report;
-pub mod shell;
 
 use super::{
     connection::{
         args::CheckArguments,
-        pods::{Found, Namespace},
         source::{Cluster, Purpose, Source},
     },
     terminal::{Output, text_width},
 };
 use crate::{
     dialect::scylla::{
-        client::ask::Access,
         cluster::facts::Facts,
         findings::STUCK_AFTER,
         health::assess,
         protection::{self, Clients, Setup},
-        readiness::judge,
     },
     model::{error::Error, finding::Outcome, text::printable_json},
 };
@@ -67,22 +61,11 @@ async fn reports(mut source: Source) -> Result<Vec<CheckReport>, Error> {
     Ok(clusters.iter().map(report).collect())
 }
 
-/// Queries the clusters of a Kubernetes namespace, and returns a report on each. Takes one sample,
-/// so it does not judge their health.
-pub async fn of_namespace(
-    namespace: &Namespace,
-    access: &Access,
-) -> Result<Vec<CheckReport>, Error> {
-    let report =
-        |it: &Found| CheckReport::new(&it.nodes, judge(&it.nodes), access.api_port, &it.shell);
-    Ok(namespace.clusters(access).await?.iter().map(report).collect())
-}
-
 /// Prints the reports, and returns the exit code for the worst of them.
 pub fn print_all(reports: &[CheckReport], output: Output) -> Result<u8, Error> {
     print(match output {
         Output::Text | Output::Prometheus => {
-            Ok(reports.iter().map(|it| it.text_within(text_width())).collect::<Vec<_>>().join("\n"))
+            Ok(reports.iter().map(|it| it.text(text_width())).collect::<Vec<_>>().join("\n"))
         }
         Output::Json => json(&reports),
     })?;

@@ -1,10 +1,10 @@
 //! Formats the verdict as a table for people, and as JSON for programs.
 
-use super::shell::Shell;
+use crate::model::command_settings::Shell;
 use crate::{
     cli::{
         driver::commands::{self, plan_of_upgrade},
-        terminal::{self, WIDTH, table, wrapped},
+        terminal::{self, table, wrapped},
     },
     dialect::scylla::{
         cluster::{
@@ -123,11 +123,7 @@ impl CheckReport {
     }
 
     /// Returns the report as text for people.
-    pub fn text(&self) -> String {
-        self.text_within(WIDTH)
-    }
-
-    pub(super) fn text_within(&self, width: usize) -> String {
+    pub fn text(&self, width: usize) -> String {
         let mut text = title(self.cluster.as_deref());
         let rows: Vec<_> = [HEADINGS.map(str::to_owned).to_vec()]
             .into_iter()

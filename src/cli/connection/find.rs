@@ -9,21 +9,16 @@ use super::{
 };
 use crate::dialect::scylla::{
     client::{route::Route, sample::Sampler, ssh::Ssh},
-    cluster::{addresses::addresses, answer::Node, facts::Facts, identity::unlisted},
+    cluster::{answer::Node, facts::Facts},
 };
 use futures::{StreamExt as _, future::join_all, stream::FuturesUnordered};
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    net::{IpAddr, SocketAddr},
-    time::Duration,
-};
+use std::{collections::BTreeSet, net::SocketAddr, time::Duration};
 use tokio::{
     net::lookup_host,
     sync::Semaphore,
     time::{Instant, sleep_until, timeout},
 };
-use uuid::Uuid;
 
 /// A node, and the way to it.
 pub(crate) type Located = (Node, Route);
@@ -119,13 +114,4 @@ pub(super) fn progress() -> ProgressBar {
         bar.enable_steady_tick(Duration::from_millis(200));
     }
     bar
-}
-
-/// Returns the nodes that have not been queried yet, but that a queried node lists as members. The
-/// result maps the host id of each such node to its most likely CQL address.
-pub fn unasked(nodes: &[Node]) -> BTreeMap<Uuid, IpAddr> {
-    let missing = unlisted(nodes);
-    let listed = nodes.iter().filter_map(|node| node.answer.as_ref().ok()).flat_map(addresses);
-    let listed = listed.filter(|(host, _)| missing.contains(host));
-    listed.filter_map(|(host, all)| Some((host, *all.first()?))).collect()
 }

@@ -8,12 +8,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        client::{
-            ask::Access,
-            cql::Login,
-            route::Route,
-            sample::{Depth, Sampler},
-        },
+        client::{ask::Access, cql::Login, route::Route, sample::Sampler},
         cluster::{
             answer::{Node, ReadFailure},
             identity::{add_remote, keep_strangers_out, traced},
@@ -156,10 +151,6 @@ impl Namespace {
     }
 
     /// Queries all pods that should run a database node, and returns the clusters that they form.
-    pub async fn clusters(&self, access: &Access) -> Result<Vec<Found>, Error> {
-        self.sample(&Sampler::new(access, Depth::Facts)).await
-    }
-
     pub(super) async fn sample(&self, sampler: &Sampler<'_>) -> Result<Vec<Found>, Error> {
         let access = sampler.access;
         let failed = |error: &kube::Error| {
@@ -336,11 +327,6 @@ impl Namespace {
             }
         }
         join_all(reads).await;
-    }
-
-    /// Returns its name.
-    pub fn name(&self) -> &str {
-        &self.name
     }
 
     /// Returns the way to a pod of this namespace.

@@ -112,6 +112,6 @@ async fn repeat<S: Site, P: Procedure<S>>(
         }
         let pause =
             Duration::try_from(plan.reconcile_at.duration_since(site.now())).unwrap_or_default();
-        ready = Box::pin(site.refresh(&plan.report.guidance.needs, pause)).await;
+        ready = Box::pin(site.refresh(&plan.report.needs, pause)).await;
     }
 }

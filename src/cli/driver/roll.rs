@@ -229,7 +229,7 @@ impl<S: Site> Procedure<S> for Rolling {
             .as_deref()
             .ok_or_else(|| Error::failure("the journal has no roll"))?;
         self.show_nodes(events, &plan.journal, now);
-        for line in &plan.report.guidance.terminal.news {
+        for line in &plan.report.terminal.news {
             self.news.say_once(events, line.clone());
         }
         if let Some(why @ Blocker::AuditFailed { .. }) = plan.report.blockers.first() {
@@ -245,7 +245,7 @@ impl<S: Site> Procedure<S> for Rolling {
             None if plan.actions.is_empty() => {}
             None => (self.held, self.waits) = Default::default(),
         }
-        let Some(notice) = plan.report.guidance.terminal.notice.clone() else {
+        let Some(notice) = plan.report.terminal.notice.clone() else {
             return Ok(self.show_blockers(console, run, plan, now));
         };
         match notice {

@@ -1,4 +1,4 @@
-//! The parts of a rollout's status that the released [`View`] lacks.
+//! The change and the pods of a rollout, as a part of a [`View`].
 
 use super::view::View;
 use crate::model::{
@@ -9,7 +9,7 @@ use crate::model::{
 use k8s_openapi::jiff::Timestamp;
 use serde::Serialize;
 
-#[derive(Serialize, PartialEq)]
+#[derive(Serialize, Clone, Debug, PartialEq)]
 pub(super) struct Rollout {
     #[serde(skip_serializing_if = "Option::is_none")]
     change: Option<String>,
@@ -19,7 +19,7 @@ pub(super) struct Rollout {
     pods: Vec<Pod>,
 }
 
-#[derive(Serialize, PartialEq)]
+#[derive(Serialize, Clone, Debug, PartialEq)]
 struct Pod {
     name: String,
     release: Option<String>,

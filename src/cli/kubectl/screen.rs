@@ -27,16 +27,6 @@ const LABEL: usize = 11;
 
 /// One upgrade on one screen.
 pub fn text(view: &View, now: Timestamp, layout: Layout) -> String {
-    with_rollout(view, None, now, layout)
-}
-
-/// The same with the change of a rollout, and with the table of its pods.
-pub(super) fn with_rollout(
-    view: &View,
-    rollout: Option<&Rollout>,
-    now: Timestamp,
-    layout: Layout,
-) -> String {
     let phase = if view.lacks_operator {
         layout.colours.paint(Style::Bad, &format!("{}, NO OPERATOR SEEN", view.phase))
     } else if view.lacks_quorum {
@@ -50,7 +40,7 @@ pub(super) fn with_rollout(
     });
     let mut text = format!("{title}  {phase}{since}\n");
     text += &field("cluster", &cluster(view), layout);
-    for (label, value) in rollout.into_iter().flat_map(Rollout::fields) {
+    for (label, value) in view.rollout.iter().flat_map(Rollout::fields) {
         text += &field(label, &value, layout);
     }
     if let Some(progress) = &view.progress {
@@ -92,7 +82,7 @@ pub(super) fn with_rollout(
         text += &field("note", doubt, layout);
     }
 
-    match rollout {
+    match &view.rollout {
         Some(rollout) => {
             text + "\n" + &lines(&Rollout::HEADING, rollout.rows(view, now).into_iter())
         }

@@ -3,19 +3,12 @@
 use super::{
     args::{Format, StatusArguments},
     place::Cluster,
-    presence,
-    rollout::Rollout,
-    screen,
+    presence, screen,
     view::View,
 };
 use crate::{
     cli::terminal::{self, Layout, Screen},
-    model::{
-        crd::{Group0Upgrade, Protection},
-        error::Error,
-        text::printable_json,
-        yaml,
-    },
+    model::{crd::Group0Upgrade, error::Error, text::printable_json, yaml},
 };
 use futures::{StreamExt as _, stream};
 use k8s_openapi::jiff::Timestamp;
@@ -57,39 +50,20 @@ pub async fn run(cluster: &Cluster, arguments: &StatusArguments) -> Result<(), E
         return watch(cluster, object, arguments.output).await;
     }
     let view = presence::view(cluster, &object).await;
-    terminal::write(&formatted(&StatusOutput::of(view, &object), now, arguments.output)?);
+    terminal::write(&formatted(&view, now, arguments.output)?);
     Ok(())
 }
 
-/// All that `status` prints for one object, as text and as data.
-#[derive(Serialize, PartialEq)]
-struct StatusOutput {
-    #[serde(flatten)]
-    view: View,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    protection: Vec<Protection>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    rollout: Option<Rollout>,
-}
-
-impl StatusOutput {
-    fn of(view: View, object: &Group0Upgrade) -> Self {
-        let protection =
-            object.status.iter().flat_map(|status| status.protection.clone()).collect();
-        Self { view, protection, rollout: object.status.as_ref().and_then(Rollout::of) }
-    }
-}
-
-fn formatted(shown: &StatusOutput, now: Timestamp, format: Format) -> Result<String, Error> {
+fn formatted(view: &View, now: Timestamp, format: Format) -> Result<String, Error> {
     if format != Format::Text {
-        return data(shown, format);
+        return data(view, format);
     }
 
     let layout = Layout::of_stdout();
-    let mut text = screen::with_rollout(&shown.view, shown.rollout.as_ref(), now, layout);
-    if !shown.protection.is_empty() {
+    let mut text = screen::text(view, now, layout);
+    if !view.protection.is_empty() {
         text += "\n";
-        text += &terminal::protection(&shown.protection, layout.width);
+        text += &terminal::protection(&view.protection, layout.width);
     }
     Ok(text)
 }
@@ -113,7 +87,7 @@ async fn watch(cluster: &Cluster, mut object: Group0Upgrade, format: Format) -> 
     let mut problem = String::new();
     loop {
         let now = Timestamp::now();
-        let view = StatusOutput::of(presence::view(cluster, &object).await, &object);
+        let view = presence::view(cluster, &object).await;
         if is_live {
             screen.draw(&(formatted(&view, now, format)? + &problem));
         } else if shown.as_ref() != Some(&view) {

@@ -4,11 +4,14 @@
 use super::{
     advice::{self, Advice},
     change::lacks_quorum,
+    rollout::Rollout,
 };
 use crate::{
     dialect::profile,
     engine::status::waiting_for,
-    model::crd::{Dialect, FindingStatus, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase},
+    model::crd::{
+        Dialect, FindingStatus, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase, Protection,
+    },
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
@@ -59,6 +62,12 @@ pub struct View {
     pub lacks_operator: bool,
     /// The nodes.
     pub nodes: Vec<Node>,
+    /// The protections of a ScyllaDB cluster, and their gaps.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub protection: Vec<Protection>,
+    /// The change and the pods of a rollout.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) rollout: Option<Rollout>,
 }
 
 /// How many nodes are done.
@@ -142,6 +151,8 @@ impl View {
             lacks_operator: false,
             doubts: doubts(object, &status),
             nodes: status.nodes.iter().map(node).collect(),
+            protection: status.protection.clone(),
+            rollout: Rollout::of(&status),
         }
     }
 }

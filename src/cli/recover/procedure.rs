@@ -52,7 +52,7 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
         console: &mut Console,
     ) -> Result<Option<End>, Error> {
         let events = &console.events.clone();
-        let sections = &plan.report.guidance.terminal.recovery;
+        let sections = &plan.report.terminal.recovery;
 
         let state = plan.journal.recovery_state();
         if let Some(ended) = &state
@@ -113,11 +113,10 @@ impl Recovery {
 
     /// Returns `None` if the plan is approved.
     async fn ask(&self, plan: &Plan, console: &mut Console) -> Option<End> {
-        let guidance = &plan.report.guidance;
         let sections = self.with_remarks(if self.is_brief {
-            &guidance.terminal.brief
+            &plan.report.terminal.brief
         } else {
-            &guidance.terminal.recovery
+            &plan.report.terminal.recovery
         });
 
         match dialogue::ask(&mut Terminal { console, sections }, self.terms).await {
@@ -194,7 +193,7 @@ fn conclude(
 fn refused(events: &Events, plan: &Plan, begun: Option<&RecoveryState>) -> Option<End> {
     let blocker = plan.report.blockers.first()?;
     let Blocker::RecoveryRefused { code, nodes, why } = blocker else { return None };
-    let sections = &plan.report.guidance.terminal.recovery;
+    let sections = &plan.report.terminal.recovery;
     let report = plan.report.database_recovery.as_ref();
     let has_failed_start =
         report.is_some_and(|report| report.step == StepKind::AwaitSurvivors.name());

@@ -18,9 +18,6 @@ use clap::{Arg, Args};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{io::IsTerminal as _, num::NonZeroUsize, path::PathBuf, time::Duration};
 
-// The public path of the arguments of `upgrade`.
-pub use crate::cli::upgrade::args::UpgradeArguments;
-
 pub(in crate::cli) const AFTER_HELP: &str = "After a kill, run the same command again.\n\nExit code: 0 if all that \
                           you asked for is done, or with --dry-run could be done; 1 if something \
                           forbids the plan; 2 if it has failed or stopped; 3 if it was not \

@@ -42,9 +42,6 @@ use reader::MemberReader;
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
-// The public path of the command `upgrade`.
-pub use super::upgrade::upgrade;
-
 /// Restarts nodes. Returns the exit code.
 pub async fn run(arguments: &RollArguments) -> Result<u8, Error> {
     with_result(arguments.options.cluster.output, async |events| {

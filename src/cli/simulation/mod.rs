@@ -1,5 +1,5 @@
 //! Runs the commands for machines in a simulated world, with their own options, driver, planner and journal.
-//! Only the connections are left out. It is no part of the released API.
+//! Only the connections are left out.
 
 mod operator;
 mod volumes;

@@ -26,7 +26,7 @@ use std::{
 /// Returns the length of the count of clients for which a plan asks, and the pods whose
 /// `system.config` it needs.
 pub fn measurements(plan: &Plan) -> (Option<Duration>, BTreeSet<PodName>) {
-    let needs = &plan.report.guidance.needs;
+    let needs = &plan.report.needs;
     (needs.traffic, needs.machines.clone())
 }
 

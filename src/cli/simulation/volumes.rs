@@ -100,7 +100,7 @@ impl Volumes {
             places.recall(status, Clone::clone, exists, |volume| !exists(volume));
         }
 
-        observed.reach.hosting.workplace.get_or_insert_default().places = Some(places.into());
+        observed.reach.hosting.places = Some(places.into());
     }
 
     fn add_layouts<N>(&self, observed: &mut Observation<N>) {
@@ -111,7 +111,7 @@ impl Volumes {
             layouts.pods.insert(pod.clone(), self.layout(&observed.object.namespace, pod, home));
         }
 
-        hosting.workplace.get_or_insert_default().layouts = Some(layouts.into());
+        hosting.layouts = Some(layouts.into());
     }
 
     fn layout(&self, namespace: &str, pod: &PodName, home: &Home) -> Layout {

@@ -32,6 +32,6 @@ mod upgrade;
 mod watch;
 
 pub use cluster::{placement, survey::Samples};
-pub use heartbeats::{Heartbeat, HeartbeatLog, HeartbeatPair, Heartbeats, MIN_READING_DISTANCE};
+pub use heartbeats::{Heartbeat, HeartbeatLog, HeartbeatPair, Heartbeats};
 pub use node::{NodeView, Observation, ScyllaNode};
 pub(super) use profile::PROFILE;

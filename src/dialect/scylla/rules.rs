@@ -72,9 +72,8 @@ impl Rules for ScyllaNode {
         upgrade::admit(input, &mut plan);
         due::leave_to_plugin(input, &mut plan);
         writers::report(input, &mut plan);
-        plan.report.guidance.status.protection =
-            report::protection(input, &survey, &health.findings);
-        plan.report.guidance.status.pods = report::pods(input);
+        plan.report.status.protection = report::protection(input, &survey, &health.findings);
+        plan.report.status.pods = report::pods(input);
         plan.report.health = Some(status);
 
         // No work is left, but nobody must take that for a cluster that works.

@@ -16,7 +16,7 @@ pub(super) fn of(plan: &Plan, cluster: &ClusterReport) -> String {
     let Some(first) = plan.report.blockers.first() else { return without_wait(plan) };
 
     let mut text = of_wait(plan, first);
-    if let Some(remark) = &plan.report.guidance.status.remark {
+    if let Some(remark) = &plan.report.status.remark {
         text = format!("{text}. {remark}");
     }
 

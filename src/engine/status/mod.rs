@@ -134,7 +134,7 @@ fn of_report(
 /// Returns the steps to come, and then what is guarded.
 fn lines(plan: &Plan) -> Vec<String> {
     let mut lines = plan.report.outlook.clone();
-    for entry in &plan.report.guidance.status.protection {
+    for entry in &plan.report.status.protection {
         lines.push(entry.line());
         lines.extend(entry.cure.iter().map(|cure| format!("cure: {cure}")));
     }
@@ -143,7 +143,7 @@ fn lines(plan: &Plan) -> Vec<String> {
 }
 
 fn protection(plan: &Plan) -> Vec<Protection> {
-    let entries = plan.report.guidance.status.protection.iter().take(MAX_PROTECTIONS);
+    let entries = plan.report.status.protection.iter().take(MAX_PROTECTIONS);
     let fitted = |entry: &Protection| Protection {
         message: bounded(&entry.message),
         cure: entry.cure.as_deref().map(bounded),

@@ -48,7 +48,7 @@ fn one(plan: &Plan, name: &PodName, node: &NodeReport, old: Option<&NodeStatus>)
         None => status.raft.iter_mut().for_each(|raft| raft.leader = false),
     }
     (status.step, status.since) = (node.step.clone(), node.since.map(Time));
-    let shown = plan.report.guidance.status.pods.get(name);
+    let shown = plan.report.status.pods.get(name);
     status.release = shown.and_then(|pod| pod.release.clone());
     status.ready = shown.and_then(|pod| pod.is_ready);
 

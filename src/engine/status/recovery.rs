@@ -46,7 +46,7 @@ pub(super) fn shown(
     Some(RecoveryStatus {
         running,
         expected_end: expected_end(plan, before).map(Time),
-        keeps_group: plan.report.guidance.status.keeps_group,
+        keeps_group: plan.report.status.keeps_group,
         step: recovery.step.clone(),
         plan: lines,
         plan_hash: recovery.hash.clone(),

@@ -1,13 +1,14 @@
 //! The places in which the nodes run, as far as a roll or a recovery needs to know them.
 
 use super::{Inspection, Layout, Layouts, PodName};
-use crate::model::{members::Places, platform_facts::PlatformFacts};
+use crate::model::{command_settings::CommandSettings, members::Places};
 use group0_types::HostId;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::IpAddr,
+    sync::Arc,
 };
 
 /// The places of all nodes.
@@ -21,8 +22,20 @@ pub struct Hosting {
     pub job_pods: Vec<String>,
     /// Why a change of the settings or of a Service would fail, if a dry run of it has failed.
     pub refused_write: Option<String>,
-    /// The facts that only this program reads.
-    pub workplace: Option<Box<PlatformFacts>>,
+    /// How printed commands connect. `None` if the spec says all that is known of that.
+    pub(crate) commands: Option<CommandSettings>,
+    /// How each pod runs its server. `None` outside of Kubernetes.
+    pub(crate) layouts: Option<Arc<Layouts>>,
+    /// The pods and volumes of the members. `None` outside of Kubernetes.
+    pub(crate) places: Option<Arc<Places>>,
+    /// Whether the readiness probes of each pod pass, or why they do not.
+    pub readiness: BTreeMap<PodName, Result<(), String>>,
+    /// The pods whose first reading by this process is still under way.
+    pub unasked: BTreeSet<PodName>,
+    /// The tool that applies the `Group0Upgrade`, and may wait for its health.
+    pub(crate) deployer: Option<super::Writer>,
+    /// The rack that each StatefulSet names. It is read only while a host is declared lost.
+    pub racks: BTreeMap<String, String>,
     /// Whether a place is inspected only when a plan asks for that.
     pub inspects_on_demand: bool,
     /// Whether the observation lacks replicas, operations and a second sample, so that it permits no stop.
@@ -55,12 +68,12 @@ impl Hosting {
 
     /// Returns `None` outside of Kubernetes.
     pub(crate) fn layouts(&self) -> Option<&Layouts> {
-        self.workplace.as_ref()?.layouts.as_deref()
+        self.layouts.as_deref()
     }
 
     /// Returns `None` outside of Kubernetes.
     pub(crate) fn places(&self) -> Option<&Places> {
-        self.workplace.as_ref()?.places.as_deref()
+        self.places.as_deref()
     }
 
     pub(crate) fn layout(&self, pod: &PodName) -> Option<&Layout> {
@@ -69,12 +82,12 @@ impl Hosting {
 
     /// Returns `None` if the pod was not read, and outside of Kubernetes.
     pub(crate) fn readiness(&self, pod: &PodName) -> Option<&Result<(), String>> {
-        self.workplace.as_ref()?.readiness.get(pod)
+        self.readiness.get(pod)
     }
 
     /// Whether the first reading of this node is still under way, so that its silence means nothing.
     pub(crate) fn is_unasked(&self, node: &PodName) -> bool {
-        self.workplace.as_ref().is_some_and(|facts| facts.unasked.contains(node))
+        self.unasked.contains(node)
     }
 
     /// Whether a plan must ask for an inspection, in order to have one of at most this age.

@@ -54,11 +54,7 @@ pub fn login(data: &Data) -> Result<Login, String> {
 /// Builds the TLS settings from a Secret: the CA from `ca.crt`, and an optional client certificate
 /// from `tls.crt` and `tls.key`. If the Secret contains `serverName`, the certificate of every node
 /// must be valid for that name.
-pub fn tls(data: &Data) -> Result<Tls, String> {
-    tls_with(data, Checks::All)
-}
-
-fn tls_with(data: &Data, checks: Checks) -> Result<Tls, String> {
+fn tls(data: &Data, checks: Checks) -> Result<Tls, String> {
     let ca = data.get(CA).ok_or(
         "the Secret named in spec.clusterRef.tlsSecretRef lacks the key ca.crt. Add it, or name a \
          ConfigMap with the authority in spec.clusterRef.scylla.caConfigMapRef",
@@ -123,7 +119,7 @@ impl Stored {
         let checks = if skips_name { Checks::WithoutName } else { Checks::All };
         Ok(Access {
             login: self.login.as_ref().map(login).transpose()?,
-            tls: self.tls.as_ref().map(|data| tls_with(data, checks)).transpose()?,
+            tls: self.tls.as_ref().map(|data| tls(data, checks)).transpose()?,
             cql_port: scylla.cql_port,
             api_port: scylla.api_port,
             limit,

@@ -23,7 +23,6 @@ use crate::{
             Claim, FileSource, Home, Hosting, Inspection, Layout, Layouts, PodName, SeedRole,
             Seeding,
         },
-        platform_facts::PlatformFacts,
         text::shell_word,
     },
 };
@@ -107,12 +106,9 @@ pub(super) async fn hosting(
         layouts.pods.insert(name.clone(), layout);
     }
 
-    hosting.workplace = Some(Box::new(PlatformFacts {
-        commands: Some(command_settings(reader, cached, object)),
-        layouts: Some(layouts.into()),
-        readiness: probes,
-        ..PlatformFacts::default()
-    }));
+    hosting.commands = Some(command_settings(reader, cached, object));
+    hosting.layouts = Some(layouts.into());
+    hosting.readiness = probes;
 
     // The pods of jobs only lead to a command for a person, which can wait for the caches.
     if let Ok(set) = reader.rack(cluster, 0)

@@ -321,7 +321,7 @@ impl Nodes {
 
         for (name, member) in &cached.members {
             if self.followed.get(name).is_ok_and(|follower| follower.follow.is_pending()) {
-                reach.hosting.workplace.get_or_insert_default().unasked.insert(name.clone());
+                reach.hosting.unasked.insert(name.clone());
             }
 
             let is_pod_unknown = member.pod.known().is_none() && !member.is_missing;

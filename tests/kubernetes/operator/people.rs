@@ -1,7 +1,7 @@
 //! People intervene while a run is in progress.
 
 use crate::scene::{SET, Scene, uids};
-use group0_operator::{
+use group0_operator::testing::{
     model::crd::{Group0UpgradeStatus, Phase},
     platform::kubernetes::FIELD_MANAGER,
 };

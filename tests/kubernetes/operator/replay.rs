@@ -3,7 +3,7 @@
 //! `tests/node/sim` runs the same scripts and must have the same outcomes.
 
 use crate::scene::{SET, Scene, UPGRADE};
-use group0_operator::{
+use group0_operator::testing::{
     model::crd::{Group0Upgrade, Group0UpgradeStatus},
     platform::kubernetes::requests,
 };

@@ -7,7 +7,7 @@ use crate::{
     operator::{self, Operator, Start},
     scylla_operator,
 };
-use group0_operator::model::crd::{self, Group0Upgrade, Group0UpgradeStatus, Phase};
+use group0_operator::testing::model::crd::{self, Group0Upgrade, Group0UpgradeStatus, Phase};
 use group0_testkit::{
     binary,
     running::{eventually, until},

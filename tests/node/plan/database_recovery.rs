@@ -2,7 +2,7 @@
 //! observations were recorded during recoveries of a real ScyllaDB 6.0.4.
 
 use crate::request::seen;
-use group0_operator::{
+use group0_operator::testing::{
     dialect::scylla::{Observation, recovery::survivors::Details},
     engine::{audit::audit, plan::plan},
     model::{

@@ -6,7 +6,7 @@
 mod losses;
 
 use crate::world::{host, known, new_node, new_pod, new_set, peer};
-use group0_operator::{
+use group0_operator::testing::{
     dialect::group0::{Group, NodeView, Observation, ObservedNode},
     model::{
         crd::{

@@ -15,7 +15,7 @@ mod reference;
 mod request;
 mod world;
 
-use group0_operator::model::{
+use group0_operator::testing::model::{
     journal::{StallClass, Step},
     plan::runbook,
 };

@@ -2,7 +2,7 @@
 //! `UPDATE=1 cargo test --workspace --test plan` regenerates them.
 
 use crate::fields;
-use group0_operator::{
+use group0_operator::testing::{
     dialect::group0::guard::{Guard, GuardTiming},
     model::blocker::{Blocker, Ends},
 };
@@ -86,7 +86,11 @@ fn the_manual_has_every_reason() {
 
 #[test]
 fn the_manual_has_every_command() {
-    check("operator/commands.md", "commands", &group0_operator::cli::generated::reference());
+    check(
+        "operator/commands.md",
+        "commands",
+        &group0_operator::testing::cli::generated::reference(),
+    );
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //! operator's request, and needs no restart for this. The observations were recorded from a real
 //! ScyllaDB 6.0.4.
 
-use group0_operator::{
+use group0_operator::testing::{
     dialect::scylla::{
         Heartbeat, HeartbeatPair, Heartbeats, NodeView, Observation, ScyllaNode,
         readiness::facts::{Facts, QUESTIONS, Row},
@@ -78,7 +78,11 @@ pub fn seen(state: &str, change: impl Fn(&mut ScyllaNode)) -> Observation {
 }
 
 fn codes(plan: &Plan) -> Vec<&str> {
-    plan.report.blockers.iter().map(group0_operator::model::blocker::Blocker::code).collect()
+    plan.report
+        .blockers
+        .iter()
+        .map(group0_operator::testing::model::blocker::Blocker::code)
+        .collect()
 }
 
 /// The codes of the plan's blockers, and its actions.
@@ -227,7 +231,7 @@ fn a_node_that_dies_in_the_middle_is_left_to_a_person() {
         Pod { kubernetes_node: KubernetesNode::VolumeOutOfService, volume_gone: true, ..pod() };
     lost.nodes.last_entry().unwrap().get_mut().pod = known(gone);
     let mut spec = spec(true);
-    spec.recovery.mode = group0_operator::model::crd::RecoveryMode::Automatic;
+    spec.recovery.mode = group0_operator::testing::model::crd::RecoveryMode::Automatic;
     let mut journal = journal();
     for minutes in 0..60 {
         let decided = plan(&spec, &lost, &journal, now() + SignedDuration::from_mins(minutes));
@@ -312,7 +316,7 @@ fn an_operator_stops_when_another_has_claimed_a_newer_epoch() {
 /// A rollout can take the only replica of a login away. No node then says that its peer merely restarts.
 #[test]
 fn a_pod_in_transit_gets_no_advice_on_ports_although_no_node_answers() {
-    use group0_operator::model::observe::{Home, PodState};
+    use group0_operator::testing::model::observe::{Home, PodState};
     let mut observed = seen("a-legacy-healthy", |_| ());
     for (name, view) in &mut observed.nodes {
         view.node = Part::Unknown("port 9042 is closed".into());

@@ -3,7 +3,7 @@
 
 use group0_api::v1::Status;
 use group0_node::cql::client::CqlClient;
-use group0_operator::{
+use group0_operator::testing::{
     dialect::group0::client::admin::Admin,
     model::act::{Failure, Order},
 };

@@ -5,7 +5,7 @@ use crate::recovery_model::{
     world::{Hashed, NODES, NodeIndex, Rule, Setup, World, indexes, others},
 };
 use group0_core::recovery::{Mode, Record};
-use group0_operator::{
+use group0_operator::testing::{
     dialect::group0::{NodeView, Observation, ObservedNode, Peer},
     model::{
         crd::{ClusterRef, Group0UpgradeSpec, GuardOverride, RecoveryMode},

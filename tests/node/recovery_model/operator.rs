@@ -6,8 +6,8 @@ use crate::recovery_model::{
     observation, person,
     world::{Hashed, Request, Setup, Violation, World},
 };
-use group0_operator::engine::audit::audit;
-use group0_operator::{
+use group0_operator::testing::engine::audit::audit;
+use group0_operator::testing::{
     engine::plan::plan,
     model::{
         journal::{Action, Intent, Journal},

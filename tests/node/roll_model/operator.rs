@@ -10,7 +10,7 @@ use crate::roll_model::{
     seen,
     world::{PODS, Set, View},
 };
-use group0_operator::{
+use group0_operator::testing::{
     dialect::Observed,
     engine::{
         act::Platform,

@@ -4,7 +4,7 @@ use crate::roll_model::{
     operator::{Seen, Sight},
     world::{PODS, Place, Stage, View},
 };
-use group0_operator::{
+use group0_operator::testing::{
     dialect::group0::{NodeView, Observation, ObservedNode, Peer},
     model::{
         crd::{ClusterRef, Group0UpgradeSpec},

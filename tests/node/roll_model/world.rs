@@ -6,7 +6,7 @@ use crate::roll_model::{
     operator::{Answer, Seen, Sight},
     seen,
 };
-use group0_operator::{
+use group0_operator::testing::{
     engine::reconcile::Operator,
     model::journal::{Action, Journal},
 };

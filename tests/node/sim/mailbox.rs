@@ -11,7 +11,7 @@ use group0_core::{
     ids::{Generation, HostId},
     io::{self, AdminReply, AdminRequest, CallError},
 };
-use group0_operator::{
+use group0_operator::testing::{
     dialect,
     dialect::group0::{NodeView, Observation, ObservedNode},
     engine::act::Platform,

@@ -14,7 +14,7 @@ use crate::{
     setup::{Fault, Setup},
 };
 use group0_core::io::{AdminReply, AdminRequest, CallError};
-use group0_operator::{
+use group0_operator::testing::{
     dialect::group0::client::status::observed_node,
     engine::reconcile::{Operator, Reconciled},
     model::{act::Failure, blocker::Blocker, crd::Phase, observe::PodName, plan::Plan},

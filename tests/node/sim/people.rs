@@ -13,7 +13,7 @@ use crate::{
     setup::{Disaster, Fault, Setup},
 };
 use group0_core::io::AdminRequest;
-use group0_operator::model::{
+use group0_operator::testing::model::{
     crd::{
         ClusterRef, ConfirmedDead, Group0UpgradeSpec, Group0UpgradeStatus, GuardOverride, Mode,
         Phase, RecoveryMode, UnresponsiveHostStatus,

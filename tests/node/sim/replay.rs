@@ -11,7 +11,7 @@ use crate::{
     setup::Setup,
 };
 use futures::executor::block_on;
-use group0_operator::model::{
+use group0_operator::testing::model::{
     act::Stored,
     crd::{ClusterRef, Group0UpgradeSpec, Group0UpgradeStatus},
 };

@@ -7,8 +7,8 @@
 //! facts.
 
 use crate::released::release::Release;
-use group0_operator::engine::validate;
-use group0_operator::{
+use group0_operator::testing::engine::validate;
+use group0_operator::testing::{
     dialect::group0::{NodeView, Observation},
     engine::{
         act::Platform,
@@ -133,7 +133,7 @@ impl Platform for Blind {
         Ok(self.version.to_string())
     }
 
-    async fn observe(&mut self) -> group0_operator::dialect::Observed {
+    async fn observe(&mut self) -> group0_operator::testing::dialect::Observed {
         let unseen = || "nothing can be seen".to_owned();
         let set = self.owner.clone().map_or_else(|| Part::Unknown(unseen()), owned_by);
         let view =

@@ -14,7 +14,7 @@ const LAYERS: [&[&str]; 8] = [
     &["engine"],
     &["platform/kubernetes", "platform/local", "platform/machines", "platform"],
     &["cli"],
-    &["lib", "main"],
+    &["lib", "main", "testing"],
 ];
 
 /// The same for the modules of `dialect/scylla`. The audit lies below all that it checks.

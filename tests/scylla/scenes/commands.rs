@@ -2,7 +2,7 @@
 
 use crate::scenes::scene::{Scene, run};
 use clap::CommandFactory as _;
-use group0_operator::cli::{args::Arguments, kubectl::args::Plugin};
+use group0_operator::testing::cli::{args::Arguments, kubectl::args::Plugin};
 use std::fs;
 
 #[test]

@@ -1,7 +1,7 @@
 //! Checks the commands of the manual and of the README.
 
 use clap::Parser as _;
-use group0_operator::cli::args::Arguments;
+use group0_operator::testing::cli::args::Arguments;
 use std::{env, fs, os::unix::fs::symlink, path::Path, process::Command};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");

@@ -2,7 +2,7 @@
 //! change, `UPDATE_EXPECT=1 cargo test --workspace --test scylla screens` writes `screens.txt` anew.
 
 use crate::scenes::{expect_each, rows, scene::Scene};
-use group0_operator::{
+use group0_operator::testing::{
     dialect::scylla::{
         NodeView, Observation, ScyllaNode,
         client::{ask::Access, route::Route},

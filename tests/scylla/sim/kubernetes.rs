@@ -1,7 +1,7 @@
 //! Simulates the API server: the `Group0Upgrade`, its StatefulSet and the pods.
 
 use crate::sim::recorder;
-use group0_operator::{
+use group0_operator::testing::{
     dialect::{
         Observed,
         scylla::{NodeView, Observation, ScyllaNode},

@@ -8,6 +8,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod kubernetes;
+mod observations;
 mod recorder;
 mod server;
 mod story;

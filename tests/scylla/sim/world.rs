@@ -6,7 +6,7 @@ use crate::sim::{
     story::Story,
     trace,
 };
-use group0_operator::{
+use group0_operator::testing::{
     dialect::Observed,
     engine::{
         act::Platform,

@@ -11,7 +11,7 @@ pub(super) mod source;
 pub use crate::dialect::group0::guard::overridable as guards;
 pub use guard::refusing;
 
-pub use crate::model::text::{meant, near};
+pub use crate::model::text::meant;
 
 use crate::model::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
 use k8s_openapi::jiff::Timestamp;

@@ -58,11 +58,6 @@ pub fn list(layout: Layout) -> String {
     markdown::rendered(&text, layout)
 }
 
-/// Explains a topic. An error says that there is none of this name, and which one may be meant.
-pub fn explain(topic: &str, layout: Layout) -> Result<String, String> {
-    explain_for(topic, None, layout)
-}
-
 /// Each dialect with its value of `--dialect`.
 pub(super) const DIALECTS: [(Dialect, &str); 2] =
     [(Dialect::ScyllaDb, "scylladb"), (Dialect::Group0, "group0")];
@@ -87,7 +82,8 @@ pub(super) fn command(topic: &str, dialect: Dialect) -> String {
 }
 
 /// Explains a topic for the clusters of one dialect. Without a dialect, a topic that both have
-/// leads to no runbook, because the wrong one would do harm.
+/// leads to no runbook, because the wrong one would do harm. An error says that there is no such
+/// topic, and which one may be meant.
 pub(super) fn explain_for(
     topic: &str,
     dialect: Option<Dialect>,
@@ -316,7 +312,7 @@ mod tests {
     #[test]
     fn every_topic_is_explained() {
         for topic in topics() {
-            let text = explain(&topic, LAYOUT).unwrap();
+            let text = explain_for(&topic, None, LAYOUT).unwrap();
             assert!(text.lines().count() > 3, "{topic}: {text}");
             assert!(!text.contains("]("), "{topic}: {text}");
         }
@@ -324,11 +320,11 @@ mod tests {
 
     #[test]
     fn a_stall_and_a_reason_show_their_pages() {
-        let text = explain("nodelost", LAYOUT).unwrap();
+        let text = explain_for("nodelost", None, LAYOUT).unwrap();
         assert!(text.contains("The upgrade waits for a permanently lost node"), "{text}");
-        let text = explain("ClockOff", LAYOUT).unwrap();
+        let text = explain_for("ClockOff", None, LAYOUT).unwrap();
         assert!(text.contains("kubectl group0 override ClockOff"), "{text}");
-        let text = explain("FlagNotTaken", LAYOUT).unwrap();
+        let text = explain_for("FlagNotTaken", None, LAYOUT).unwrap();
         assert!(text.contains("A node runs without its flag"), "{text}");
     }
 
@@ -341,7 +337,7 @@ mod tests {
         for topic in topics().into_iter().filter(|topic| page(topic).is_none()) {
             let text = explain_for(&topic, Some(Dialect::ScyllaDb), LAYOUT).unwrap();
             assert!(!leads_astray(&text), "{topic}: {text}");
-            let text = explain(&topic, LAYOUT).unwrap();
+            let text = explain_for(&topic, None, LAYOUT).unwrap();
             assert!(
                 !has_topic(Dialect::ScyllaDb, &topic) || !leads_astray(&text),
                 "{topic}: {text}"
@@ -378,8 +374,8 @@ mod tests {
 
     #[test]
     fn a_misspelt_topic_is_corrected() {
-        let error = explain("ClokOff", LAYOUT).unwrap_err();
+        let error = explain_for("ClokOff", None, LAYOUT).unwrap_err();
         assert!(error.contains("Did you mean ClockOff?"), "{error}");
-        assert!(!explain("qwzx", LAYOUT).unwrap_err().contains("Did you mean"));
+        assert!(!explain_for("qwzx", None, LAYOUT).unwrap_err().contains("Did you mean"));
     }
 }

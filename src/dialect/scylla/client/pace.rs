@@ -1,11 +1,12 @@
 //! Chooses the pause between two polls of a node. That pause delays each step of a recovery.
 
-use crate::{
-    dialect::follow::AFTER_FAILURE,
-    model::{crd::Dialect, journal::DatabaseRecovery},
-};
+use crate::model::{crd::Dialect, journal::DatabaseRecovery};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::time::Duration;
+
+/// After a failed request the pause is this many times longer: a wrong password must not fill the
+/// node's log.
+const AFTER_FAILURE: u32 = 5;
 
 /// Every eight nodes add this time to a quick pause.
 const QUICK: Duration = Duration::from_millis(200);

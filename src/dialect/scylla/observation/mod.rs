@@ -9,8 +9,7 @@ use super::{container::CONTAINER, node::PlanInput, procedure::commands::Commands
 
 /// Returns the writer of commands for this cluster.
 pub(super) fn commands(input: &PlanInput<'_>) -> Commands {
-    let facts = input.observed.reach.hosting.workplace.as_ref();
-    if let Some(settings) = facts.and_then(|facts| facts.commands.clone()) {
+    if let Some(settings) = input.observed.reach.hosting.commands.clone() {
         return Commands(settings);
     }
 

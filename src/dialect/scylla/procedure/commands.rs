@@ -217,7 +217,6 @@ impl Commands {
                 "# repair all its vnodes by the REST API, with the lost nodes in ignore_nodes"
                     .into(),
             ],
-            (Request::Post(path), _) => vec![target.post(path)],
             (Request::Remove { host, ignore }, _) => vec![target.post(&removal_path(host, ignore))],
             (Request::Exclude(hosts), _) => vec![target.post(&exclusion_path(hosts))],
             (Request::Repair { tablets }, _) => {

@@ -1,7 +1,7 @@
 //! The commands by which people isolate, restart and replace pods in a recovery.
 
 use super::writes::LEADER_KEY;
-use crate::model::{observe::Claim, text::shell_word};
+use crate::model::observe::Claim;
 use std::net::{IpAddr, SocketAddr};
 use uuid::Uuid;
 
@@ -54,11 +54,7 @@ pub fn is_pod(name: &str) -> bool {
 
 /// Returns the command that creates a NetworkPolicy to block all traffic to and from a pod. The
 /// policy takes effect only if the network plugin enforces such policies.
-pub fn isolation(namespace: &str, pod: &str) -> String {
-    isolation_by("kubectl", &shell_word(namespace), pod, &[])
-}
-
-/// The same with `kubectl` and its options, and the namespace as a word of the shell. Kubernetes
+/// `kubectl` has its options, and the namespace is a word of the shell. Kubernetes
 /// allows no character in the name of a pod that JSON or the shell would act on. Kubernetes deletes
 /// the policy once these claims are gone, because the lost node can return only with them.
 pub(crate) fn isolation_by(kubectl: &str, namespace: &str, pod: &str, claims: &[Claim]) -> String {
@@ -126,7 +122,7 @@ mod tests {
 
     #[test]
     fn a_lost_pod_is_cut_off_in_both_directions() {
-        let command = isolation("scylla", "db-1");
+        let command = isolation_by("kubectl", "scylla", "db-1", &[]);
         let text = command.strip_prefix("kubectl apply -n scylla -f - <<<'").unwrap();
         let policy: serde_json::Value =
             serde_json::from_str(text.strip_suffix('\'').unwrap()).unwrap();

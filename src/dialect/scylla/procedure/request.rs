@@ -48,8 +48,6 @@ pub enum Request {
     /// Restarts the node, which then joins the new group 0.
     #[serde(rename = "restart")]
     Rejoin,
-    /// Sends a POST to this path of the REST API.
-    Post(String),
     /// Restarts the node, and waits until it serves clients again.
     Restart,
     /// Restarts the node's container, so that its `scylla.yaml` loses `recovery_leader`.
@@ -135,7 +133,7 @@ impl Request {
                 let host = HostId(*host);
                 Some(DatabaseTask::Replace { host, claims: led?.fates.get(&host)?.claims.clone() })
             }
-            Self::Isolate | Self::Cql(_) | Self::Post(_) | Self::Nodetool(_) => None,
+            Self::Isolate | Self::Cql(_) | Self::Nodetool(_) => None,
         }
     }
 }

@@ -6,8 +6,9 @@ use super::{
     verdict::{Next, Node, ReadFailure, Verdict},
 };
 use crate::{
-    cli::check::{report::CheckReport, shell::Shell},
+    cli::{check::report::CheckReport, terminal::WIDTH},
     dialect::scylla::cluster::recorded::recorded,
+    model::command_settings::Shell,
     model::{
         finding::{Code, Outcome},
         quorum::Quorum,
@@ -184,7 +185,7 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         Afterwards, run this check again. Do not add, replace or remove nodes until one minute after the
         last node has moved its topology to Raft.
     "]]
-    .assert_eq(&report(&recorded("a-legacy-healthy")).text());
+    .assert_eq(&report(&recorded("a-legacy-healthy")).text(WIDTH));
     expect![["
         cluster peer
 
@@ -205,7 +206,7 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
           the nodes.
         - 127.0.77.1, 127.0.77.2: The topology is not on Raft yet. `group0-operator upgrade` or a
           Group0Upgrade moves it.
-    "]].assert_eq(&report(&recorded("b-legacy-one-down")).text());
+    "]].assert_eq(&report(&recorded("b-legacy-one-down")).text(WIDTH));
     let json = serde_json::to_value(report(&recorded("e-done"))).unwrap();
     assert_eq!(
         (&json["outcome"], &json["nodes"][0]["topology"], &json["next"]),

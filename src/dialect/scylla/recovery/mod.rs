@@ -19,7 +19,6 @@ mod dropped;
 pub(crate) mod exposure;
 mod fitness;
 pub(crate) mod forecast;
-mod input;
 pub(crate) mod jump;
 pub(crate) mod leader;
 pub mod losses;
@@ -45,6 +44,5 @@ pub(crate) mod text;
 mod tests;
 
 pub use super::procedure::{pods, writes};
-pub use input::{RecoveryInput, is_irreversible, is_on_raft, is_over, plan};
 pub use plan::{Procedure, RecoveryPlan};
 pub(crate) use situation::Situation;

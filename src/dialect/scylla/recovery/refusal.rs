@@ -112,10 +112,6 @@ pub(crate) fn against_restarts(pods: &[RestartedPod], kubectl: &str) -> Vec<Refu
 
 /// Returns a refusal for each kind of pod that must not be restarted. Kubernetes would recreate the
 /// `outdated` pods from a changed template. It would not recreate the `blocked` pods at all.
-pub fn of_pods(outdated: Vec<String>, blocked: Vec<String>) -> Vec<Refusal> {
-    of_set(outdated, blocked, "kubectl", "NAME")
-}
-
 fn of_set(outdated: Vec<String>, blocked: Vec<String>, kubectl: &str, set: &str) -> Vec<Refusal> {
     let outdated_message = format!(
         "The template of the StatefulSet has changed since the pod was created, so a restart \

@@ -28,7 +28,6 @@ pub use crate::dialect::scylla::procedure::request::{NodeRequest, Request};
 /// The purpose of a step, by the name that `status.recovery.step` shows. `Refused`, `AwaitSurvivors` and `Done` are states
 /// of a recovery that has no step now. `AwaitSurvivors` is also the step in which a person finishes an interrupted join.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[expect(missing_docs, reason = "each step has a title")]
 pub enum StepKind {
     Isolate,
     OrderRecovery,

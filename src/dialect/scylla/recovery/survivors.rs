@@ -14,7 +14,6 @@ use std::{
 };
 use uuid::Uuid;
 
-pub use super::input::survivors_of as of;
 pub use crate::dialect::scylla::cluster::details::{Details, QUESTIONS, suggest_recovery, tablets};
 
 /// How far a survivor has come in a recovery by the state `recovery`.

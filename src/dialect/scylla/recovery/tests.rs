@@ -1,9 +1,10 @@
 //! Tests the plans on recorded states of real clusters that were recovered in this way.
 
 use super::{
-    Procedure, RecoveryInput, RecoveryPlan,
+    Procedure, RecoveryPlan,
     losses::Replication,
-    refusal::Refusal,
+    policy::Policy,
+    refusal::{Objection, Refusal},
     remaining::{Kubectl, Remaining},
     survivors::Details,
     text, *,
@@ -14,12 +15,16 @@ use crate::{
             answer::{Node, ReadFailure},
             facts::{Facts, Migration},
             recorded::recorded,
+            survey::Survey,
         },
         procedure::{commands::Commands, request::Request},
     },
     model::{crd::ClusterRef, finding::RefusalCode, journal::Completion, outline::Section},
 };
-use std::collections::BTreeMap;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::LazyLock,
+};
 use uuid::Uuid;
 
 /// The hosts that were lost in the recorded recoveries. A survivor forgets the ids of removed
@@ -29,9 +34,38 @@ const LOST: [Uuid; 2] = [
     Uuid::from_u128(0xc2c2396e_ff9f_43e2_ab47_a7070fbe7b9e),
 ];
 
+/// The answers of a recorded cluster, and the declarations of a person.
+#[derive(Clone, Default)]
+struct Recording {
+    nodes: Vec<Node>,
+    details: BTreeMap<Uuid, Details>,
+    lost: BTreeSet<Uuid>,
+    none_lost: bool,
+    seeds: BTreeSet<String>,
+    obstacles: Vec<Refusal>,
+}
+
+impl Recording {
+    fn situation(&self) -> Situation<'_> {
+        static NO_SURVEY: LazyLock<Survey> = LazyLock::new(Survey::default);
+
+        Situation {
+            nodes: &self.nodes,
+            none_lost: self.none_lost,
+            seeds: self.seeds.clone(),
+            obstacles: self.obstacles.clone(),
+            ..Situation::new(&NO_SURVEY, self.details.clone(), self.lost.clone(), &Policy::MACHINES)
+        }
+    }
+}
+
+fn plan(recording: &Recording) -> Result<RecoveryPlan, Vec<Objection>> {
+    recording.situation().plan()
+}
+
 /// Returns the situation of a recorded state, in which all hosts that do not answer are declared
 /// lost.
-fn situation(state: &str) -> RecoveryInput {
+fn situation(state: &str) -> Recording {
     let nodes = recorded(state);
     let lost = nodes.iter().filter(|node| node.answer.is_err()).filter_map(|node| node.host_id);
     let lost = lost.collect();
@@ -47,11 +81,11 @@ fn situation(state: &str) -> RecoveryInput {
         Some((node.host_id?, Details { committed, history: group, ..details.clone() }))
     };
     let details = nodes.iter().filter_map(of).collect();
-    RecoveryInput { nodes, details, lost, ..RecoveryInput::default() }
+    Recording { nodes, details, lost, ..Recording::default() }
 }
 
 /// Applies `change` to the facts of each survivor.
-fn with(mut situation: RecoveryInput, change: impl Fn(&mut Facts)) -> RecoveryInput {
+fn with(mut situation: Recording, change: impl Fn(&mut Facts)) -> Recording {
     situation.nodes.iter_mut().filter_map(|node| node.answer.as_mut().ok()).for_each(change);
     situation
 }
@@ -60,7 +94,7 @@ fn written(sections: &[Section]) -> String {
     Section::lines(sections).join("\n")
 }
 
-fn codes(situation: &RecoveryInput) -> Vec<RefusalCode> {
+fn codes(situation: &Recording) -> Vec<RefusalCode> {
     plan(situation).err().into_iter().flatten().map(|refusal| refusal.code).collect()
 }
 
@@ -80,7 +114,7 @@ fn the_plan_continues_where_a_real_recovery_was() {
         ("s1-recovery-mode", 5),
         ("s2-dead-removed", 6),
     ] {
-        let situation = RecoveryInput { lost: LOST.into(), ..situation(state) };
+        let situation = Recording { lost: LOST.into(), ..situation(state) };
         let plan = plan(&situation).unwrap_or_else(|refusals| panic!("{state}: {refusals:#?}"));
         assert_eq!((plan.procedure, next(&plan)), (Procedure::RecoveryState, step), "{state}");
     }
@@ -183,7 +217,7 @@ fn recovery_without_a_loss_is_left_again() {
         facts.voters.clear();
     });
     assert_eq!(codes(&entered), [RefusalCode::AlreadyBegun]);
-    let plan = plan(&RecoveryInput { none_lost: true, ..entered }).unwrap();
+    let plan = plan(&Recording { none_lost: true, ..entered }).unwrap();
     assert_eq!(plan.procedure, Procedure::LeaveRecovery);
     assert_eq!(plan.steps[0].orders.len(), 3);
 }
@@ -210,7 +244,7 @@ fn each_lost_node_is_removed_beside_those_that_are_still_there() {
 /// A few nodes in recovery mode do not make a recovery necessary.
 #[test]
 fn a_majority_beside_nodes_in_recovery_mode_gets_no_plan() {
-    let enter = |situation: &mut RecoveryInput, count: usize| {
+    let enter = |situation: &mut Recording, count: usize| {
         for node in situation.nodes.iter_mut().take(count) {
             let facts = node.answer.as_mut().unwrap();
             facts.schema = Migration::Recovery;
@@ -228,7 +262,7 @@ fn a_majority_beside_nodes_in_recovery_mode_gets_no_plan() {
 /// The first survivor may be in the new group 0 while the last one still has to restart.
 #[test]
 fn a_survivor_in_the_new_group_is_left_alone() {
-    let mut half = RecoveryInput { lost: LOST.into(), ..situation("five-4-recovered") };
+    let mut half = Recording { lost: LOST.into(), ..situation("five-4-recovered") };
     let last = half.nodes[1].answer.as_mut().unwrap();
     (last.schema, last.group) = (Migration::NotYet, None);
     last.voters.clear();
@@ -268,12 +302,12 @@ fn the_approver_sees_every_keyspace_and_the_isolation_of_every_pod() {
 #[test]
 fn one_lost_pod_is_replaced_while_every_member_answers() {
     let kubectl = Kubectl { program: "kubectl".into(), namespace: "prod".into() };
-    let left = |input: &RecoveryInput| {
+    let left = |input: &Recording| {
         written(
             &Remaining::of(&input.situation(), Some(&kubectl), &Completion::default()).sections(),
         )
     };
-    let mut over = RecoveryInput { lost: LOST.into(), ..situation("five-4-recovered") };
+    let mut over = Recording { lost: LOST.into(), ..situation("five-4-recovered") };
     let down = recorded("r0-majority-lost").into_iter().filter(|node| node.answer.is_err());
     over.nodes.extend(down.zip(3..).map(|(node, n)| Node { name: format!("db-{n}"), ..node }));
     let text = left(&over);
@@ -283,7 +317,7 @@ fn one_lost_pod_is_replaced_while_every_member_answers() {
     );
     assert!(text.contains("again for db-4"), "{text}");
     for seed in ["db-3", "db-4"] {
-        let text = left(&RecoveryInput { seeds: [seed.into()].into(), ..over.clone() });
+        let text = left(&Recording { seeds: [seed.into()].into(), ..over.clone() });
         assert!(text.contains("patch -n prod statefulset/db ") && !text.contains("pvc/"), "{text}");
     }
     over.seeds = [over.nodes[0].name.clone()].into();
@@ -299,7 +333,7 @@ fn one_lost_pod_is_replaced_while_every_member_answers() {
 #[test]
 fn plan_and_ending_say_that_quorum_fails_without_new_nodes() {
     let before = text::brief(&plan(&situation("r0-majority-lost")).unwrap(), &[], false);
-    let over = RecoveryInput { lost: LOST.into(), ..situation("r5-recovered") };
+    let over = Recording { lost: LOST.into(), ..situation("r5-recovered") };
     let after = Remaining::of(&over.situation(), None, &Completion::default()).sections();
 
     for text in [written(&before), written(&after)] {

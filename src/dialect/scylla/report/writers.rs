@@ -38,7 +38,7 @@ pub(in crate::dialect::scylla) fn report(
         || {
             recovery.is_some()
                 && (input.spec.recovery.to_release.is_some()
-                    || report.guidance.status.keeps_group
+                    || report.status.keeps_group
                     || input.observed.answers().any(|it| it.facts.has(Behavior::RecoveryLeader)))
         },
         |it| it.led.is_some(),
@@ -79,10 +79,10 @@ fn remind_of_sync(hosting: &Hosting, report: &mut Report) {
                 | Blocker::AwaitingApproval { of: Approval::Release { .. } }
         )
     );
-    let deployer = hosting.workplace.as_ref().and_then(|facts| facts.deployer.as_ref());
+    let deployer = hosting.deployer.as_ref();
 
     if let Some(advice) = deployer.and_then(Writer::end_of_wait).filter(|_| may_be_reverted) {
-        let remark = &mut report.guidance.status.remark;
+        let remark = &mut report.status.remark;
         *remark = Some(remark.take().map_or(advice.clone(), |first| format!("{first}. {advice}")));
     }
 }

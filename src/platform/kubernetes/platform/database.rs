@@ -72,9 +72,9 @@ impl KubernetesPlatform {
         hosting.copied = scylla.copied(cached, upgrade).await;
         hosting.lease = Some(lease.clone());
         let places = places::read(reader, cached, upgrade, preconditions.services());
-        hosting.workplace.get_or_insert_default().places = Some(places.into());
+        hosting.places = Some(places.into());
 
-        hosting.workplace.get_or_insert_default().deployer = writers::marked(&upgrade.metadata);
+        hosting.deployer = writers::marked(&upgrade.metadata);
 
         if is_recovering {
             let cluster = &upgrade.spec.cluster_ref;
@@ -82,7 +82,7 @@ impl KubernetesPlatform {
                 if let Ok(set) = reader.set(name)
                     && let Some(rack) = rack_name::read(client, &set, cluster).await
                 {
-                    hosting.workplace.get_or_insert_default().racks.insert(name.clone(), rack);
+                    hosting.racks.insert(name.clone(), rack);
                 }
             }
         }

@@ -355,7 +355,7 @@ impl Platform for KubernetesPlatform {
                 let mut hosting = group0::hosting(&self.reader, &spec.cluster_ref);
                 hosting.lease = Some(self.lease.clone());
                 let places = places::read(&self.reader, &cached, &upgrade, &Network::default());
-                hosting.workplace.get_or_insert_default().places = Some(places.into());
+                hosting.places = Some(places.into());
 
                 Observed::Group0(Observation {
                     object,

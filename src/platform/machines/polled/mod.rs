@@ -45,7 +45,6 @@ use crate::{
         crd::{Group0Upgrade, Group0UpgradeStatus},
         journal::{Action, RecoveryState},
         observe::{Home, HostId, Hosting, Part, PodName},
-        platform_facts::PlatformFacts,
         progress::Events,
         report_details::Needs,
     },
@@ -411,7 +410,7 @@ impl Platform for Machines {
         let hosting = Hosting {
             copied,
             inspects_on_demand: true,
-            workplace: Some(PlatformFacts::of_machines(self.commands.0.clone())),
+            commands: Some(self.commands.0.clone()),
             homes: self
                 .all
                 .iter()

@@ -27,7 +27,6 @@ use crate::{
         crd::{Group0Upgrade, Group0UpgradeStatus},
         journal::{Action, Maintenance},
         observe::{Home, HostId, Hosting, Packages, Part, PodName, Traffic},
-        platform_facts::PlatformFacts,
         progress::Events,
         report_details::Needs,
         request::Request,
@@ -247,7 +246,7 @@ impl<R: Reader> Platform for Sampled<R> {
         let hosting = Hosting {
             inspects_on_demand: self.recorded_at.is_none(),
             is_brief: self.reading.is_brief,
-            workplace: Some(PlatformFacts::of_machines(self.reading.commands.clone())),
+            commands: Some(self.reading.commands.clone()),
             homes: self.reading.hosts.iter().map(home).collect(),
             ..Hosting::default()
         };

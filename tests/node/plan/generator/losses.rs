@@ -3,7 +3,7 @@
 
 use super::{Case, Choices};
 use crate::world::{host, value};
-use group0_operator::{
+use group0_operator::testing::{
     dialect::group0::{NodeView, ObservedNode},
     model::{
         crd::RecoveryMode,

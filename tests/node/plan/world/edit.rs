@@ -1,7 +1,7 @@
 //! Acts of a person: changes of the spec and of the StatefulSets.
 
 use super::{World, grow_old, host};
-use group0_operator::model::{
+use group0_operator::testing::model::{
     crd::{ConfirmedDead, GuardOverride, Mode, RecoveryMode, Weekday, Window},
     observe::{Owner, Part},
 };

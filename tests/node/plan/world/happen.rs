@@ -1,7 +1,7 @@
 //! Events of one node, its pod and its peers.
 
 use super::{GROUP, World, grow_old, host, known, new_node, peer};
-use group0_operator::{
+use group0_operator::testing::{
     dialect::group0::{ObservedNode, Peer},
     model::observe::{
         GroupId, HostId, KubernetesNode, Micros, Part, PodState, Position, Procedure, UpgradeState,

@@ -10,7 +10,7 @@ mod recover;
 
 pub use parts::{host, known, new_node, new_pod, new_set, peer};
 
-use group0_operator::{
+use group0_operator::testing::{
     dialect::group0::{NodeView, Observation, ObservedNode, Peer},
     engine::{audit::audit, plan::plan, status},
     model::{

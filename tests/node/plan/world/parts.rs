@@ -2,7 +2,7 @@
 
 pub use group0_testkit::observed::{known, new_pod, new_set, peer};
 
-use group0_operator::{
+use group0_operator::testing::{
     dialect::group0::{ObservedNode, Peer},
     model::observe::{HostId, PodName},
 };

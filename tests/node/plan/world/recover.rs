@@ -3,7 +3,7 @@
 
 use super::{World, known, new_node, new_pod, peer};
 use group0_core::recovery::{self, Mode, Record, View};
-use group0_operator::{
+use group0_operator::testing::{
     dialect::group0::{Group, ObservedNode},
     model::{
         journal::{Action, Donor, Recovery, RecoveryStep},

@@ -4,8 +4,8 @@
 //! precondition.
 
 use crate::process::Pid;
-use group0_operator::cli::simulation::Volumes;
-use group0_operator::model::{
+use group0_operator::testing::cli::simulation::Volumes;
+use group0_operator::testing::model::{
     act::Stored,
     crd::{Group0UpgradeSpec, Group0UpgradeStatus},
     observe::{Object, Part, Pod, PodName, Set},

@@ -18,8 +18,8 @@ use crate::{
     setup::{Fault, Setup},
 };
 use api::{ManualChange, Observed, Reply, Request, SetChange};
-use group0_operator::cli::simulation::Volumes;
-use group0_operator::model::{
+use group0_operator::testing::cli::simulation::Volumes;
+use group0_operator::testing::model::{
     crd::Group0Upgrade,
     observe::{Owner, Part, PodName, Set},
 };

@@ -1,6 +1,6 @@
 //! The `Group0Upgrade` in etcd. Every write names the version on which it is based.
 
-use group0_operator::model::{
+use group0_operator::testing::model::{
     act::Stored,
     crd::{Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
     observe::Object,

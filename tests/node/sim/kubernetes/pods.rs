@@ -6,7 +6,7 @@ use crate::{
     invariants::Act,
     process::{Kubelet, Moment, Note, Order, Outbox, Pid},
 };
-use group0_operator::{
+use group0_operator::testing::{
     cli::simulation::BoundClaim,
     model::observe::{KubernetesNode, Pod, PodName, PodState, Set},
 };

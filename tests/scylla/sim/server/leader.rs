@@ -2,7 +2,7 @@
 //! was seen on a real server.
 
 use super::{Cluster, FORMER, Host, Millis, Process, Role, SECOND};
-use group0_operator::dialect::scylla::{
+use group0_operator::testing::dialect::scylla::{
     placement::{Placement, Range, TabletTable},
     recovery::{losses::Replication, survivors::Details},
 };

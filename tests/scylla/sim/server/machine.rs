@@ -2,9 +2,9 @@
 //! server again. As with ScyllaDB's own unit, a server that refuses to start stays down.
 
 use super::{Cluster, FORMER, Family, Host, Millis, Role, SECOND, Topology, leader};
-use group0_operator::model::{builders, observe::Inspection};
+use group0_operator::testing::model::observe::{Configuration, Inspection};
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, fmt::Display};
+use std::{collections::BTreeMap, fmt::Display, sync::Arc};
 
 pub const GOSSIP_KEY: &str = "force_gossip_topology_changes";
 
@@ -49,7 +49,8 @@ impl Machine {
 pub fn inspection(file: &BTreeMap<String, impl Display>) -> Inspection {
     let text =
         file.iter().flat_map(|(key, value)| format!("{key}: {value}\n").into_bytes()).collect();
-    builders::inspection(text).build()
+    let configuration = Arc::new(Configuration::new("scylla.yaml".into(), text));
+    Inspection { configuration: Some(Ok(configuration)), ..Inspection::default() }
 }
 
 pub fn disables_raft(file: &File, release: Option<Family>) -> bool {

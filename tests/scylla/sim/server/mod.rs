@@ -6,7 +6,7 @@ pub mod machine;
 mod recovery;
 mod tables;
 
-use group0_operator::{
+use group0_operator::testing::{
     dialect::scylla::{Heartbeat, HeartbeatPair, Heartbeats},
     model::observe::HostId,
 };

@@ -5,7 +5,7 @@ use super::{
     machine::{GOSSIP_KEY, RAFT_KEY},
     number,
 };
-use group0_operator::dialect::scylla::{
+use group0_operator::testing::dialect::scylla::{
     ScyllaNode,
     readiness::{
         facts::{Answers, Facts, Row, Table, Unread},

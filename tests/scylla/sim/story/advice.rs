@@ -2,18 +2,18 @@
 //! nothing else. That must never cost the last copy, found a second cluster, or go in a circle.
 
 use super::Story;
+use crate::sim::observations::hosting;
 use crate::sim::{
     kubernetes::pod_name,
     server::{Cluster, Family, Host, Millis, Process, Role, SECOND, Topology},
     world::World,
 };
-use group0_operator::{
+use group0_operator::testing::{
     dialect::Observed,
     model::{
         act::{Failure, Stored},
-        builders,
         journal::{Action, DatabaseTask},
-        observe::{Claim, Fence, HostId, Inspection, Part, Pod, Reach, Seeding},
+        observe::{Claim, Fence, Home, HostId, Inspection, Part, Pod, Reach, Seeding},
     },
 };
 use group0_testkit::{dice::Dice, observed::known};
@@ -102,18 +102,17 @@ impl Story for Advice {
             let template_hash = if story.outdated.contains(&of) { "v0" } else { "v1" }.into();
             (of, Pod { template_hash, ..world.api.pod(of) }, node)
         });
-        let home = |of: usize| {
-            builders::home()
-                .claims([world.claim(of)])
-                .fence((!story.fenced.contains(&of)).then_some(Fence::Policy))
-                .is_own_seed(story.seed == Some(of))
-                .seeding((story.seed == Some(of)).then_some(Seeding::InTemplate))
-                .seed_argument(story.seed.map(|it| ("/args/1".to_owned(), format!("db-{it}.db"))))
-                .differs_only_in_seeds(true)
-                .inspection(Inspection::default())
-                .build()
+        let home = |of: usize| Home {
+            claims: vec![world.claim(of)],
+            fence: (!story.fenced.contains(&of)).then_some(Fence::Policy),
+            is_own_seed: story.seed == Some(of),
+            seeding: (story.seed == Some(of)).then_some(Seeding::InTemplate),
+            seed_argument: story.seed.map(|it| ("/args/1".to_owned(), format!("db-{it}.db"))),
+            differs_only_in_seeds: true,
+            inspection: Some(Inspection::default()),
+            ..Home::default()
         };
-        let hosting = builders::hosting((0..PODS).map(|of| (pod_name(of), home(of)))).build();
+        let hosting = hosting((0..PODS).map(|of| (pod_name(of), home(of))));
         world.api.observe(pods, Reach { hosting, ..Reach::default() }, "v1")
     }
 

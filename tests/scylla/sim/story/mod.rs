@@ -8,7 +8,7 @@ mod topology;
 mod upgrade;
 
 use crate::sim::{server::Millis, world::World};
-use group0_operator::{
+use group0_operator::testing::{
     dialect::Observed,
     model::{
         act::{Failure, Stored},

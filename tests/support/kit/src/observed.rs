@@ -2,7 +2,7 @@
 //! nodes. Test suites that simulate a cluster modify the
 //! observation to add their faults.
 
-use group0_operator::{
+use group0_operator::testing::{
     dialect::{
         group0::{Group, ObservedNode, Peer},
         scylla::{

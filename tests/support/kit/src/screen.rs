@@ -1,6 +1,6 @@
 //! Shows what a user sees of a ScyllaDB cluster: the plugin's screen, conditions, events and alerts.
 
-use group0_operator::{
+use group0_operator::testing::{
     cli::{
         kubectl::{screen, view::View},
         terminal::{Colours, Layout},

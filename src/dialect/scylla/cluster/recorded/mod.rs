@@ -2,11 +2,13 @@
 //! 6.0.4 returned in each state.
 
 use super::{
+    addresses::addresses,
     answer::{Api, Node, ReadFailure},
     facts::{Answers, Facts, QUESTIONS, Row, Table},
+    identity::unlisted,
 };
-use crate::cli::check::find::unasked;
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, net::IpAddr};
+use uuid::Uuid;
 
 /// Returns the nodes of the recorded cluster state with the given name. Members that were down
 /// during the recording are returned as nodes that did not answer.
@@ -39,4 +41,12 @@ fn answering(name: &str, tables: &BTreeMap<String, Vec<Row>>) -> Node {
         answer: Ok(facts),
         api: Api::default(),
     }
+}
+
+/// Returns the most likely CQL address of each member that the nodes list, and that is not among them.
+fn unasked(nodes: &[Node]) -> BTreeMap<Uuid, IpAddr> {
+    let missing = unlisted(nodes);
+    let listed = nodes.iter().filter_map(|node| node.answer.as_ref().ok()).flat_map(addresses);
+    let listed = listed.filter(|(host, _)| missing.contains(host));
+    listed.filter_map(|(host, all)| Some((host, *all.first()?))).collect()
 }

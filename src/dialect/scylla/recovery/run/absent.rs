@@ -138,7 +138,7 @@ pub(super) fn explained(context: Context<'_>, mut waiting: Plan) -> Plan {
 
     let supervisor = supervisor::of(input, node);
     if !supervisor.retries_starts() && context.hosting().is_outdated(node, INSPECT_EVERY) {
-        waiting.report.guidance.needs.machines.insert(node.clone());
+        waiting.report.needs.machines.insert(node.clone());
     }
 
     // The log of a pod that ends has the errors of its former starts.

@@ -302,8 +302,7 @@ impl<'a> Proposal<'a> {
         let of = Approval::DatabaseRecovery { hash: self.hash.clone(), approved };
 
         let mut asking = self.input.wait(Phase::Recovering, vec![Blocker::AwaitingApproval { of }]);
-        asking.report.guidance.terminal.brief =
-            text::brief(self.plan, remarks, self.jump.is_some());
+        asking.report.terminal.brief = text::brief(self.plan, remarks, self.jump.is_some());
         asking
     }
 

@@ -45,12 +45,12 @@ impl Report {
             due,
             to_restore,
         });
-        plan.report.guidance.terminal.recovery = sections;
-        plan.report.guidance.status.keeps_group = keeps_group;
+        plan.report.terminal.recovery = sections;
+        plan.report.status.keeps_group = keeps_group;
     }
 
     pub(super) fn detach(plan: &mut Plan) {
         plan.report.database_recovery = None;
-        plan.report.guidance.terminal.recovery.clear();
+        plan.report.terminal.recovery.clear();
     }
 }

@@ -58,7 +58,7 @@ pub(super) fn plan(context: Context<'_>, declared: &BTreeSet<Uuid>, mut waiting:
     }
 
     if context.hosting().is_outdated(node, absent::INSPECT_EVERY) {
-        waiting.report.guidance.needs.machines.insert(node.clone());
+        waiting.report.needs.machines.insert(node.clone());
     }
     if let Some(refusal) = interrupted::failed_start(context, node) {
         waiting.report.blockers = vec![refusal];

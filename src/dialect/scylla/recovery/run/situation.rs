@@ -45,7 +45,7 @@ pub(super) fn of<'a>(
             .iter()
             .map(|(pod, home)| (pod.name.clone(), home.claims.clone()))
             .collect(),
-        racks: hosting.workplace.iter().flat_map(|facts| facts.racks.clone()).collect(),
+        racks: hosting.racks.clone(),
         rolled_back,
         configurations: configurations(input),
         ..Situation::new(survey, details(input), lost, Policy::of(hosting))

@@ -110,7 +110,7 @@ impl Decision {
     /// Words the reasons, and stores the state of the run in the plan's journal.
     pub fn into_plan(self, input: &PlanInput<'_>, word: impl FnOnce(Wait) -> Worded) -> Plan {
         let mut plan = worded::plan(input, self.phase, self.next.map_err(word));
-        plan.report.guidance.needs.heartbeats = self.needs_heartbeats;
+        plan.report.needs.heartbeats = self.needs_heartbeats;
         self.run.store(&mut plan.journal);
         plan
     }

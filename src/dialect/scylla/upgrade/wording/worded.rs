@@ -7,7 +7,7 @@ use crate::{
         crd::Phase,
         journal::Action,
         plan::Plan,
-        report_details::{Needs, Notice, ReportDetails},
+        report_details::{Needs, Notice},
     },
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -25,9 +25,9 @@ pub(crate) fn plan(input: &PlanInput<'_>, phase: Phase, next: Result<Action, Wor
         Ok(action) => Plan { actions: vec![action], ..input.wait(phase, Vec::new()) },
         Err(Worded { blockers, notice, remark, needs, pause }) => {
             let mut plan = Plan { reconcile_at: input.now + pause, ..input.wait(phase, blockers) };
-            plan.report.guidance = ReportDetails { needs: *needs, ..ReportDetails::default() };
-            plan.report.guidance.terminal.notice = notice;
-            plan.report.guidance.status.remark = remark;
+            plan.report.needs = *needs;
+            plan.report.terminal.notice = notice;
+            plan.report.status.remark = remark;
             plan
         }
     }

@@ -18,7 +18,7 @@ use crate::sim::{
     world::World,
 };
 use git::{Git, Release};
-use group0_operator::{
+use group0_operator::testing::{
     cli::simulation::Webhook,
     dialect::Observed,
     model::{

@@ -5,17 +5,15 @@ use super::{
     git::{Release, Revision, SETTING, TIMEOUT},
     script::{FOUNDERS, Flaw},
 };
+use crate::sim::observations::{add_setting, traffic};
 use crate::sim::{
     server::{Cluster, Family, Host, Millis, SECOND, leader::time_id, machine::File},
     world::World,
 };
-use group0_operator::{
+use group0_operator::testing::{
     cli::simulation::samples,
     dialect::scylla::{ScyllaNode, recovery::rehearsal::Rehearsal},
-    model::{
-        builders::{self, Builder},
-        observe::{Inspection, Part, Traffic},
-    },
+    model::observe::{Inspection, Part, Traffic},
 };
 use group0_testkit::observed::known;
 use k8s_openapi::jiff::Timestamp;
@@ -253,20 +251,13 @@ impl World<Team> {
     }
 
     /// Adds the rows of `system.config` of a server that has read this file.
-    pub(super) fn with_settings(
-        &self,
-        mut inspection: Builder<Inspection>,
-        of: usize,
-        file: &File,
-    ) -> Builder<Inspection> {
+    pub(super) fn add_settings(&self, inspection: &mut Inspection, of: usize, file: &File) {
         for (key, default) in [(SETTING, "0"), (TIMEOUT, "2000")] {
-            inspection =
-                inspection.in_effect(self.started(of), key, ["default", "integer", default]);
+            add_setting(inspection, self.started(of), key, ["default", "integer", default]);
         }
         for (key, value) in file {
-            inspection = inspection.in_effect(self.started(of), key, ["config", "integer", value]);
+            add_setting(inspection, self.started(of), key, ["config", "integer", value]);
         }
-        inspection
     }
 
     /// Half of all requests are writes.
@@ -279,6 +270,6 @@ impl World<Team> {
         let fails = self.story.servers[of].revision.has(Flaw::FailingWrites) && requests > 0;
         let errors = fails.then_some(("write_timeout", requests / 2));
 
-        Ok(builders::traffic(length.as_secs() * 1_000, requests, errors))
+        Ok(traffic(length.as_secs() * 1_000, requests, errors))
     }
 }

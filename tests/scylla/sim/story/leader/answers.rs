@@ -8,7 +8,7 @@ use crate::sim::{
     },
     world::World,
 };
-use group0_operator::dialect::scylla::{
+use group0_operator::testing::dialect::scylla::{
     ScyllaNode,
     readiness::facts::{Facts, Table},
     recovery::rehearsal::Rehearsal,

@@ -5,7 +5,7 @@ use crate::sim::{
     server::{Cluster, FORMER, SECOND},
     world::World,
 };
-use group0_operator::model::{
+use group0_operator::testing::model::{
     crd::{DueKind, Phase, RecoveryMode},
     journal::DatabaseTask,
     observe::Fence,

@@ -10,6 +10,7 @@ mod reverts;
 mod tasks;
 
 use super::{Story, assert_harmless, assert_needed};
+use crate::sim::observations::{hosting, image};
 use crate::sim::{
     kubernetes::pod_name,
     server::{
@@ -19,15 +20,14 @@ use crate::sim::{
     },
     world::World,
 };
-use group0_operator::{
+use group0_operator::testing::{
     dialect::Observed,
     engine::{act::Platform as _, reconcile::Reconciled},
     model::{
         act::{Failure, Stored},
-        builders,
         crd::DueKind,
         journal::{Action, Advance, MaintenanceTask},
-        observe::{Fence, HostId, Part, PodState, Reach, Seeding},
+        observe::{Fence, Home, HostId, Part, PodState, Reach, Seeding, Traces},
     },
 };
 use group0_testkit::{dice::Dice, observed::known};
@@ -289,25 +289,28 @@ impl Story for Leader {
             let mut inspection = inspection(&world.file());
             inspection.last_error =
                 world.story.logged.clone().filter(|_| world.story.ending == Some(of));
-            let home = builders::home()
-                .claims(claims)
-                .inspection(inspection)
-                .traces(HostId(host.id), host.address().parse().unwrap())
-                .creation((world.story.deleted == Some(of)).then(|| "kubectl create".to_owned()))
-                .fence(world.story.fence.clone().filter(|_| world.is_lost(of)))
-                .seeding((world.story.seed == Some(of)).then_some(Seeding::InTemplate))
-                .is_managed(world.story.is_managed);
             let own = host.machine.release.unwrap_or(world.cluster.family);
-            let home = match world.story.template {
-                Some(next) => home.images(own.version(), next.version()),
-                None => home,
+            let mut home = Home {
+                claims,
+                inspection: Some(inspection),
+                traces: Traces {
+                    noted: Some(HostId(host.id)),
+                    addresses: vec![host.address().parse().unwrap()],
+                },
+                creation: (world.story.deleted == Some(of)).then(|| "kubectl create".to_owned()),
+                fence: world.story.fence.clone().filter(|_| world.is_lost(of)),
+                seeding: (world.story.seed == Some(of)).then_some(Seeding::InTemplate),
+                is_managed: world.story.is_managed,
+                ..Home::default()
             };
-            (pod_name(of), home.build())
+            if let Some(next) = world.story.template {
+                home.image = image(own.version(), next.version());
+            }
+            (pod_name(of), home)
         };
-        let hosting = builders::hosting(hosts().map(home))
-            .job_pods(world.story.job_pods.clone())
-            .refused_write(world.story.refused_write.clone())
-            .build();
+        let mut hosting = hosting(hosts().map(home));
+        hosting.job_pods.clone_from(&world.story.job_pods);
+        hosting.refused_write.clone_from(&world.story.refused_write);
         let mut observed = world.api.observe(pods, Reach { hosting, ..Reach::default() }, "v1");
         if let Observed::Scylla(observation) = &mut observed
             && let Part::Known { value: set, .. } = &mut observation.sets[0]

@@ -6,7 +6,7 @@ use crate::sim::{
     story::Story as _,
     world::World,
 };
-use group0_operator::model::{
+use group0_operator::testing::model::{
     act::Failure,
     journal::{DatabaseTask, Exposure, Write},
     observe::Claim,

@@ -10,7 +10,7 @@ use crate::sim::{
     server::{FORMER, Millis, Role, SECOND, Topology},
     world::World,
 };
-use group0_operator::{
+use group0_operator::testing::{
     dialect::{Observed, scylla::ScyllaNode},
     engine::reconcile::Reconciled,
     model::{

@@ -5,7 +5,7 @@ use crate::sim::{
     server::{Millis, SECOND},
     world::World,
 };
-use group0_operator::{
+use group0_operator::testing::{
     dialect::scylla::recovery::writes::is_in_recovery_mode,
     model::{act::Failure, journal::DatabaseTask},
 };

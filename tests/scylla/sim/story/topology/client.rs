@@ -2,7 +2,7 @@
 
 use super::{Missing, Move};
 use crate::sim::{server::Millis, world::World};
-use group0_operator::{
+use group0_operator::testing::{
     dialect::scylla::{Heartbeat, HeartbeatLog, ScyllaNode},
     model::observe::Part,
 };

@@ -10,7 +10,7 @@ use crate::sim::{
     server::{Family, Host, Millis, Process, Topology},
     world::World,
 };
-use group0_operator::{
+use group0_operator::testing::{
     dialect::Observed,
     engine::reconcile::Reconciled,
     model::{

@@ -5,7 +5,7 @@ use crate::sim::{
     server::{SECOND, leader::time_id},
     world::World,
 };
-use group0_operator::{
+use group0_operator::testing::{
     cli::simulation::samples,
     dialect::scylla::{
         ScyllaNode,

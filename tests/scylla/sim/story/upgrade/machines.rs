@@ -1,6 +1,7 @@
 //! An administrator runs `upgrade`, `roll` and `recover`, each again after a kill.
 
 use super::{MOMENTS, Moment, Trap, Upgrade};
+use crate::sim::observations::{add_setting, crash, failed_inspection, traffic};
 use crate::sim::{
     kubernetes::pod_name,
     recorder,
@@ -13,13 +14,12 @@ use crate::sim::{
     world::World,
 };
 use futures::FutureExt as _;
-use group0_operator::{
+use group0_operator::testing::{
     cli::simulation,
     dialect::scylla::ScyllaNode,
     engine::act::Platform as _,
     model::{
         act::Failure,
-        builders::{self, Builder},
         journal::{Action, DatabaseTask, MaintenanceTask, Write},
         observe::{Home, HostId, Inspection, Part, PodName, Service},
     },
@@ -50,13 +50,14 @@ impl simulation::World for World<Upgrade> {
         let home = |host: &Host| {
             let traffic = self.story.errors.map(|errors| {
                 let errors = if host.machine.loaded.contains_key(SETTING) { errors } else { 2 };
-                builders::traffic(5_000, 100, [("invalid", errors)])
+                traffic(5_000, 100, [("invalid", errors)])
             });
-            builders::home()
-                .host(HostId(host.id))
-                .wants_replacement(self.lost.contains(&host.id))
-                .traffic(traffic.ok_or_else(|| "no metrics".to_owned()))
-                .build()
+            Home {
+                host: Some(HostId(host.id)),
+                wants_replacement: self.lost.contains(&host.id),
+                traffic: Some(traffic.ok_or_else(|| "no metrics".to_owned())),
+                ..Home::default()
+            }
         };
         self.cluster
             .hosts
@@ -71,7 +72,7 @@ impl simulation::World for World<Upgrade> {
         let of = node.ordinal as usize;
         let host @ Host { machine, .. } = &self.cluster.hosts[of];
         if self.is_lost(of) {
-            return builders::failed_inspection("no route");
+            return failed_inspection("no route");
         }
         let service = match &machine.error {
             Some(error) => Service::Ended(error.into()),
@@ -82,15 +83,17 @@ impl simulation::World for World<Upgrade> {
             .loaded
             .get(SETTING)
             .map_or(["default", "float", "0"], |it| ["config", "float", it]);
-        let mut inspection = Builder::extending(machine::inspection(&machine.file))
-            .service(service)
-            .crashed_at(self.crashed_at(host))
-            .shows_crashes_since(machine.booted_at.unwrap_or(Timestamp::MIN))
-            .claim(self.claim(of));
+        let mut inspection = Inspection {
+            service: Some(service),
+            mishap: self.crashed_at(host).map(crash),
+            shows_crashes_since: Some(machine.booted_at.unwrap_or(Timestamp::MIN)),
+            claim: self.claim(of).into(),
+            ..machine::inspection(&machine.file)
+        };
         if host.is_normal(self.now) {
-            inspection = inspection.in_effect(self.started(of), SETTING, row);
+            add_setting(&mut inspection, self.started(of), SETTING, row);
         }
-        inspection.build()
+        inspection
     }
 
     async fn apply(&mut self, action: &Action) -> Result<(), Failure> {

@@ -29,7 +29,7 @@ use crate::sim::{
     },
     world::World,
 };
-use group0_operator::{
+use group0_operator::testing::{
     dialect::Observed,
     model::{
         act::{Failure, Stored},

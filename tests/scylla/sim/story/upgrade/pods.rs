@@ -1,6 +1,7 @@
 //! The operator rolls the pods and moves the topology. A person runs the statement that it only prints.
 
 use super::Upgrade;
+use crate::sim::observations::hosting;
 use crate::sim::{
     kubernetes::pod_name,
     server::{
@@ -9,14 +10,13 @@ use crate::sim::{
     },
     world::World,
 };
-use group0_operator::{
+use group0_operator::testing::{
     dialect::Observed,
     model::{
         act::Failure,
-        builders,
         crd::{Group0UpgradeStatus, Phase},
         journal::Action,
-        observe::{PodState, Reach},
+        observe::{Home, PodState, Reach},
     },
 };
 use serde_json::json;
@@ -27,13 +27,14 @@ impl World<Upgrade> {
         self.note_returns();
         let hosts = || self.cluster.hosts.iter().enumerate();
         let homes = hosts().map(|(of, host)| {
-            let mut home = builders::home().inspection(inspection(&host.machine.file));
+            let mut home =
+                Home { inspection: Some(inspection(&host.machine.file)), ..Home::default() };
             if self.story.broadcasts_pod_ips {
-                home = home.pod_ip(host.address().parse::<IpAddr>().unwrap());
+                home.pod_ip = Some(host.address().parse::<IpAddr>().unwrap());
             }
-            (pod_name(of), home.build())
+            (pod_name(of), home)
         });
-        let reach = Reach { hosting: builders::hosting(homes).build(), ..Reach::default() };
+        let reach = Reach { hosting: hosting(homes), ..Reach::default() };
         let pod = |of| {
             let mut pod = self.api.pod(of);
             if self.story.ending == Some(of) {

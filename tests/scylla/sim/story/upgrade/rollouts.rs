@@ -1,15 +1,15 @@
 //! With `spec.rollout`, a person only commits, approves and reverts.
 
 use super::{Upgrade, machines::SETTING, routes::on_gossip, schema::without_raft};
+use crate::sim::observations::{self, add_setting, crash};
 use crate::sim::{
     server::{Family, SECOND, Topology, machine::File},
     world::World,
 };
-use group0_operator::{
+use group0_operator::testing::{
     dialect::Observed,
     model::{
         act::Failure,
-        builders::{self, Builder},
         crd::Group0UpgradeStatus,
         journal::{Action, MaintenanceTask},
         observe::{Part, PodState},
@@ -78,24 +78,21 @@ impl World<Upgrade> {
             let is_unready = git.fails_probe && machine.loaded.contains_key(SETTING);
             let errors = self.story.errors.filter(|_| machine.loaded.contains_key(SETTING));
             let traffic =
-                builders::traffic(8_000, 4_000, errors.map(|it| ("write_timeout", 40 * it)));
-            let file = Builder::extending(home.inspection.take().unwrap());
+                observations::traffic(8_000, 4_000, errors.map(|it| ("write_timeout", 40 * it)));
             let row = match machine.loaded.get(SETTING) {
                 Some(value) if !git.ignores_file => ["config", "float", value],
                 _ => ["default", "float", "0"],
             };
-            let inspection =
-                file.in_effect(self.started(of), SETTING, row).crashed_at(self.crashed_at(host));
+            let inspection = home.inspection.as_mut().unwrap();
+            add_setting(inspection, self.started(of), SETTING, row);
+            inspection.mishap = self.crashed_at(host).map(crash);
             probes.push(if is_unready { Err("its probe fails".into()) } else { Ok(()) });
-            *home = Builder::extending(home.clone())
-                .images(own, next)
-                .traffic(Some(Ok(traffic)))
-                .inspection(inspection.build())
-                .build();
+            home.image = observations::image(own, next);
+            home.traffic = Some(Ok(traffic));
         }
 
         let probes = all.nodes.keys().cloned().zip(probes);
-        all.reach.hosting = Builder::extending(all.reach.hosting.clone()).readiness(probes).build();
+        all.reach.hosting.readiness.extend(probes);
         observed
     }
 

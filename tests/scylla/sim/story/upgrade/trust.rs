@@ -3,7 +3,7 @@
 use super::{Upgrade, cases::expect, machines::INSTALL, rollbacks::cluster};
 use crate::sim::world::World;
 use futures::FutureExt as _;
-use group0_operator::cli::simulation;
+use group0_operator::testing::cli::simulation;
 use serde_json::{Value, json};
 use std::sync::mpsc::channel;
 

@@ -67,11 +67,11 @@ pub(crate) fn decide(context: Context<'_>, stored: &Maintenance) -> Plan {
         Ok(Choice::Notice(notice)) => {
             let wait = Wait::default().lasting(SignedDuration::ZERO);
             let mut plan = worded(context, stored, Decision::waiting(&run, Phase::Preflight, wait));
-            plan.report.guidance.terminal.notice = Some(notice);
+            plan.report.terminal.notice = Some(notice);
             plan
         }
     };
-    plan.report.guidance.terminal.news = news::of_move(context);
+    plan.report.terminal.news = news::of_move(context);
 
     plan
 }
@@ -89,8 +89,9 @@ fn worded(context: Context<'_>, stored: &Maintenance, mut decision: Decision) ->
 
     let waits = !stored.patience().is_zero();
     let mut plan = decision.into_plan(context.input, |wait| terminal::word(wait, waits));
-    if let Some(guidance) = guidance {
-        plan.report.guidance = guidance;
+    if let Some((notice, needs)) = guidance {
+        plan.report.terminal.notice = notice;
+        plan.report.needs = needs;
     }
 
     plan

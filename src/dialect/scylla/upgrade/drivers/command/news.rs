@@ -12,7 +12,7 @@ use crate::{
     },
     model::{
         journal::{Action, Comparison, Job, MaintenanceTask},
-        report_details::{Notice, ReportDetails},
+        report_details::{Needs, Notice},
         request::{Settings, Target},
         text::listed,
     },
@@ -39,37 +39,37 @@ pub(crate) fn of_move(context: Context<'_>) -> Vec<String> {
 }
 
 /// Returns the remark on a preparation or a restart, and the machines that show its effect.
-pub(crate) fn of_action(context: Context<'_>, action: &Action) -> Option<ReportDetails> {
+pub(crate) fn of_action(context: Context<'_>, action: &Action) -> Option<(Option<Notice>, Needs)> {
     let view = context.view?;
     let job = context.run.job.as_ref()?;
     let roll = context.run.roll.as_ref()?;
 
     let hosts = context.hosts_of(roll, action);
     let names: Vec<_> = hosts.iter().map(|host| view.name(*host)).collect();
-    let mut guidance = ReportDetails::default();
+    let mut notice = None;
+    let mut needs = Needs::default();
 
     match action {
         Action::Maintain { task: MaintenanceTask::Prepare(_), .. } => {
-            guidance.needs.machines = inspections::before_stop(context, job, roll, &hosts);
+            needs.machines = inspections::before_stop(context, job, roll, &hosts);
             if context.input.journal.times_made(action) > 0 {
-                guidance.terminal.notice = Some(Notice::Remark(format!(
+                notice = Some(Notice::Remark(format!(
                     "Another writer has reverted the change on {}, so it is made again.",
                     listed(&names)
                 )));
             }
         }
         Action::Maintain { task: MaintenanceTask::Restart { nodes, .. }, .. } => {
-            guidance.needs.machines = nodes.keys().cloned().collect();
-            guidance.needs.awaited = nodes.keys().cloned().collect();
+            needs.machines = nodes.keys().cloned().collect();
+            needs.awaited = nodes.keys().cloned().collect();
             if roll.ends_with(&hosts) {
-                guidance.terminal.notice =
-                    roll_plan::end_of_rollback(job, &names).map(Notice::Remark);
+                notice = roll_plan::end_of_rollback(job, &names).map(Notice::Remark);
             }
         }
         _ => return None,
     }
 
-    Some(guidance)
+    Some((notice, needs))
 }
 
 pub(crate) fn complete(context: Context<'_>, view: &View<'_>) -> Notice {

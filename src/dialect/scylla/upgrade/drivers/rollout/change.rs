@@ -90,7 +90,7 @@ pub(crate) fn decide(
     if has_compared || !unread.is_empty() {
         plan.reconcile_at = plan.reconcile_at.min(context.now() + READ_AFTER);
     }
-    plan.report.guidance.needs.machines = unread;
+    plan.report.needs.machines = unread;
     Ok(plan)
 }
 

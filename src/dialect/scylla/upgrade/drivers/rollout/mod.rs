@@ -210,6 +210,6 @@ fn continue_move(context: Context<'_>) -> Plan {
     let mut plan = raft_move::decide(context);
 
     // Each reconcile reads the files that the steps ask for.
-    plan.report.guidance.needs.machines.clear();
+    plan.report.needs.machines.clear();
     plan
 }

@@ -1,5 +1,6 @@
 //! The machines of a history, as `roll` and `upgrade` see them through ssh.
 
+use crate::sim::observations::{crash, failed_inspection};
 use crate::sim::{
     kubernetes::pod_name,
     server::{
@@ -15,15 +16,14 @@ use crate::sim::{
     },
     world::World,
 };
-use group0_operator::{
+use group0_operator::testing::{
     cli::simulation,
     dialect::scylla::ScyllaNode,
     engine::act::Platform as _,
     model::{
         act::Failure,
-        builders::{self, Builder},
         journal::{Action, DatabaseTask, Install, MaintenanceTask},
-        observe::{Home, HostId, Inspection, Part, PodName, Service},
+        observe::{Home, HostId, Inspection, Mishap, Part, PodName, Service},
     },
 };
 use k8s_openapi::jiff::Timestamp;
@@ -196,11 +196,12 @@ impl simulation::World for World<Team> {
         let mut nodes = BTreeMap::new();
         for (of, host) in self.cluster.hosts.iter().enumerate() {
             let traffic = self.traffic(of, Duration::from_secs(10));
-            let home = builders::home()
-                .host(HostId(host.id))
-                .wants_replacement(true)
-                .traffic(traffic)
-                .build();
+            let home = Home {
+                host: Some(HostId(host.id)),
+                wants_replacement: true,
+                traffic: Some(traffic),
+                ..Home::default()
+            };
             nodes.insert(pod_name(of), (self.answer(of), home));
         }
         nodes
@@ -210,7 +211,7 @@ impl simulation::World for World<Team> {
         let of = node.ordinal as usize;
         let machine = &self.story.machines[of];
         let Some(host) = self.cluster.hosts.get(of).filter(|_| !machine.refuses_ssh) else {
-            return builders::failed_inspection("ssh: connection refused");
+            return failed_inspection("ssh: connection refused");
         };
 
         let service = if self.serves(of) {
@@ -221,20 +222,23 @@ impl simulation::World for World<Team> {
             Service::Ended(machine.failure.map_or("it was stopped", |(_, error)| error).into())
         };
 
-        let mut inspection = Builder::extending(inspection(&machine.file))
-            .service(service)
-            .claim(self.claim_of(of))
-            .release(machine.installed.version().to_owned())
-            .shows_crashes_since(Timestamp::MIN)
-            .crashed_at(self.story.servers[of].crashed_at.map(timestamp));
+        let mut inspection = Inspection {
+            service: Some(service),
+            claim: self.claim_of(of).into(),
+            release: Some(machine.installed.version().to_owned()),
+            shows_crashes_since: Some(Timestamp::MIN),
+            mishap: self.story.servers[of].crashed_at.map(timestamp).map(crash),
+            ..inspection(&machine.file)
+        };
         if let Some((at, error)) = machine.failure {
-            inspection = inspection.failed_at(timestamp(at), error);
+            inspection.mishap =
+                Some(Mishap { at: timestamp(at), is_crash: false, text: error.into() });
         }
         if self.serves(of) {
-            inspection = self.with_settings(inspection, of, &machine.loaded);
+            self.add_settings(&mut inspection, of, &machine.loaded);
         }
 
-        inspection.build()
+        inspection
     }
 
     async fn apply(&mut self, action: &Action) -> Result<(), Failure> {

@@ -17,7 +17,7 @@ use super::{
 };
 use crate::sim::{server::SECOND, world::World};
 use futures::FutureExt as _;
-use group0_operator::cli::simulation;
+use group0_operator::testing::cli::simulation;
 use hosts::file_of;
 use serde_json::Value;
 use std::sync::mpsc::channel;

@@ -14,7 +14,7 @@ use crate::sim::{
     },
     world::World,
 };
-use group0_operator::{
+use group0_operator::testing::{
     cli::simulation::Volumes,
     model::{
         crd::{ConfirmedDead, Group0UpgradeStatus, Phase},

@@ -16,7 +16,7 @@ use crate::sim::{
     server::{Millis, SECOND},
     world::World,
 };
-use group0_operator::{
+use group0_operator::testing::{
     cli::simulation,
     engine::reconcile::Reconciled,
     model::crd::{Group0UpgradeStatus, Phase},

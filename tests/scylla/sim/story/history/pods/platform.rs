@@ -1,6 +1,7 @@
 //! Shows the pods to the operator, and judges each eviction.
 
 use super::statefulset::{Pod, RACK};
+use crate::sim::observations::{crash, hosting, image};
 use crate::sim::{
     server::{Host, Millis, SECOND, machine::inspection},
     story::history::{
@@ -11,13 +12,12 @@ use crate::sim::{
     },
     world::World,
 };
-use group0_operator::{
+use group0_operator::testing::{
     cli::simulation::{BoundClaim, Volumes},
     dialect::{Observed, scylla::NodeView},
     engine::act::Platform as _,
     model::{
         act::Failure,
-        builders::{self, Builder},
         crd::Group0Upgrade,
         journal::Action,
         observe::{self, Home, HostId, Part, PodState, Reach, RemoteNode, Set},
@@ -43,10 +43,8 @@ impl World<Team> {
 
         let homes = listed.clone().map(|of| (set.name(of), self.home(of)));
         let probes = listed.clone().map(|of| (set.name(of), self.readiness(of)));
-        let mut reach = Reach {
-            hosting: builders::hosting(homes).readiness(probes).build(),
-            ..Reach::default()
-        };
+        let mut reach = Reach { hosting: hosting(homes), ..Reach::default() };
+        reach.hosting.readiness.extend(probes);
         for (of, host) in self.cluster.hosts.iter().enumerate() {
             if listed.clone().all(|other| other != of) {
                 let node =
@@ -130,24 +128,25 @@ impl World<Team> {
             self.cluster.settings.iter().map(|(key, host)| (key.clone(), host.to_string())),
         );
 
-        let mut inspection = Builder::extending(inspection(&file));
+        let mut inspection = inspection(&file);
         if self.serves(of) && team.inspected.contains(&team.set.name(of)) {
-            inspection = self.with_settings(inspection, of, &team.servers[of].revision.file());
+            self.add_settings(&mut inspection, of, &team.servers[of].revision.file());
         }
         if pod.is_some() && !self.serves(of) {
             let is_final = pod.is_some_and(Pod::is_given_up);
             let is_shown = |at: &Millis| is_final || self.now - at <= CRASH_SHOWS_FOR;
-            let crash = team.servers[of].crashed_at.filter(is_shown);
-            inspection = inspection.crashed_at(crash.map(timestamp));
+            let crashed_at = team.servers[of].crashed_at.filter(is_shown);
+            inspection.mishap = crashed_at.map(timestamp).map(crash);
         }
 
-        builders::home()
-            .claims(Vec::from_iter(self.live_claim(of)))
-            .emptied_at(team.set.claims.get(&of).map(|claim| timestamp(claim.since)))
-            .images(pod.map_or(head, |pod| &pod.revision).tag(), head.tag())
-            .traffic(team.counted.map(|length| self.traffic(of, length)))
-            .inspection(inspection.build())
-            .build()
+        Home {
+            claims: Vec::from_iter(self.live_claim(of)),
+            emptied_at: team.set.claims.get(&of).map(|claim| timestamp(claim.since)),
+            image: image(pod.map_or(head, |pod| &pod.revision).tag(), head.tag()),
+            traffic: team.counted.map(|length| self.traffic(of, length)),
+            inspection: Some(inspection),
+            ..Home::default()
+        }
     }
 
     pub(in crate::sim::story::history) fn act_on_statefulset(

@@ -1,3 +1,0 @@
-//! The place where a user runs the commands that are printed.
-
-pub use crate::model::workplace::Shell;
