@@ -27,8 +27,8 @@ pub struct CheckArguments {
     /// one that it announces.
     #[arg(long, value_name = "ADDRESS[:PORT]", value_delimiter = ',', value_parser = listed_host)]
     pub hosts: Vec<Host>,
-    /// Reach the REST API of each node through ssh, and CQL too where its port is closed. Your
-    /// ~/.ssh/config, agent, jump hosts and known hosts apply.
+    /// Reach the REST API of each node through ssh, and CQL too where its port is closed, or where
+    /// a password has no TLS. Your ~/.ssh/config, agent, jump hosts and known hosts apply.
     #[arg(long, conflicts_with_all = ["namespace", "from"])]
     pub ssh: bool,
     /// The user on the machines, as for ssh -l.
@@ -51,7 +51,7 @@ pub struct CheckArguments {
     #[arg(long = "as-group", value_name = "GROUP", requires = "as_user")]
     pub as_groups: Vec<String>,
     /// The settings of cqlsh, for the login, the certificates and the port. Other options win.
-    /// ~/.cassandra/cqlshrc is tried if no node can be read without it.
+    /// ~/.cassandra/cqlshrc is tried if no node can be read without it, and its hostname is in --hosts.
     #[arg(long, value_name = "FILE")]
     pub cqlshrc: Option<PathBuf>,
     /// The role to log in with. It needs SELECT on the keyspace system. A recovery needs a

@@ -1,4 +1,4 @@
-//! Reads the settings of cqlsh that say how to reach a node: login, port and certificates.
+//! Reads the settings of cqlsh that say how to reach a node: login, host, port and certificates.
 
 use super::files::{read_text, unreadable};
 use crate::{
@@ -16,6 +16,7 @@ use std::{
 #[derive(Default)]
 pub(super) struct Cqlshrc {
     pub login: Option<Login>,
+    pub host: Option<String>,
     pub port: Option<u16>,
     /// `None` if the file does not ask for TLS.
     pub tls: Option<Ssl>,
@@ -52,8 +53,8 @@ impl Cqlshrc {
         let trusted: Vec<_> = trusted.map(|text| expanded(&text)).collect();
         let checks = match (flag("ssl", "validate")?, flag("ssl", "check_hostname")?) {
             (Some(false), _) => Checks::None,
-            (_, Some(true)) => Checks::All,
-            _ => Checks::WithoutName,
+            (_, Some(false)) => Checks::WithoutName,
+            _ => Checks::All,
         };
         // People who start cqlsh with --ssl have the certificates in the file, but no `ssl = true`.
         let has_tls = !trusted.is_empty() || checks == Checks::None;
@@ -63,7 +64,8 @@ impl Cqlshrc {
         let tls = flag("connection", "ssl")?.unwrap_or(has_tls).then_some(tls);
         let named = get("authentication", "credentials").map(|it| expanded(&it));
         let credentials = named.unwrap_or_else(|| path.with_file_name("credentials"));
-        Ok(Self { login: login(&file, &credentials)?, port, tls })
+        let host = get("connection", "hostname");
+        Ok(Self { login: login(&file, &credentials)?, host, port, tls })
     }
 }
 
@@ -122,13 +124,15 @@ mod tests {
         };
         let text = "\u{feff}; mine\r\n[authentication]\r\nusername = ops\r\npassword: a#b;c=d\r\n\
                     [connection]\r\nport = 9142\r\n[ssl]\r\ncertfile = /ca.pem\r\n";
-        let Cqlshrc { login, port, tls } = read(text).unwrap();
+        let Cqlshrc { login, port, tls, .. } = read(text).unwrap();
         let (login, tls) = (login.unwrap(), tls.unwrap());
         assert_eq!(
             (login.user.as_str(), login.password.as_str(), port),
             ("ops", "a#b;c=d", Some(9142))
         );
-        assert_eq!((tls.trusted, tls.checks), (vec!["/ca.pem".into()], Checks::WithoutName));
+        assert_eq!((tls.trusted, tls.checks), (vec!["/ca.pem".into()], Checks::All));
+        let declined = read("[ssl]\ncertfile = a\ncheck_hostname = false").unwrap();
+        assert_eq!(declined.tls.unwrap().checks, Checks::WithoutName);
         assert!(read("[connection]\nssl = false\n[ssl]\ncertfile = a").unwrap().tls.is_none());
         assert_eq!(read("[ssl]\nvalidate = false").unwrap().tls.unwrap().checks, Checks::None);
         assert_eq!(read("[connection]\rport = 7\r").unwrap().port, Some(7));

@@ -8,6 +8,7 @@ pub(crate) mod args;
 pub(crate) mod chosen;
 mod commands;
 mod cqlshrc;
+mod default_cqlshrc;
 pub(crate) mod files;
 pub(crate) mod find;
 pub(crate) mod pods;

@@ -3,7 +3,8 @@
 
 use super::{
     args::{CheckArguments, GAP, Host},
-    commands, cqlshrc,
+    commands,
+    default_cqlshrc::DefaultCqlshrc,
     find::{self, AT_ONCE},
     pods::{Found, Namespace},
     saved,
@@ -35,7 +36,6 @@ use crate::{
         error::Error,
         finding::RefusalCode,
         observe::{Service, Webhook},
-        text::printable,
     },
     platform::{
         kubernetes::kubeconfig::Choice,
@@ -64,9 +64,9 @@ enum Place {
 /// The way to the clusters of a command.
 pub(crate) struct Source {
     pub settings: Settings,
-    /// The settings of the user's cqlshrc, unless options have given others. They are tried only if
-    /// the nodes refuse a plain connection: the file may be meant for another cluster.
-    fallback: Option<Result<Settings, Error>>,
+    /// The user's cqlshrc, unless options have given credentials. It is tried only if the nodes
+    /// refuse a plain connection.
+    fallback: Option<Result<DefaultCqlshrc, Error>>,
     pub ssh: Option<Ssh>,
     /// Set by a command that reads often.
     pub sessions: Option<Sessions>,
@@ -110,9 +110,8 @@ impl Source {
                 Place::Namespace(Box::new(namespace))
             }
         };
-        let is_plain = settings.cqlshrc.is_none() && arguments.user.is_none();
-        let path = cqlshrc::default_path().filter(|_| is_plain && matches!(place, Place::Hosts(_)));
-        let fallback = path.map(|path| Settings::new(arguments, Some(&path)));
+        let fallback =
+            if matches!(place, Place::Hosts(_)) { DefaultCqlshrc::find(arguments) } else { None };
         let (ssh, warnings) = (ssh::connections(arguments)?, Warnings::default());
         Self {
             settings,
@@ -193,15 +192,8 @@ impl Source {
 
     pub async fn read(&mut self, purpose: Purpose) -> Result<Vec<Cluster>, Error> {
         let mut clusters = self.read_once(purpose).await?;
-        let nodes = || clusters.iter().flat_map(|cluster| &cluster.survey.nodes);
-        if nodes().all(|node| node.answer.is_err())
-            && let Some(other) = self.fallback.take().transpose()?
-            && (nodes().any(|node| !matches!(node.answer, Err(ReadFailure::Other(_))))
-                || other.access.cql_port != self.settings.access.cql_port)
-        {
-            let shown = printable(&other.cqlshrc.clone().unwrap_or_default().to_string_lossy());
-            eprintln!("No node can be read without further settings, so {shown} is used.");
-            self.settings = other;
+        if let Some(settings) = Box::pin(self.fallback_after(&clusters)).await? {
+            self.settings = settings;
             clusters = self.read_once(purpose).await?;
         }
         for Cluster { found, survey, .. } in &clusters {
@@ -214,6 +206,24 @@ impl Source {
         }
         self.write(&clusters)?;
         Ok(clusters)
+    }
+
+    /// Returns the settings of the user's cqlshrc, if they could help after this reading.
+    async fn fallback_after(&mut self, clusters: &[Cluster]) -> Result<Option<Settings>, Error> {
+        let nodes = || clusters.iter().flat_map(|cluster| &cluster.survey.nodes);
+        let Place::Hosts(hosts) = &self.place else { return Ok(None) };
+        if nodes().any(|node| node.answer.is_ok()) {
+            return Ok(None);
+        }
+        let Some(file) = self.fallback.take().transpose()? else { return Ok(None) };
+
+        let access = &self.settings.access;
+        let is_refused = nodes().any(|node| !matches!(node.answer, Err(ReadFailure::Other(_))));
+        if !is_refused && file.usual_port == access.cql_port {
+            return Ok(None);
+        }
+
+        file.settings_for(hosts, self.ssh.as_ref(), access.limit).await
     }
 
     /// Adds the space on the machines, or in the pods, as far as a command can run there.

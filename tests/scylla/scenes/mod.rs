@@ -6,6 +6,7 @@
 mod advice;
 mod commands;
 mod contexts;
+mod credentials;
 mod facts;
 mod gate;
 mod health;

@@ -12,7 +12,7 @@ Times (timestamps, time UUIDs apart from group ids, gossip generations) are move
 and heartbeats that rose between the samples go on rising. Nothing else changes after the switch:
 an operation that was under way in the second sample stays there.
 
-CQL: version 4, no login, no paging, no prepared statements.
+CQL: version 4, no paging, no prepared statements. A scene with "login" asks for a password, accepts any, and prints its sender.
 SELECT [DISTINCT] columns FROM keyspace.table [WHERE column = value AND column IN (...)] [LIMIT n] [ALLOW FILTERING].
 Any column can be filtered by, which the real server would refuse. Everything else is refused and reported on stderr.
 """
@@ -35,6 +35,7 @@ CODES = {"ascii": 1, "bigint": 2, "blob": 3, "boolean": 4, "double": 7, "float":
 NUMBERS = {"bigint": ">q", "timestamp": ">q", "int": ">i", "smallint": ">h", "tinyint": ">b", "boolean": ">?",
            "double": ">d", "float": ">f"}
 ERROR, STARTUP, READY, OPTIONS, SUPPORTED, QUERY, RESULT, REGISTER = 0, 1, 2, 5, 6, 7, 8, 11
+AUTHENTICATE, AUTH_RESPONSE, AUTH_SUCCESS = 3, 15, 16
 PROTOCOL_ERROR, SYNTAX_ERROR, UNAUTHORIZED, INVALID = 0x000A, 0x2000, 0x2100, 0x2200
 # What follows the message of a read time-out and of a read failure: at ONE, 0 of 1 answers, (1 failure,) no data.
 ERROR_DETAILS = {0x1200: struct.pack(">Hii?", 1, 0, 1, False), 0x1300: struct.pack(">Hiii?", 1, 0, 1, 1, False)}
@@ -138,6 +139,7 @@ class Replay:
         link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         with link, link.makefile("rb") as file:
             try:
+                self.own.peer = link.getpeername()[0]
                 for reply in serve(self, node, file):
                     state = self.scene["ports"][name][node][self.sample]
                     if state == "refused":
@@ -273,6 +275,11 @@ def serve_cql(replay, node, file):
         body = file.read(size)
         if version != 4:
             answer = error(PROTOCOL_ERROR, "Invalid or unsupported protocol version")
+        elif opcode == STARTUP and getattr(replay, "scene", {}).get("login"):
+            answer = AUTHENTICATE, string("org.apache.cassandra.auth.PasswordAuthenticator")
+        elif opcode == AUTH_RESPONSE:
+            report(node, f"password from {replay.own.peer}")
+            answer = AUTH_SUCCESS, struct.pack(">i", -1)
         elif opcode in (STARTUP, REGISTER):
             answer = READY, b""
         elif opcode == OPTIONS:

@@ -181,6 +181,12 @@ impl Scene {
         self
     }
 
+    /// Asks each client for a password.
+    pub fn with_login(mut self) -> Self {
+        self.0["login"] = json!(true);
+        self
+    }
+
     /// Serves the second sample.
     pub fn serve(self) -> Replay {
         self.serve_with("--sample=2")

@@ -62,6 +62,20 @@ class Reading(Case):
         self.expect(2, "unreadable", "health", *self.ssh)
         self.expect(1, "no:", "ok-to-stop", second.address, *self.ssh)
 
+    def test_a_password_without_tls_goes_only_through_the_tunnel(self):
+        machines = self.cluster.serve("healthy-3-a", 1, 2, 3)
+        (self.cluster.folder / "password").write_text("hunter2")
+        login = "--user", "ops", "--password-file", "password", *self.ssh
+        machines[1].configure_sshd("AllowTcpForwarding no")
+        self.expect(0, "forbids port forwarding", "health", *login)
+
+        for machine in machines:
+            machine.run("echo 'ask_for_passwords(served)' > /etc/scylla/hook.py && systemctl restart scylla-server")
+        self.assertNotIn("NodeDown", self.expect(2, "goes only through ssh or TLS", "health", *login))
+
+        senders = [set(re.findall(r"password from (\S+)", machine.whole_log())) for machine in machines]
+        self.assertEqual(senders, [{machines[0].address}, set(), {machines[2].address}])
+
     def test_the_move_names_ssh_at_once_and_sends_its_request_through_it(self):
         machines = self.cluster.serve("healthy-gossip-b", 1, 2, 3)
         self.expect(1, "Add --ssh", "move-topology", "--yes")

@@ -72,6 +72,12 @@ def drain(served, address, *_):
     LISTENERS["cql"].shutdown(socket.SHUT_RDWR)
 
 
+def ask_for_passwords(served):
+    """Logs the sender of each."""
+    served.scene["login"] = True
+    replay.report = lambda _, request: request.startswith("password") and print(request, flush=True)
+
+
 def serve_clients(served, address, percent):
     """Reports 500 requests a second, of which so many fail."""
     def serve(_, __, file):

@@ -3,6 +3,7 @@
 
 use super::{
     cql::{Cell, Connection, CqlFailure, Login, Results},
+    cql_link::CqlLink,
     directory::Directory,
     error::Error,
     gossip::{self, Endpoint},
@@ -143,8 +144,17 @@ impl Access {
             Connection::open(stream, self.login.as_ref(), self.limit).await
         };
         let attempt = async || {
-            let stream = self.connect_cql(route, port).await;
-            log_in(stream.map_err(|why| CqlFailure::Unreachable(why.to_string()))?).await
+            let link = self.connect_cql(route, port).await;
+            let CqlLink { stream, tunnel_failure } =
+                link.map_err(|why| CqlFailure::Unreachable(why.to_string()))?;
+            let Some(why) = tunnel_failure else { return log_in(stream).await };
+
+            match Connection::open(stream, None, self.limit).await {
+                Err(CqlFailure::Login(_)) => Err(CqlFailure::Login(format!(
+                    "the server asks for a password, which goes only through ssh or TLS, but {why}"
+                ))),
+                other => other,
+            }
         };
         // A port-forward accepts a connection even if nothing listens in the pod.
         let is_forwarded = matches!(route, Route::Pod { .. });
@@ -185,23 +195,8 @@ impl Access {
         route.open(route.cql_port().unwrap_or(self.cql_port), self.limit).await.is_ok()
     }
 
-    async fn connect_cql(&self, route: &Route, port: u16) -> Result<Stream, Error> {
-        let opened = route.open(port, self.limit).await;
-        let (Err(_), Some(machine)) = (&opened, route.ssh()) else { return opened };
-        // An alias of ssh, or an address behind NAT, means nothing on the machine itself. If the machine lists
-        // its sockets, they have been tried.
-        if machine.lists_sockets().await {
-            return opened;
-        }
-        let at_own_address = async {
-            let address = self.read_on(machine, "/v2/config/rpc_address").await?;
-            machine.forward(&address, port).await.ok()
-        };
-        Box::pin(at_own_address).await.map_or(opened, Ok)
-    }
-
     /// Reads a text from the REST API on this machine.
-    async fn read_on(&self, machine: &SshMachine, path: &str) -> Option<String> {
+    pub(super) async fn read_on(&self, machine: &SshMachine, path: &str) -> Option<String> {
         let (stream, _) = machine.open(self.api_port).await.ok()?;
         let mut rest =
             rest::Connection::start(stream, self.limit).await.ok()?.named(machine.host());

@@ -8,6 +8,7 @@ mod activity;
 pub mod ask;
 pub(crate) mod copying;
 pub mod cql;
+mod cql_link;
 pub(crate) mod directory;
 pub(crate) mod error;
 pub(crate) mod focus;

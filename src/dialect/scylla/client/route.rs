@@ -29,7 +29,7 @@ pub enum Route {
         /// The CQL port.
         cql_port: u16,
     },
-    /// Through ssh, except for a CQL port that is open to this machine.
+    /// Through ssh, except for a CQL port that is open to this machine and gets no password in clear.
     Ssh {
         /// The machine of the node.
         machine: SshMachine,
@@ -108,7 +108,7 @@ impl Route {
         Err(failed(why))
     }
 
-    async fn open_without_ssh(&self, port: u16, limit: Duration) -> Result<Stream, String> {
+    pub(super) async fn open_without_ssh(&self, port: u16, limit: Duration) -> Result<Stream, String> {
         let connected = async {
             match self {
                 Self::Direct(_) | Self::Port { .. } | Self::Ssh { .. } => {

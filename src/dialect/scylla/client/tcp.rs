@@ -55,7 +55,13 @@ pub(super) async fn is_this_machine(host: &str) -> bool {
     lookup_host((host, 0)).await.is_ok_and(|mut addresses| addresses.any(|it| is_own(it.ip())))
 }
 
-/// The same for an address. With `ip_nonlocal_bind` any address can be bound, but only an own one has
+/// Whether no connection to this host crosses a network.
+pub(super) async fn stays_on_this_machine(host: &str) -> bool {
+    let is_local = |address: SocketAddr| address.ip().is_loopback() || is_own(address.ip());
+    lookup_host((host, 0)).await.is_ok_and(|mut addresses| addresses.all(is_local))
+}
+
+/// Whether this is a network address of this machine, other than a loopback address. With `ip_nonlocal_bind` any address can be bound, but only an own one has
 /// a route to itself. No packet is sent.
 pub(super) fn is_own(address: IpAddr) -> bool {
     let to_itself = |socket: UdpSocket| socket.connect(socket.local_addr()?);
