@@ -7,4 +7,3 @@ spec:
     dialect: ScyllaDB
     statefulSets: [db]                        # one for each rack
     scylla: {credentialsSecretRef: db-ops}    # leave it out if there is no login
-  rollout: {enabled: true, requireClients: true}

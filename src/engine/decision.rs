@@ -128,6 +128,15 @@ pub fn start<N: Rules>(
     let mut status = object.status.clone().unwrap_or_default();
     let sets = &object.spec.cluster_ref.stateful_sets;
     let stored = status::journal(&status, observed.nodes.keys()).for_racks(sets);
+    let is_on_machines = observed.reach.hosting.is_on_machines;
+    let rollout_default = object.spec.first_rollout_default().filter(|_| !is_on_machines);
+    let begin_if_new = |journal: Journal| match journal.started_at {
+        Some(_) => journal,
+        None => {
+            Journal { epoch: journal.epoch, rollout_default, ..Journal::begin(run_id.into(), now) }
+        }
+    };
+
     // Neither source is enough alone: the object may have been recreated, and a node may have lost
     // its data.
     let highest = N::highest_epoch(observed).max(stored.epoch);
@@ -137,24 +146,15 @@ pub fn start<N: Rules>(
         // an earlier `Group0Upgrade`. The node may have been unreachable when this operator chose
         // its own epoch. This operator must then claim an epoch that is higher than both.
         Some(epoch) if object.spec.only_watches() || highest == epoch => Start::Continue(stored),
-        None if object.spec.only_watches() => Start::Continue(begin_if_new(stored, run_id, now)),
+        None if object.spec.only_watches() => Start::Continue(begin_if_new(stored)),
         _ => {
-            let mut journal =
-                Journal { epoch: highest + 1, ..begin_if_new(stored.clone(), run_id, now) };
+            let mut journal = Journal { epoch: highest + 1, ..begin_if_new(stored.clone()) };
             if stored.epoch == 0 {
                 journal.intents.extend(N::lost_intents(observed, now));
             }
             status::write_journal(&journal, &mut status);
             Start::NewEpoch(journal, Box::new(status))
         }
-    }
-}
-
-fn begin_if_new(journal: Journal, run_id: &str, now: Timestamp) -> Journal {
-    if journal.started_at.is_some() {
-        journal
-    } else {
-        Journal { epoch: journal.epoch, ..Journal::begin(run_id.into(), now) }
     }
 }
 

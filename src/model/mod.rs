@@ -29,6 +29,7 @@ pub mod quorum;
 pub(crate) mod report;
 pub(crate) mod report_details;
 pub(crate) mod request;
+mod rollout_default;
 pub(crate) mod rules;
 pub(crate) mod runbook;
 pub mod setback;

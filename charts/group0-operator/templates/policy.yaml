@@ -44,15 +44,29 @@ spec:
     - name: access
       expression: >-
         variables.old.?clusterRef == variables.spec.?clusterRef ? dyn({}) : variables.spec.clusterRef
-    - name: rollsOut
-      expression: variables.spec.?rollout.?enabled.orValue(false)
+    # An object has the defaults of spec.rollout unless a release without them has served it first.
+    - name: hasRolloutDefaults
+      expression: >-
+        variables.spec.clusterRef.?dialect.orValue('') == 'ScyllaDB' &&
+        (oldObject == null || !oldObject.?status.?startedAt.hasValue() ||
+        oldObject.status.?journal.?rolloutDefault.hasValue())
+    {{- range $name, $spec := dict "rollsOut" "variables.spec" "rolledOut" "variables.old" }}
+    - name: {{ $name }}
+      expression: >-
+        {{ $spec }}.?rollout.?enabled.orValue(variables.hasRolloutDefaults && {{ $spec }}.?clusterRef.hasValue() &&
+        !{{ $spec }}.?roll.?enabled.orValue(false) && !{{ $spec }}.?dryRun.orValue(false))
+    {{- end }}
     # rollout.enabled includes roll.enabled. Messages name the field that is on.
     - name: rollField
       expression: "variables.rollsOut ? 'rollout' : 'roll'"
+    - name: decline
+      expression: >-
+        variables.rollsOut && !variables.spec.?rollout.?enabled.hasValue()
+        ? '. That is the default: to decline, set spec.rollout.enabled to false' : ''
     # An earlier approval of the run covers the roll, too.
     - name: rolls
       expression: >-
-        variables.rollsOut && !variables.old.?rollout.?enabled.orValue(false) ||
+        variables.rollsOut && !variables.rolledOut ||
         (variables.rollsOut || variables.spec.?roll.?enabled.orValue(false)) &&
         (variables.old.?roll != variables.spec.?roll || variables.old.?clusterRef != variables.spec.?clusterRef)
     - name: mayApprove
@@ -80,8 +94,9 @@ spec:
         oldObject != null && variables.spec.?rollout.?snapshotOnlySystem.orValue(false) &&
         !variables.old.?rollout.?snapshotOnlySystem.orValue(false)
         ? 'rollout.snapshotOnlySystem' : '',
-        variables.spec.?rollout.hasValue() && variables.old.?rollout.?requireClients.orValue(false) &&
-        !variables.spec.rollout.?requireClients.orValue(false)
+        oldObject != null && variables.spec.?rollout.hasValue() &&
+        variables.old.?rollout.?requireClients.orValue(variables.hasRolloutDefaults) &&
+        !variables.spec.rollout.?requireClients.orValue(variables.hasRolloutDefaults)
         ? 'rollout.requireClients' : '',
         variables.old.?mode.orValue('') == 'Supervised' && variables.spec.?mode.orValue('') != 'Supervised'
         ? 'mode' : '',
@@ -136,14 +151,14 @@ spec:
         authorizer.group('').resource('configmaps').namespace(request.namespace).check('patch').allowed()
       messageExpression: >-
         variables.who + 'needs the right to patch ConfigMaps' + variables.where +
-        ', because spec.' + variables.rollField + ' changes scylla.yaml'
+        ', because spec.' + variables.rollField + ' changes scylla.yaml' + variables.decline
       reason: Forbidden
     - expression: >-
         !variables.rolls ||
         authorizer.group('').resource('pods').subresource('eviction').namespace(request.namespace).check('create').allowed()
       messageExpression: >-
         variables.who + 'needs the right to evict pods' + variables.where +
-        ', because spec.' + variables.rollField + ' restarts them'
+        ', because spec.' + variables.rollField + ' restarts them' + variables.decline
       reason: Forbidden
     - expression: size(variables.approvals) == 0 || variables.mayApprove
       messageExpression: >-

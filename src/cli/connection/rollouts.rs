@@ -23,7 +23,7 @@ pub(super) async fn add(client: &Client, namespace: &str, pods: &mut BTreeMap<St
     for set in sets {
         let of_set = |object: &&Group0Upgrade| {
             object.spec.cluster_ref.stateful_sets.contains(&set)
-                && object.spec.enabled_rollout().is_some()
+                && object.enabled_rollout().is_some()
         };
         let object = objects.iter().flatten().filter(of_set).min_by_key(|it| it.spec.dry_run);
         let neglect = match &objects {
@@ -59,7 +59,7 @@ async fn list(client: &Client, namespace: &str) -> Result<Vec<Group0Upgrade>, St
 /// Says why this object does not roll its pods.
 async fn neglect(client: &Client, object: Option<&Group0Upgrade>) -> Option<String> {
     let Some(object) = object else {
-        return Some("no Group0Upgrade has spec.rollout for it".into());
+        return Some("no Group0Upgrade rolls its changes out".into());
     };
 
     let name = object.name_any();

@@ -91,7 +91,7 @@ fn fields_of_scylla(spec: &Group0UpgradeSpec) -> Vec<&'static str> {
     let fields = [
         ("clusterRef.scylla", spec.cluster_ref.scylla.is_some()),
         ("roll", spec.roll.as_ref().is_some_and(|roll| roll.enabled)),
-        ("rollout", spec.enabled_rollout().is_some()),
+        ("rollout", spec.rollout_choice() == Some(true)),
     ];
     fields.into_iter().filter_map(|(path, is_set)| is_set.then_some(path)).collect()
 }

@@ -85,9 +85,8 @@ impl Eviction<'_> {
     }
 
     pub fn guards_changes(&self) -> bool {
-        let spec = &self.object.spec;
-        spec.enabled_rollout().is_some()
-            && !spec.dry_run
+        self.object.enabled_rollout().is_some()
+            && !self.object.spec.dry_run
             && self.journal().is_none_or(|it| it.active_database_recovery().is_none())
     }
 
@@ -231,7 +230,7 @@ impl Eviction<'_> {
         let (spec, record) = (&self.object.spec, self.journal().and_then(|it| it.roll.as_ref()));
         let has_turn = record
             .is_some_and(|it| it.in_stage(TurnStage::Restarting).any(|it| it.node == self.pod));
-        if let Some(roll) = spec.enabled_roll().filter(|_| has_turn) {
+        if let Some(roll) = self.object.enabled_roll().filter(|_| has_turn) {
             return RollOptions {
                 ignored: roll.ignore_keyspaces.clone(),
                 ..RollOptions::new(Goal::WithoutForcedGossip)

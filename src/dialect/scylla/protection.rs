@@ -71,7 +71,7 @@ pub(crate) fn of(survey: &Survey, findings: &[ExplainedFinding], setup: &Setup) 
     }
 
     let subjects = [
-        ("images", image_gaps(&pods), images(&pods)),
+        (Protection::IMAGES, image_gaps(&pods), images(&pods)),
         ("settings", setting_gaps(&pods), settings(&pods)),
         ("clients", Vec::from_iter(client_gap(&pods, &setup.clients)), clients(&setup.clients)),
         ("drains", drain_gaps(&pods, &setup.webhook), "the webhook judges each eviction".into()),
@@ -97,6 +97,14 @@ pub(crate) fn of(survey: &Survey, findings: &[ExplainedFinding], setup: &Setup) 
     }
 
     lines
+}
+
+/// Returns the line of an object that has neither switched rollouts on, nor declined them.
+pub(crate) fn without_rollouts() -> Protection {
+    let cause = "this object checks no change of an image or a setting";
+    let cure = "Set spec.rollout to {enabled: true, requireClients: true}. The operator then \
+                restarts each outdated pod. To decline, set spec.rollout.enabled to false.";
+    gap(Protection::IMAGES, Gap(cause.into(), cure.into()))
 }
 
 fn gap(subject: &str, Gap(message, cure): Gap) -> Protection {
@@ -266,6 +274,11 @@ fn client_gap(pods: &[Pod<'_>], clients: &Clients) -> Option<Gap> {
             cause.into(),
             "Watch your applications before you approve the last pod.".into(),
         ));
+    }
+
+    if let Some(pod) = pods.iter().find(|pod| pod.layout.updater == Updater::Kubernetes) {
+        let cause = format!("the RollingUpdate of {} waits for no client", pod.layout.set);
+        return Some(Gap(cause, "Set OnDelete, as for images.".into()));
     }
 
     match clients {

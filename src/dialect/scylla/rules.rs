@@ -46,6 +46,7 @@ impl Rules for ScyllaNode {
 
     fn record(observed: &Observation, _: &BTreeSet<HostId>, journal: &mut Journal) {
         hosts::record(observed, journal);
+        upgrade::record_control(observed, journal);
     }
 
     fn decide(input: &PlanInput<'_>) -> Plan {
@@ -82,7 +83,7 @@ impl Rules for ScyllaNode {
         {
             plan.report.phase = Phase::Stalled;
         }
-        plan.report.without_effect = ignored_fields::without_effect(input.spec);
+        plan.report.without_effect = ignored_fields::without_effect(input.spec, input.journal);
         plan
     }
 

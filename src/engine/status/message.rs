@@ -3,7 +3,7 @@
 use super::{MAX_MESSAGE_CHARS, bounded, cut, rollout};
 use crate::model::{
     blocker::{Approval, Blocker},
-    crd::Phase,
+    crd::{Phase, Protection},
     manual,
     observe::Observation,
     patch,
@@ -78,9 +78,16 @@ fn without_wait(plan: &Plan) -> String {
                 None => text.into(),
             }
         }
-        Phase::Complete => "every node has completed the upgrade and belongs to the same group 0: \
-                            the operator has nothing left to do"
-            .into(),
+        Phase::Complete => {
+            let text = "every node has completed the upgrade and belongs to the same group 0";
+            let mut lines = plan.report.status.protection.iter();
+            match lines.find(|line| line.subject == Protection::IMAGES) {
+                Some(Protection { message, cure: Some(cure), .. }) => {
+                    bounded(&format!("{text}. But rollouts are not protected: {message}. {cure}"))
+                }
+                _ => format!("{text}: the operator has nothing left to do"),
+            }
+        }
         _ => plan.actions.first().map_or_else(String::new, ToString::to_string),
     }
 }

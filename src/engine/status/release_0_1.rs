@@ -37,6 +37,7 @@ pub(super) fn journal<'a>(
         changes: std::collections::BTreeMap::new(),
         maintenance: None,
         rollout: None,
+        rollout_default: None,
         contested: None,
         logins: None,
         comparison: None,

@@ -21,6 +21,9 @@ pub struct Protection {
 }
 
 impl Protection {
+    /// The subject whose first gap says why no rollout is protected.
+    pub(crate) const IMAGES: &str = "images";
+
     /// Returns its verdict for a list.
     pub(crate) fn line(&self) -> String {
         let verdict = if self.guarded { "guarded" } else { "not guarded" };

@@ -12,18 +12,20 @@ pub(crate) const CONSENT: &str = "^[a-z-]+@.+$";
 pub struct RolloutSpec {
     /// Restart each outdated pod, one at a time, and halt at the first that fails. The StatefulSets
     /// need the updateStrategy OnDelete. Under scylla-operator, hold its rollout by the readiness
-    /// gate group0.dev/rollout. This includes roll.enabled.
-    #[serde(default)]
-    pub enabled: bool,
+    /// gate group0.dev/rollout. This includes roll.enabled. If absent, a new object does so as soon as
+    /// it finds OnDelete or that gate, and an object from before this default does not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub enabled: Option<bool>,
     /// Clients must use the first changed pod for this time before a second one stops. The default
     /// is 15, and 0 ignores clients.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(max = 86400))]
     pub watch_seconds: Option<u32>,
     /// Stop no second pod before clients have tested the change. Without clients, the run waits
-    /// for them, or for the entry unwatched@RUN in accept.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub require_clients: bool,
+    /// for them, or for the entry unwatched@RUN in accept. If absent, it is true for a new object,
+    /// unless watchSeconds is 0, and false for an object from before this default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub require_clients: Option<bool>,
     /// Wait until each pod template has this value in its annotation group0.dev/revision. Change
     /// both with each commit, so that Helm and kstatus do not take an earlier status for the result.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -26,7 +26,8 @@ const RACKS_STAY: &str = "self.spec.clusterRef.statefulSets == oldSelf.spec.clus
 /// a status is stored already, and stays valid.
 const FITS_DIALECT: &str = "has(self.status) || self.spec.clusterRef.dialect == 'ScyllaDB' || \
                             !(has(self.spec.clusterRef.scylla) || \
-                            (has(self.spec.rollout) && self.spec.rollout.enabled) || \
+                            (has(self.spec.rollout) && has(self.spec.rollout.enabled) && \
+                            self.spec.rollout.enabled) || \
                             (has(self.spec.roll) && self.spec.roll.enabled))";
 
 /// Moves one cluster from gossip to Raft (group 0), monitors that group, and recovers it. For
@@ -112,7 +113,7 @@ pub struct Group0UpgradeSpec {
     #[serde(default, rename = "approvedRunID", skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub approved_run_id: Option<String>,
-    /// How fast the rolling restart may go. For ScyllaDB clusters it needs spec.rollout.
+    /// How fast the rolling restart may go. For ScyllaDB clusters it applies only to rollouts.
     #[serde(default)]
     pub pacing: Pacing,
     /// The maintenance window in which the operator may restart nodes and pass the point of no
@@ -139,7 +140,7 @@ pub struct Group0UpgradeSpec {
     /// For ScyllaDB clusters only: lets the operator restart the pods with the setting that a move needs.
     /// The schema's move needs consistent_cluster_management: true. The topology's move needs a file
     /// without force_gossip_topology_changes.
-    /// It is a special case of rollout, which includes it. Without either, that is left to you.
+    /// It is a special case of rollout, which includes it. roll.enabled alone declines all other rollouts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub roll: Option<RollSpec>,
     /// For ScyllaDB clusters only: what a drain must keep working. It needs evictionWebhook.enabled in the
@@ -147,7 +148,7 @@ pub struct Group0UpgradeSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub eviction: Option<super::EvictionSpec>,
     /// For ScyllaDB clusters only: the operator rolls out each change of the image, the pod template
-    /// or scylla.yaml, and makes each move to Raft that a release allows.
+    /// or scylla.yaml, and makes each move to Raft that a release allows. A new object needs no such field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rollout: Option<super::RolloutSpec>,
 }
@@ -187,15 +188,5 @@ impl Group0UpgradeSpec {
         self.dry_run
             && !(self.recovery.despite_dry_run
                 && self.cluster_ref.dialect == super::Dialect::ScyllaDb)
-    }
-
-    pub(crate) fn enabled_roll(&self) -> Option<&RollSpec> {
-        static USUAL: RollSpec = RollSpec { enabled: false, ignore_keyspaces: Vec::new() };
-        Some(self.roll.as_ref().unwrap_or(&USUAL))
-            .filter(|it| it.enabled || self.enabled_rollout().is_some())
-    }
-
-    pub(crate) fn enabled_rollout(&self) -> Option<&super::RolloutSpec> {
-        self.rollout.as_ref().filter(|it| it.enabled)
     }
 }

@@ -45,8 +45,8 @@ pub(crate) use recovery_state::{
 };
 pub use roll::Roll;
 pub(crate) use roll::{Turn, TurnStage};
-pub use rollout::Rollout;
 pub(crate) use rollout::{Compared, Ended, Ledger, Work};
+pub use rollout::{Rollout, RolloutDefault};
 pub(crate) use run_state::{AuthVeto, RunState};
 pub use stall::StallClass;
 pub(crate) use watch::{ClientPresence, Watch};
@@ -136,6 +136,8 @@ pub struct Journal {
     pub comparison: Option<Comparison>,
     /// The memory of `spec.rollout`.
     pub rollout: Option<Box<Rollout>>,
+    /// `None` for an object that a release without this default has served first.
+    pub rollout_default: Option<RolloutDefault>,
     /// The run of a command on machines. It has a file of its own, so no object can supply it.
     #[serde(skip)]
     pub maintenance: Option<Box<Maintenance>>,
@@ -232,7 +234,7 @@ impl Journal {
     /// Returns the journal for the next run of the upgrade. It keeps only:
     ///
     /// * the epoch, the last recovery and the highest committed log index
-    /// * the result of the last move, and the memory of `spec.rollout`
+    /// * the result of the last move, and the memory and the default of `spec.rollout`
     /// * the records of StatefulSets and of unresponsive hosts
     /// * which host runs in which pod, with each node's counts of retries and restarts reset
     /// * the record of the last restart, because the operator may not have observed its effect yet
@@ -257,6 +259,7 @@ impl Journal {
             own_hosts: self.own_hosts,
             comparison: self.comparison.filter(|it| *it != Comparison::Due),
             rollout: self.rollout,
+            rollout_default: self.rollout_default,
             ..Self::begin(run_id, now)
         }
     }

@@ -85,6 +85,15 @@ pub(crate) struct Compared {
     pub miss: Option<String>,
 }
 
+/// What the default of `spec.rollout` does for a new object.
+#[derive(Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum RolloutDefault {
+    /// Kubernetes or scylla-operator spreads each change by itself. The status says so.
+    Bypassed,
+    /// The operator performs or holds the rollouts.
+    Active,
+}
+
 /// The subject of a run.
 #[derive(Serialize, Deserialize, Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) enum Work {

@@ -122,7 +122,7 @@ impl Preconditions {
         let journal = object.status.as_ref().and_then(|status| status.journal.as_ref());
         let has_begun = journal.is_some_and(|journal| journal.active_database_recovery().is_some());
         let is_near = lacks_member || !options.confirm_dead.is_empty();
-        let is_guarded = object.spec.enabled_rollout().is_some() && !object.spec.only_watches();
+        let is_guarded = object.wanted_rollout().is_some() && !object.spec.only_watches();
         let is_wanted = if is_near { options.carry_out } else { is_guarded };
         if has_begun || !is_wanted {
             // An ordinary restart must not cost a further round of dry runs.

@@ -251,7 +251,7 @@ impl Nodes {
         object: &Group0Upgrade,
         nodes: &BTreeMap<PodName, NodeView>,
     ) -> Option<Result<(), String>> {
-        if object.spec.enabled_rollout()?.watch_seconds == Some(0) {
+        if object.wanted_rollout()?.watch_seconds == Some(0) {
             return None;
         }
 

@@ -374,10 +374,17 @@ async fn a_rollout_needs_its_rights_from_the_start_and_none_to_become_stricter()
     let enabled = rollout(json!({"enabled": true}));
     author.may_not("new", &enabled, "because spec.rollout changes scylla.yaml").await;
     roller.may("new", &rollout(json!({"enabled": true, "watchSeconds": 0}))).await;
+    author.may_not("new", &scylla_upgrade(&json!({})), "set spec.rollout.enabled to false").await;
+    author.may("new", &rollout(json!({"enabled": false}))).await;
+    author.may("new", &scylla_upgrade(&json!({"dryRun": true}))).await;
+    roller.may("new", &scylla_upgrade(&json!({}))).await;
     roller.may_not("new", &rollout(json!({"accept": ["crash@a"]})), "spec.rollout.accept").await;
 
     scene.upgrade(json!({"clusterRef": {"dialect": "ScyllaDB"}, "approvedRunID": "a"})).await;
+    roller.may_not(UPGRADE, &rollout(json!({"requireClients": false})), APPROVE).await;
+    scene.edit(json!({"rollout": {"enabled": false}})).await;
     roller.may_not(UPGRADE, &enabled, APPROVE).await;
+    roller.may_not(UPGRADE, &rollout(Value::Null), APPROVE).await;
 
     scene
         .edit(json!({"rollout": {"enabled": true, "accept": ["crash@a"], "watchSeconds": 60}}))

@@ -27,12 +27,12 @@ window.timeZone: {needs: [], to: Europe/Berlin, from: *window}
 clusterRef.dialect: {needs: [immutable], to: ScyllaDB}
 clusterRef.statefulSets: {needs: [], to: [db, other]}
 clusterRef.tlsSecretRef: {needs: [get-secrets], to: tls}
-clusterRef.adminPort: {needs: [get-secrets], to: 80, from: &tls {clusterRef: {dialect: ScyllaDB, tlsSecretRef: tls}}}
+clusterRef.adminPort: {needs: [get-secrets], to: 80, from: &tls {clusterRef: {dialect: ScyllaDB, tlsSecretRef: tls}, rollout: {enabled: false}}}
 clusterRef.container: {needs: [get-secrets], to: other, from: *tls}
 clusterRef.scylla.apiPort: {needs: [get-secrets], to: 80, from: *tls}
 clusterRef.scylla.cqlPort: {needs: [get-secrets], to: 80, from: *tls}
 clusterRef.scylla.skipNameCheck: {needs: [get-secrets], to: true, from: *tls}
-clusterRef.scylla.credentialsSecretRef: {needs: [get-secrets], to: login, from: &scylla {clusterRef: {dialect: ScyllaDB}}}
+clusterRef.scylla.credentialsSecretRef: {needs: [get-secrets], to: login, from: &scylla {clusterRef: {dialect: ScyllaDB}, rollout: {enabled: false}}}
 clusterRef.scylla.caConfigMapRef: {needs: [get-configmaps], to: ca, from: *scylla}
 backup.configMapName: {needs: [patch-configmaps], to: copy}
 

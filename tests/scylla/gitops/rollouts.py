@@ -1,7 +1,8 @@
 """Stories of spec.rollout: the person commits, approves and reverts."""
+import re
 import time
 
-from database import RAFT_KEY, RELEASE, TIMEOUT_KEY
+from database import RAFT_KEY, RELEASE, SHARES_KEY, TIMEOUT_KEY
 from evictions import DRY_RUN, await_yes, expect_no
 from kubelet import ABSENT
 from recoveries import expect_whole_cluster, lose_majority, recover
@@ -60,6 +61,33 @@ def rollout_of_the_whole_route(box):
     assert len(world.kubelet.starts) == 21
 
 
+def run_printed(world, text):
+    [command] = re.findall(r"kubectl patch [^`]+'", text)
+    world.shell(command)
+
+
+def rollout_of_the_shortest_object(box):
+    """The person only runs the commands that the status prints."""
+    world = World(box, {})
+    world.servers.clients.switch(is_on=False)
+    status = world.until("the gap", lambda it: "not protected" in it.get("message", ""))["status"]
+    assert condition(status, "Ready") == "True"
+    await_yes(world, "db-0", DRY_RUN)
+
+    run_printed(world, status["message"])
+    world.git.strategy = "OnDelete"
+    complete(world)
+    assert not world.kubelet.starts
+
+    commit(world, settings=f"{SHARES_KEY}: 100\n")
+    status = world.until("the wait for clients", lambda it: "no client has tested" in it.get("message", ""), 240)["status"]
+    expect(world.plugin("status"), f"unwatched@{status['runID']}")
+    assert len(world.kubelet.starts) == 1
+    run_printed(world, status["message"])
+    complete(world)
+    assert len(world.kubelet.starts) == 3
+
+
 def rollout_after_a_recovery(box):
     world = guarded(box, 0)
     complete(world)
@@ -91,7 +119,7 @@ def rollout_of_bad_changes(box):
         assert len(world.kubelet.starts) == starts and not any(TIMEOUT_KEY in it.settings for it in world.database.nodes)
     await_yes(world, "db-0")
 
-    # Without the field, the gate judges the pending image and file.
+    # In a dry run, the gate judges the pending image and file.
     commit(world, spec={"dryRun": True})
     for change, words in [({"release": "6.2.3"}, "image of 6.2.3"), ({"release": RELEASE, "settings": "cluster_name: other\n"}, "cluster_name other")]:
         commit(world, **change)
@@ -130,7 +158,7 @@ def rollout_without_an_operator(box):
     expect(world.plugin("status"), f"another pod template, and {TIMEOUT_KEY} in scylla.yaml", "POD RELEASE READY STEP", f"{RELEASE} yes")
 
     box.call("DELETE", "group0upgrades/db")
-    expect(world.plugin("health"), "RunHalted", "has OnDelete, and no Group0Upgrade has spec.rollout")
+    expect(world.plugin("health"), "RunHalted", "has OnDelete, and no Group0Upgrade rolls its changes out")
 
     # The template is the former one again, so only system.config shows the difference.
     commit(world, container={}, settings="")
@@ -140,7 +168,8 @@ def rollout_without_an_operator(box):
 
 def rollout_of_scylla_operator_is_held(box):
     """The story deletes the pods in scylla-operator's place."""
-    world, gate = guarded(box, 0), "group0.dev/rollout"
+    world, gate = World(box, {"pacing": {"bakeSeconds": 1}}), "group0.dev/rollout"
+    world.add_budget(1)
 
     def is_admitted(pod):
         return gate in str(box.call("GET", f"pods/{pod}")["status"])
@@ -155,7 +184,10 @@ def rollout_of_scylla_operator_is_held(box):
     commit(world, policy="OrderedReady")
     owner = {"apiVersion": "scylla.scylladb.com/v1", "kind": "ScyllaCluster", "name": "db", "uid": "1"}
     box.call("PATCH", "statefulsets/db", {"metadata": {"ownerReferences": [owner]}})
+    world.until("the gap", lambda it: it.get("phase") == "Complete" and gate in it["message"])
+    commit(world, spec=world.git.spec | {"rollout": {"enabled": True}})
     expect(world.blocked_by("RolloutUnguarded")["status"]["message"], gate)
+    commit(world, spec={"pacing": {"bakeSeconds": 1}})
     for release in RELEASE, ROUTE[-1]:
         commit(world, gates=[{"conditionType": gate}], release=release)
         replace("db-2")
@@ -177,5 +209,5 @@ def rollout_of_scylla_operator_is_held(box):
     assert is_admitted("db-0") and len(world.kubelet.starts) == 5
 
 
-STORIES = [rollout_of_the_whole_route, rollout_after_a_recovery, rollout_of_bad_changes, rollout_of_scylla_operator_is_held, rollout_of_a_failing_probe,
+STORIES = [rollout_of_the_whole_route, rollout_of_the_shortest_object, rollout_after_a_recovery, rollout_of_bad_changes, rollout_of_scylla_operator_is_held, rollout_of_a_failing_probe,
            rollout_with_a_slow_snapshot, rollout_without_an_operator]

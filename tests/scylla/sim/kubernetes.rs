@@ -37,6 +37,8 @@ pub struct Kubernetes {
 impl Kubernetes {
     pub fn new() -> Self {
         let mut object = Group0Upgrade::new("db", scylla_spec());
+        // Only the stories of rollouts simulate the pod templates.
+        object.spec.rollout = serde_json::from_str(r#"{"enabled": false}"#).unwrap();
         object.metadata.uid = Some("own-uid".into());
         Self {
             object,

@@ -61,7 +61,7 @@ fn run(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
     let follows = if upgrade.status.journal.as_ref().is_some_and(|it| it.rolls_out()) {
         "Every pod gets the new release. After the last pod, the cluster enables any new features, \
          and only a backup undoes that."
-    } else if spec.enabled_roll().is_some() && is_before_raft {
+    } else if upgrade.object.enabled_roll().is_some() && is_before_raft {
         "The operator restarts each pod with consistent_cluster_management: true. After the last \
          restart, the schema moves to Raft. This cannot be undone. Until the end, do not add or \
          remove nodes, run repairs, or change the schema."

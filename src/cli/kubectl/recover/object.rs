@@ -65,8 +65,10 @@ pub(super) async fn find(
         }) else {
             reference["dialect"] = json!(Dialect::ScyllaDb);
             (reference["container"], reference["statefulSets"]) = (json!(container), json!(racks));
-            let spec = serde_json::from_value(json!({"clusterRef": reference}))
-                .map_err(|error| Error::mistake(error.to_string()))?;
+            // This object serves a recovery, so it must begin no rollout afterwards.
+            let spec = json!({"clusterRef": reference, "rollout": {"enabled": false}});
+            let spec =
+                serde_json::from_value(spec).map_err(|error| Error::mistake(error.to_string()))?;
             let created = cluster
                 .upgrades()
                 .create(

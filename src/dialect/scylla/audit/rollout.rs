@@ -25,7 +25,7 @@ pub(super) fn permits(
     let owes_repair = |it: &Journal| it.logins.as_ref().is_some_and(|it| it.owes_repair);
     match &plan.actions[..] {
         [Action::Maintain { task: Task::Admit { .. }, .. }] => true,
-        _ if spec.enabled_rollout().is_none() => false,
+        _ if spec.enabled_rollout(&plan.journal).is_none() => false,
         [Action::Maintain { task: Task::VersionSchema, .. }] => is_approved,
         [Action::Maintain { task: Task::CompareViews, .. }] => true,
         _ if !is_same_change || spec.cancel => false,

@@ -39,7 +39,7 @@ pub(in crate::dialect::scylla) fn audit(
     if spec.cluster_ref.dialect != Dialect::ScyllaDb {
         return vec!["to act on ScyllaDB nodes, although spec names another dialect".into()];
     }
-    let may_roll = spec.enabled_roll().is_some()
+    let may_roll = spec.enabled_roll(before).is_some()
         && !spec.cancel
         && spec.approved_run_id.as_ref() == Some(&before.run_id)
         && plan.actions.len() == 1;

@@ -75,7 +75,7 @@ impl Focus {
         let own = journal.map(|it| it.own_hosts.clone()).unwrap_or_default();
         let cluster = main_cluster(nodes.iter().map(|it| &it.facts), &own);
         nodes.retain(|it| belongs(&it.facts, &cluster));
-        let rolls = object.spec.enabled_roll().is_some()
+        let rolls = object.enabled_roll().is_some()
             && nodes.iter().any(|it| {
                 it.facts.disables_raft || (it.facts.forces_gossip && it.facts.is_on_gossip())
             });

@@ -108,7 +108,11 @@ impl Route {
         Err(failed(why))
     }
 
-    pub(super) async fn open_without_ssh(&self, port: u16, limit: Duration) -> Result<Stream, String> {
+    pub(super) async fn open_without_ssh(
+        &self,
+        port: u16,
+        limit: Duration,
+    ) -> Result<Stream, String> {
         let connected = async {
             match self {
                 Self::Direct(_) | Self::Port { .. } | Self::Ssh { .. } => {

@@ -153,7 +153,7 @@ pub(in crate::dialect::scylla) fn pods(input: &PlanInput<'_>) -> BTreeMap<String
         facts.refused_write = facts.refused_write.or_else(|| hosting.refused_write.clone());
 
         // A rollout judges the image itself, and first makes the move that this needs.
-        if input.spec.enabled_rollout().is_some() && !input.spec.dry_run {
+        if input.enabled_rollout().is_some() && !input.spec.dry_run {
             facts.next_release = None;
         }
         pods.insert(name.name.clone(), facts);

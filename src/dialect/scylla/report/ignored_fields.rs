@@ -3,11 +3,17 @@
 
 use crate::{
     dialect::scylla::roll::options::RETURN_WITHIN,
-    model::crd::{ClusterRef, Deadlines, Group0UpgradeSpec, Pacing, Recovery},
+    model::{
+        crd::{ClusterRef, Deadlines, Group0UpgradeSpec, Pacing, Recovery},
+        journal::Journal,
+    },
 };
 
 /// Returns the paths of the fields that differ from their defaults, but have no effect.
-pub(in crate::dialect::scylla) fn without_effect(spec: &Group0UpgradeSpec) -> Vec<&'static str> {
+pub(in crate::dialect::scylla) fn without_effect(
+    spec: &Group0UpgradeSpec,
+    journal: &Journal,
+) -> Vec<&'static str> {
     let Group0UpgradeSpec {
         cluster_ref:
             ClusterRef {
@@ -51,7 +57,7 @@ pub(in crate::dialect::scylla) fn without_effect(spec: &Group0UpgradeSpec) -> Ve
         rollout: _,
     } = spec;
     let usual = Group0UpgradeSpec::new_for(ClusterRef::new(Vec::new()));
-    let paces = spec.enabled_rollout().is_some();
+    let paces = spec.enabled_rollout(journal).is_some();
     let fields = [
         ("clusterRef.adminPort", *admin_port != usual.cluster_ref.admin_port),
         ("pacing.minSecondsBetweenNodes", *min_seconds_between_nodes > 0 && !paces),

@@ -228,7 +228,7 @@ fn ended(run_id: &str, recovery: &RecoveryState) -> Option<Run> {
 /// Returns the release and the readiness of each pod, if the object has `spec.rollout`.
 pub(super) fn pods(input: &PlanInput<'_>) -> BTreeMap<PodName, RolloutPod> {
     let mut pods = BTreeMap::new();
-    if input.spec.enabled_rollout().is_none() {
+    if input.enabled_rollout().is_none() {
         return pods;
     }
 
@@ -251,10 +251,12 @@ pub(super) fn protection(
     survey: &Survey,
     findings: &[ExplainedFinding],
 ) -> Vec<Protection> {
-    let (Some(field), Some(layouts)) =
-        (input.spec.enabled_rollout(), input.observed.reach.hosting.layouts())
-    else {
+    let Some(layouts) = input.observed.reach.hosting.layouts() else {
         return Vec::new();
+    };
+    let Some(field) = input.spec.wanted_rollout(input.journal) else {
+        let is_declined = input.spec.rollout_choice() == Some(false);
+        return if is_declined { Vec::new() } else { vec![protection::without_rollouts()] };
     };
 
     let clients = match &layouts.metrics {

@@ -43,7 +43,7 @@ pub(in crate::dialect::scylla) fn report(
         },
         |it| it.led.is_some(),
     );
-    let rolls = input.spec.enabled_roll().is_some()
+    let rolls = input.enabled_roll().is_some()
         && !input.journal.rolls_out()
         && !matches!(report.phase, Phase::Complete | Phase::Cancelled | Phase::Recovering);
     let is_changed =

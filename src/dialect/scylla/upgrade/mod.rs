@@ -24,7 +24,7 @@ pub(super) use context::{migration::REQUEST_EVERY, uncontested};
 pub(super) use drivers::{
     decide,
     recovery::{approved_move, recovering},
-    rollout::owner::other_owner,
+    rollout::{control::record_control, owner::other_owner},
 };
 pub(super) use policy::scylla_operator::admit;
 pub(super) use reason::wait::Wait;

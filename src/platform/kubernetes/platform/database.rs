@@ -56,7 +56,7 @@ impl KubernetesPlatform {
 
         // Only a rollout reports the guard, and a recovery must not wait for its proof.
         let is_recovering = lacks_member && upgrade.spec.recovery.declared_dead().next().is_some();
-        if upgrade.spec.enabled_rollout().is_some() && !is_recovering {
+        if upgrade.wanted_rollout().is_some() && !is_recovering {
             webhook.renew(client, &reader.namespace).await;
         }
         let layouts = Layouts {

@@ -129,7 +129,7 @@ impl KubernetesPlatform {
     /// Takes the measurements of a rollout for the next observation.
     pub(super) async fn measure(&mut self, needs: &Needs) {
         if let Some(cached) = &self.cached
-            && self.spec().is_some_and(|spec| spec.enabled_rollout().is_some())
+            && self.object.as_ref().is_some_and(|object| object.wanted_rollout().is_some())
         {
             Box::pin(self.scylla.measure(cached, needs)).await;
         }

@@ -180,7 +180,7 @@ impl Reader {
         survey.pods = pod_facts(client, namespace, cluster, &pods).await?;
 
         // A rollout judges the image itself, and gives it to a pod only in its turn.
-        if object.spec.enabled_rollout().is_some() && !object.spec.dry_run {
+        if object.enabled_rollout().is_some() && !object.spec.dry_run {
             for facts in survey.pods.values_mut() {
                 facts.next_release.take_if(|_| !facts.layout.iter().any(Layout::is_managed));
             }

@@ -20,7 +20,7 @@ use crate::{
 };
 
 pub(crate) fn decide(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
-    let has_rollout = input.spec.enabled_rollout().is_some();
+    let has_rollout = input.enabled_rollout().is_some();
     if !has_rollout
         && let Some(plan) =
             rollout::switched_off(input).or_else(|| raft_move::ended(input, verdict))
@@ -32,7 +32,7 @@ pub(crate) fn decide(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
     let view = answers::view(input, &survey);
     let (request, policy) = match &input.journal.maintenance {
         Some(stored) => (command::request(input, stored), command::policy()),
-        None => (object::request(input.spec), raft_move::policy(input.spec)),
+        None => (object::request(input), raft_move::policy(input)),
     };
     let context = Context {
         input,
@@ -46,7 +46,7 @@ pub(crate) fn decide(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
 
     if let Some(stored) = &input.journal.maintenance {
         command::decide(context, stored)
-    } else if let Some(field) = input.spec.enabled_rollout() {
+    } else if let Some(field) = input.enabled_rollout() {
         rollout::decide(context, field)
     } else {
         raft_move::decide(context)

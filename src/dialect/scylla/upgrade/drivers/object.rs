@@ -2,6 +2,7 @@
 
 use crate::{
     dialect::scylla::{
+        node::PlanInput,
         roll::{Batch, options::RETURN_WITHIN},
         upgrade::{
             checks::preconditions,
@@ -16,7 +17,7 @@ use crate::{
     },
     model::{
         blocker::{Approval, Blocker},
-        crd::{Group0UpgradeSpec, Phase},
+        crd::Phase,
         finding::Code,
         journal::{Action, AuthVeto, MaintenanceTask, RunState},
         plan::Plan,
@@ -27,10 +28,10 @@ use crate::{
 use k8s_openapi::jiff::SignedDuration;
 use std::time::Duration;
 
-pub(crate) fn request(spec: &Group0UpgradeSpec) -> Request {
-    let roll = spec.enabled_roll();
+pub(crate) fn request(input: &PlanInput<'_>) -> Request {
+    let roll = input.enabled_roll();
     let pod_ready =
-        Duration::from(spec.deadlines.pod_ready).try_into().unwrap_or(SignedDuration::MAX);
+        Duration::from(input.spec.deadlines.pod_ready).try_into().unwrap_or(SignedDuration::MAX);
 
     Request {
         is_upgrade: true,

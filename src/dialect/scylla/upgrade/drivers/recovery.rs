@@ -25,8 +25,8 @@ pub(crate) fn approved_move(input: &PlanInput<'_>, verdict: &Verdict) -> Result<
         input,
         verdict,
         view: None,
-        request: &object::request(input.spec),
-        policy: raft_move::policy(input.spec),
+        request: &object::request(input),
+        policy: raft_move::policy(input),
         run: &RunState::load(input.journal),
         returning: &[],
     };

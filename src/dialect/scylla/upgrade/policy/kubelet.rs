@@ -129,7 +129,7 @@ fn require_rolled_out(input: &PlanInput<'_>, rack: usize) -> Result<(), Blocker>
     let set = input.set_of(rack)?;
 
     // Only the operator restarts these.
-    if set.on_delete && input.spec.enabled_rollout().is_some() {
+    if set.on_delete && input.enabled_rollout().is_some() {
         return Ok(());
     }
 

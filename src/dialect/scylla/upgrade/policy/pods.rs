@@ -5,6 +5,7 @@ use super::{kubelet::Kubelet, preparation, stranded};
 use crate::{
     dialect::scylla::{
         cluster::{facts::Facts, release::Release},
+        node::PlanInput,
         observation::addresses,
         roll,
         roll::{Batch, Next, options::RollOptions},
@@ -23,7 +24,6 @@ use crate::{
     },
     model::{
         coverage::Platform,
-        crd::Group0UpgradeSpec,
         finding::Code,
         journal::{Action, AuthVeto, MaintenanceTask, TurnStage},
         observe::{PodName, PodState},
@@ -37,8 +37,8 @@ use uuid::Uuid;
 /// waits for load balancers.
 const SIGNAL_WITHIN: SignedDuration = SignedDuration::from_mins(1);
 
-pub(crate) fn policy(spec: &Group0UpgradeSpec, mandate: &'static dyn Mandate) -> Policy {
-    let platform = if spec.enabled_rollout().is_some() {
+pub(crate) fn policy(input: &PlanInput<'_>, mandate: &'static dyn Mandate) -> Policy {
+    let platform = if input.enabled_rollout().is_some() {
         Platform::Pods
     } else {
         Platform::PodsWithoutRollout

@@ -137,7 +137,7 @@ pub(crate) fn admit(input: &PlanInput<'_>, plan: &mut Plan) {
     };
 
     let is_held = |pod: &PodName, home: &Home| {
-        input.spec.enabled_rollout().is_some()
+        input.enabled_rollout().is_some()
             && home.is_managed
             && (release(pod) > oldest || is_unheard(pod))
     };

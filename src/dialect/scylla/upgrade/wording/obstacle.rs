@@ -19,8 +19,7 @@ pub(crate) fn entries(obstacle: &Obstacle, audience: Audience<'_>) -> Vec<Entry>
             audience.accept(Risk::ClientErrors)
         ),
         Obstacle::Unwatched => format!(
-            "no client has tested the change, and spec.rollout.requireClients is set. Start the \
-             clients, or {}",
+            "no client has tested the change. Start the clients, or {}",
             audience.accept(Risk::Unwatched)
         ),
         Obstacle::BrokenCheck(error) => format!("No node has the change yet, but {error}"),

@@ -28,7 +28,7 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
     }
 
     let audience = Audience::Status { run_id: &input.journal.run_id };
-    let has_rollout = input.spec.enabled_rollout().is_some();
+    let has_rollout = input.enabled_rollout().is_some();
     let mut blockers = Vec::new();
     let mut remark = if wait.reasons.iter().any(needs_nodes) { unborn_pod(input) } else { None };
     for reason in wait.reasons {
@@ -54,7 +54,12 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
             Reason::Gate { objection, is_lasting: false } => {
                 Blocker::StopRefused { why: objection.in_status() }
             }
-            Reason::Held(cause) => Blocker::StopRefused { why: one_line(&cause, audience) },
+            Reason::Held(cause) => {
+                if matches!(cause, Obstacle::Unwatched) {
+                    remark = Some(way_without_clients(input, audience));
+                }
+                Blocker::StopRefused { why: one_line(&cause, audience) }
+            }
             Reason::Refused(cause) => Blocker::RolloutRefused { why: one_line(&cause, audience) },
             Reason::Unprepared(fault) => pod_obstacle::of_setup(fault),
             Reason::Halted(failure) if has_rollout => Blocker::RolloutHalted {
@@ -116,15 +121,30 @@ fn unborn_pod(input: &PlanInput<'_>) -> Option<String> {
 }
 
 fn urgent_way(input: &PlanInput<'_>, audience: Audience<'_>) -> String {
-    let rollout = input.spec.enabled_rollout();
-    let mut accepted = rollout.map(|rollout| rollout.accept.clone()).unwrap_or_default();
-    accepted.push(format!("{}@{}", Risk::Urgent.name(), input.journal.run_id));
-
-    let way = match patch::command(input.observed, &json!({"rollout": {"accept": accepted}})) {
-        Some(command) => format!("run: {command}"),
-        None => audience.accept(Risk::Urgent),
-    };
+    let way = way_to_accept(input, audience, Risk::Urgent);
     format!("If it is the cure, skip all counts and pauses. To do so, {way}")
+}
+
+fn way_without_clients(input: &PlanInput<'_>, audience: Audience<'_>) -> String {
+    format!(
+        "If this cluster never has clients, set spec.rollout.requireClients to false. To go on \
+         without them once, {}",
+        way_to_accept(input, audience, Risk::Unwatched)
+    )
+}
+
+fn way_to_accept(input: &PlanInput<'_>, audience: Audience<'_>, risk: Risk) -> String {
+    // The list has a limit, and the entries of earlier runs have no effect.
+    let of_this_run = format!("@{}", input.journal.run_id);
+    let entries = input.spec.rollout.iter().flat_map(|rollout| &rollout.accept);
+    let mut accepted: Vec<_> =
+        entries.filter(|entry| entry.ends_with(&of_this_run)).cloned().collect();
+    accepted.push(format!("{}{of_this_run}", risk.name()));
+
+    match patch::command(input.observed, &json!({"rollout": {"accept": accepted}})) {
+        Some(command) => format!("run: {command}"),
+        None => audience.accept(risk),
+    }
 }
 
 /// `RollWaits` can become a stall. `RolloutWaits` is intended, or ends in a halt.

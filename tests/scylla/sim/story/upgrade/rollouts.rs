@@ -10,7 +10,7 @@ use group0_operator::testing::{
     dialect::Observed,
     model::{
         act::Failure,
-        crd::Group0UpgradeStatus,
+        crd::{Group0UpgradeStatus, Phase},
         journal::{Action, MaintenanceTask},
         observe::{Part, PodState},
     },
@@ -40,6 +40,7 @@ pub struct Git {
     ignores_file: bool,
     /// Whether the disruption budget refuses the next eviction.
     refuses_eviction: bool,
+    has_rolling_update: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -63,6 +64,7 @@ impl World<Upgrade> {
         let next = if git.is_latest { "latest" } else { git.image.version() };
         if let Part::Known { value, .. } = &mut all.sets[0] {
             value.template_hash = next.into();
+            value.on_delete = !git.has_rolling_update;
         }
         let mut probes = Vec::new();
         let nodes = all.nodes.values_mut().zip(all.reach.hosting.homes.values_mut());
@@ -225,6 +227,15 @@ impl World<Upgrade> {
         }
     }
 
+    fn run_for_a_while(&mut self) -> Group0UpgradeStatus {
+        for _ in 0..40 {
+            while self.reconcile().is_none() {}
+            self.pass(8 * SECOND);
+        }
+
+        self.api.object.status.clone().unwrap()
+    }
+
     pub(super) fn settle_with_approvals(&mut self) -> Group0UpgradeStatus {
         loop {
             let status = self.settle();
@@ -248,7 +259,7 @@ impl World<Upgrade> {
 pub(super) fn guarded(mut world: World<Upgrade>) -> World<Upgrade> {
     let image = world.cluster.hosts[0].machine.installed.unwrap();
     (world.story.is_in_pods, world.story.git) = (true, Some(Git { image, ..Git::default() }));
-    world.api.edit().rollout = serde_json::from_value(json!({"enabled": true})).unwrap();
+    world.api.edit().rollout = serde_json::from_value(json!({})).unwrap();
     world.api.edit().pacing.bake_seconds = 30;
     world
 }
@@ -281,6 +292,69 @@ fn one_object_goes_from_gossip_to_2026_2() {
     assert!(world.story.has_compared_views);
     // Six last pods, two moves, and the version of the schema.
     assert_eq!((world.git().approvals, world.story.stopped.len()), (9, 21));
+}
+
+#[test]
+fn an_object_of_an_earlier_release_restarts_no_pod_until_it_asks_for_that() {
+    let mut world = guarded(on_gossip(Family::V2026_1, Family::V2026_1));
+    world.cluster.topology = Topology::Done(-600 * SECOND);
+    world.api.edit().rollout = serde_json::from_value(json!({"enabled": false})).unwrap();
+    world.run_for_a_while();
+
+    let status = world.api.object.status.as_mut().unwrap();
+    status.journal.as_mut().unwrap().rollout_default = None;
+    world.api.edit().rollout = None;
+    world.commit(Commit::Release);
+    world.kill_operator();
+    assert_eq!(world.run_for_a_while().phase, Phase::Complete);
+    assert!(world.story.stopped.is_empty());
+
+    world.api.edit().rollout = serde_json::from_value(json!({"enabled": true})).unwrap();
+    assert_eq!((&*world.settle().blocked_by, world.story.stopped.len()), ("AwaitingApproval", 2));
+}
+
+#[test]
+fn rolling_update_does_not_block_the_move_of_the_shortest_object() {
+    let mut world = with_rolling_update();
+    let run_id = world.settle().run_id;
+    world.api.edit().approved_run_id = Some(run_id);
+
+    assert_eq!(world.run_for_a_while().phase, Phase::Complete);
+    assert!(matches!(world.cluster.topology, Topology::Done(_)) && world.story.stopped.is_empty());
+
+    world.git().has_rolling_update = false;
+    world.commit(Commit::Setting);
+    assert!(world.settle().completed_release.is_some());
+}
+
+#[test]
+fn an_approval_from_before_on_delete_permits_no_restart() {
+    let mut world = with_rolling_update();
+    let approved = world.settle().run_id;
+    world.api.edit().approved_run_id = Some(approved.clone());
+    world.git().has_rolling_update = false;
+
+    let status = world.settle();
+    assert!(status.blocked_by == "AwaitingApproval" && status.run_id != approved);
+}
+
+#[test]
+fn rolling_update_does_not_end_the_halt_of_the_shortest_object() {
+    let mut world = on_raft();
+    world.commit(Commit::BadSetting);
+    assert_eq!(world.settle().blocked_by, "RolloutHalted");
+
+    world.git().has_rolling_update = true;
+    assert_eq!(world.run_for_a_while().blocked_by, "RolloutUnguarded");
+    world.git().has_rolling_update = false;
+    assert_eq!((&*world.settle().blocked_by, world.story.stopped.len()), ("RolloutHalted", 1));
+}
+
+/// The move of its topology needs no restart.
+fn with_rolling_update() -> World<Upgrade> {
+    let mut world = guarded(on_gossip(Family::V2026_1, Family::V2026_1));
+    world.git().has_rolling_update = true;
+    world
 }
 
 #[test]

@@ -122,8 +122,8 @@ pub(super) fn claims_to_delete(
 
 fn of_stateful_sets(input: &PlanInput<'_>) -> Vec<String> {
     let homes = &input.observed.reach.hosting.homes;
-    let is_rolled =
-        homes.values().any(|home| home.is_managed) || input.spec.enabled_rollout().is_some();
+    let is_rolled = homes.values().any(|home| home.is_managed)
+        || input.spec.wanted_rollout(input.journal).is_some();
     let mut tasks = Vec::new();
 
     for set in input.observed.sets.iter().filter_map(Part::known) {

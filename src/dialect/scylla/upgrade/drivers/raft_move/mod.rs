@@ -30,7 +30,7 @@ use crate::{
     },
     model::{
         blocker::Blocker,
-        crd::{Group0UpgradeSpec, Phase},
+        crd::Phase,
         finding::{Code, Outcome},
         observe::NodeFacts,
         ownership,
@@ -41,8 +41,8 @@ use crate::{
 use approved_run::ApprovedRun;
 
 /// `move-topology` has it, too. Its machines stand in for pods, and none restarts.
-pub(crate) fn policy(spec: &Group0UpgradeSpec) -> Policy {
-    pods::policy(spec, &ApprovedRun)
+pub(crate) fn policy(input: &PlanInput<'_>) -> Policy {
+    pods::policy(input, &ApprovedRun)
 }
 
 /// Returns the plan of an upgrade that is complete. It stays so, even if a later recovery moves the
@@ -122,7 +122,7 @@ fn steps(context: Context<'_>) -> Steps<'_> {
         steps.add(CompareMetadata { context });
 
         // Without `spec.rollout`, the approval covers no schema change.
-        let may_write = context.input.spec.enabled_rollout().is_some();
+        let may_write = context.input.enabled_rollout().is_some();
         steps.add(VersionSchema { context, may_write });
 
         let is_cluster_ready = has_begun && context.verdict.outcome == Outcome::Ready;
@@ -165,7 +165,7 @@ fn whole_outlook(context: Context<'_>, steps: &Steps<'_>) -> Vec<String> {
     let mut lines = Vec::new();
 
     for finding in judge(&answers::nodes(input)).findings {
-        let is_cured_by_roll = input.spec.enabled_roll().is_some()
+        let is_cured_by_roll = input.enabled_roll().is_some()
             && matches!(finding.code, Code::GossipForced | Code::SchemaNotOnRaft);
         if !is_cured_by_roll {
             lines.push(format!("{:?}: {}", finding.code, finding.message));

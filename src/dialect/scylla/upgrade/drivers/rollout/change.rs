@@ -61,7 +61,7 @@ pub(crate) fn decide(
     let policy = if drift.is_managed {
         scylla_operator::policy(&Commit)
     } else {
-        pods::policy(context.input.spec, &Commit)
+        pods::policy(context.input, &Commit)
     };
     let context = Context { request: &request, policy, ..context };
 

@@ -8,6 +8,7 @@
 
 mod change;
 mod commit;
+pub(crate) mod control;
 mod drift;
 mod first_sight;
 mod outlook;
@@ -46,7 +47,7 @@ use stage::{Stage, Transition};
 /// The default of `watchSeconds`, as of `--watch`.
 const WATCH_SECONDS: u32 = 15;
 
-/// Forgets a rollout whose field is gone. Its approval must not pass for that of a move.
+/// Forgets a rollout that is switched off. Its approval must not pass for that of a move.
 pub(crate) fn switched_off(input: &PlanInput<'_>) -> Option<Plan> {
     let journal = input.journal;
     if journal.rollout.is_none() || input.spec.dry_run || RunState::load(journal).auth.owes_repair {
@@ -60,6 +61,10 @@ pub(crate) fn switched_off(input: &PlanInput<'_>) -> Option<Plan> {
 }
 
 pub(crate) fn decide(context: Context<'_>, field: &RolloutSpec) -> Plan {
+    if control::outdates_approval(context) {
+        return object::next_run(context);
+    }
+
     let mut journal = context.input.journal.clone();
     let mut ledger = journal.rollout.get_or_insert_default().ledger.clone();
     let context = Context {
@@ -88,7 +93,6 @@ fn request(context: Context<'_>, field: &RolloutSpec) -> Request {
     let run_id = &context.input.journal.run_id;
     let is_accepted = |risk: &Risk| field.accept.contains(&format!("{}@{run_id}", risk.name()));
     request.accepted = Risk::ALL.into_iter().filter(is_accepted).collect();
-    request.requires_clients = field.require_clients;
     request.snapshots_only_system = field.snapshot_only_system;
 
     request.between_stops = seconds(spec.pacing.min_seconds_between_nodes);
@@ -100,6 +104,11 @@ fn request(context: Context<'_>, field: &RolloutSpec) -> Request {
     if context.facts().all(|facts| context.node(facts.host_id).is_some()) {
         request.watch = seconds(field.watch_seconds.unwrap_or(WATCH_SECONDS));
     }
+
+    // No run may wait for clients that it does not count, unless the user asks for that.
+    let is_new_object = context.input.journal.rollout_default.is_some();
+    let by_default = is_new_object && !request.watch.is_zero();
+    request.requires_clients = field.require_clients.unwrap_or(by_default);
 
     let access = spec.cluster_ref.scylla.clone().unwrap_or_default();
     let has_certificate = spec.cluster_ref.tls_secret_ref.is_some();

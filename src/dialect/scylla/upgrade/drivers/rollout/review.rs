@@ -42,7 +42,7 @@ pub(crate) fn setup(context: Context<'_>, drift: &Drift) -> Result<(), Wait> {
 
 /// Fails until the StatefulSets have the commit that the spec names.
 pub(crate) fn require_revision(context: Context<'_>) -> Result<(), Wait> {
-    let field = context.input.spec.enabled_rollout();
+    let field = context.input.enabled_rollout();
     let Some(wanted) = field.and_then(|field| field.revision.as_ref()) else {
         return Ok(());
     };
