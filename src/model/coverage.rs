@@ -122,7 +122,7 @@ checks! {
     ],
     FreeSpace, "the free space for the snapshot": [
         With(Capability::ShowFreeSpace, "The free disk space. Add --show-free-space."),
-        NO_EXEC, SAME_RELEASE, NO_EXEC,
+        Yes, SAME_RELEASE, Coverage::No("scylla-operator takes the snapshots"),
     ],
     LeftoverCommands, "the commands of a killed run": [
         With(

@@ -107,6 +107,7 @@ codes! {
         RunOpen,
         RunHalted,
         NotCovered,
+        SnapshotKept,
     }
 }
 

@@ -56,6 +56,8 @@ pub(crate) struct Needs {
     pub latencies: BTreeSet<PodName>,
     /// The nodes for which the user's check runs.
     pub checks: BTreeSet<PodName>,
+    /// Whether the use of each pod's volume is read.
+    pub space: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

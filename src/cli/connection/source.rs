@@ -79,6 +79,8 @@ pub(crate) struct Source {
     pub stuck_after: SignedDuration,
     /// Whether each reading on machines has their files. A roll inspects them itself.
     pub reads_files: bool,
+    /// Whether a reading for `health` lists the snapshots.
+    pub lists_snapshots: bool,
     place: Place,
     gap: Duration,
     save: Option<PathBuf>,
@@ -121,6 +123,7 @@ impl Source {
             warnings,
             gap: arguments.gap,
             reads_files: true,
+            lists_snapshots: false,
             stuck_after: STUCK_AFTER,
             sessions: None,
             own_hosts: BTreeSet::new(),
@@ -147,6 +150,7 @@ impl Source {
             warnings: Warnings::default(),
             gap: GAP,
             reads_files: false,
+            lists_snapshots: false,
             stuck_after: STUCK_AFTER,
             sessions: None,
             own_hosts: BTreeSet::new(),
@@ -305,6 +309,10 @@ impl Source {
             if purpose == Purpose::Health || (purpose == Purpose::Check && has_silent_node) {
                 cluster.survey.runs = Box::pin(cluster.copies().open_runs()).await;
             }
+            // A node walks through its folders for this list, which a watch must not repeat.
+            if purpose == Purpose::Health && self.lists_snapshots {
+                Box::pin(add_snapshots(sampler.access, &mut cluster)).await;
+            }
             if purpose == Purpose::Recovery || self.save.is_some() {
                 add_details(sampler.access, &mut cluster).await;
             }
@@ -315,6 +323,18 @@ impl Source {
         }
         Ok(clusters)
     }
+}
+
+/// Adds the snapshots of each ScyllaDB node that lists them in time.
+async fn add_snapshots(access: &Access, Cluster { found, survey, .. }: &mut Cluster) {
+    let read = async |node: &Node| {
+        let facts = node.answer.as_ref().ok().filter(|facts| !facts.is_group0_node())?;
+        let snapshots = access.snapshots(found.routes.get(&node.name)?).await.ok()?;
+        (!snapshots.is_empty()).then_some((facts.host_id, snapshots))
+    };
+
+    let all: Vec<_> = stream::iter(&survey.nodes).map(read).buffered(AT_ONCE).collect().await;
+    survey.snapshots.extend(all.into_iter().flatten());
 }
 
 /// Reads what only a recovery needs from the nodes that have answered. With a login, also tests

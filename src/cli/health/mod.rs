@@ -50,6 +50,7 @@ pub(crate) async fn show(
 ) -> Result<u8, Error> {
     let is_redrawn = options.watch && output == Output::Text && io::stdout().is_terminal();
     source.stuck_after = options.stuck_after();
+    source.lists_snapshots = !options.watch;
     let (mut screen, mut shown) = (Screen::default(), None);
     loop {
         let clusters = source.read(Purpose::Health).await?;

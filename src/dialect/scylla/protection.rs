@@ -117,9 +117,8 @@ fn images(pods: &[Pod<'_>]) -> String {
         return "a new release is held at a pod that crashes, and before the last pod".into();
     }
 
-    let mut text = "a new release gets a snapshot, a drain, and an approval before its last pod. \
-                    Nothing checks the free space: keep half of each volume free"
-        .to_owned();
+    let mut text =
+        "a new release gets a snapshot, a drain, and an approval before its last pod".to_owned();
 
     let is_last_of_root = |release: Release| release.series() == (2025, 1);
     if pods

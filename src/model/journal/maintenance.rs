@@ -135,11 +135,19 @@ pub struct Preparation {
     pub snapshot: bool,
     /// The keyspaces of the snapshot. Empty for all.
     pub keyspaces: Vec<String>,
+    /// The tags of earlier snapshots, which are deleted once this one exists.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub replaced_tags: Vec<String>,
     /// The user's command.
     pub command: Option<String>,
     /// The addresses to which the node must have delivered its hints.
     #[serde(default)]
     pub hinted: Vec<std::net::IpAddr>,
+}
+
+/// Returns the name by which a server knows the snapshot with this tag.
+pub(crate) fn snapshot_name(tag: &str) -> String {
+    format!("group0-{tag}")
 }
 
 impl Preparation {

@@ -24,6 +24,8 @@ pub struct Rollout {
 
     // Only `RunState` reads and writes these.
     pub(super) snapshot_tag: Option<String>,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) earlier_snapshot_tags: BTreeSet<String>,
     pub(super) job: Option<Job>,
     pub(super) trial: Option<Trial>,
     pub(super) probe: Tally,

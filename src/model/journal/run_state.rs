@@ -14,6 +14,9 @@ use crate::model::{
 use k8s_openapi::jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// Only a rollout that gives every pod a new snapshot forgets the earlier ones.
+const EARLIER_SNAPSHOTS_MAX: usize = 16;
+
 /// All that a run knows, and that no later observation shows.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RunState {
@@ -153,6 +156,7 @@ impl RunState {
         self.probe.clone_from(&stored.probe);
         self.migration.owes_views = stored.owes_views;
         self.snapshot_tags.extend(stored.snapshot_tag.clone());
+        self.snapshot_tags.extend(stored.earlier_snapshot_tags.clone());
     }
 
     /// Writes the state into the formats that this journal has.
@@ -226,6 +230,8 @@ impl RunState {
             stored.probe = probe;
             stored.owes_views = owes_views;
             stored.snapshot_tag = snapshot_tags.pop_last();
+            stored.earlier_snapshot_tags =
+                snapshot_tags.into_iter().rev().take(EARLIER_SNAPSHOTS_MAX).collect();
         }
     }
 

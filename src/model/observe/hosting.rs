@@ -138,6 +138,8 @@ pub struct Home {
     pub inspection: Option<Inspection>,
     /// The requests of its clients just before this observation, or why they cannot be counted.
     pub traffic: Option<Result<super::Traffic, String>>,
+    /// The use of its volume, if a plan has asked for it.
+    pub space: Option<Result<super::Space, String>>,
     /// The result of the user's check, if it has run for this observation.
     pub check: Option<Result<(), String>>,
     /// Why ssh does not let this program in, although the machine is alive.

@@ -12,6 +12,7 @@ mod layout;
 mod packages;
 mod pod;
 mod set;
+mod space;
 mod storage;
 mod traffic;
 mod writer;
@@ -30,6 +31,7 @@ pub(crate) use layout::{
 pub use packages::Packages;
 pub use pod::{KubernetesNode, Pod, PodState};
 pub use set::{Owner, Set};
+pub use space::Space;
 pub(crate) use storage::{Backing, ClaimState, Mount, Storage};
 pub use traffic::Traffic;
 pub use writer::Shared;

@@ -1,16 +1,18 @@
 //! Reads between two reconciles what only a rollout needs: the requests of clients, and the
-//! settings of a server.
+//! settings and the space of a server.
 
+use super::{capacity, observed::Reader};
 use crate::{
     dialect::{
         follow::Follow,
         scylla::{
             ScyllaNode,
             client::{ask::Access, copying::METRICS_PORT, route::Route, sessions::Sessions},
+            cluster::facts::Migration,
         },
     },
     model::{
-        observe::{Hosting, InEffect, Part, PodName, Traffic},
+        observe::{Hosting, InEffect, Part, PodName, Space, Traffic},
         report_details::Needs,
     },
 };
@@ -29,6 +31,8 @@ const ASK_EVERY: Duration = Duration::from_millis(100);
 /// The time between two attempts to read the metrics, after a success and after a failure.
 const PROBE_EVERY: Duration = Duration::from_mins(10);
 const PROBE_AGAIN_AFTER: Duration = Duration::from_secs(30);
+/// A reading of the space lists all snapshots, so it is repeated only so often, and holds twice as long.
+const SPACE_EVERY: Duration = Duration::from_secs(30);
 
 /// A node that can be measured.
 pub(super) struct Target<'a> {
@@ -44,6 +48,7 @@ pub(super) struct Measurements {
     sessions: Sessions,
     traffic: BTreeMap<PodName, Result<Traffic, String>>,
     settings: BTreeMap<PodName, Option<InEffect>>,
+    space: Option<(Instant, BTreeMap<PodName, Result<Space, String>>)>,
     last_probe: Option<(Instant, Result<(), String>)>,
 }
 
@@ -59,6 +64,11 @@ impl Measurements {
                 let settings = self.sessions.in_effect(access, node.route, &BTreeSet::new()).await;
                 self.settings.insert(node.name.clone(), settings);
             }
+        }
+
+        if needs.space && self.space.as_ref().is_none_or(|(at, _)| at.elapsed() >= SPACE_EVERY) {
+            let space = read_space(access, nodes).await;
+            self.space = Some((Instant::now(), space));
         }
 
         if let Some(window) = needs.traffic {
@@ -104,14 +114,44 @@ impl Measurements {
         }
     }
 
-    /// Each measurement counts for one observation.
-    pub fn hand_over(&mut self, hosting: &mut Hosting) {
+    /// Each measurement but that of the space counts for one observation.
+    pub fn hand_over(&mut self, reader: &Reader, hosting: &mut Hosting) {
         let mut traffic = std::mem::take(&mut self.traffic);
         let mut settings = std::mem::take(&mut self.settings);
+        self.space.take_if(|(at, _)| at.elapsed() >= 2 * SPACE_EVERY);
 
         for (name, home) in &mut hosting.homes {
+            home.space = self.space.as_ref().and_then(|(_, all)| all.get(name).cloned());
+            if let Some(Ok(space)) = &mut home.space {
+                space.capacities = capacity::of_pod(reader, &name.name);
+            }
+
             home.traffic = traffic.remove(name);
             home.inspection.get_or_insert_default().in_effect = settings.remove(name).flatten();
         }
     }
+}
+
+async fn read_space(
+    access: &Access,
+    nodes: &[Target<'_>],
+) -> BTreeMap<PodName, Result<Space, String>> {
+    let answers: Vec<_> = nodes.iter().map(|node| node.follow.last()).collect();
+    let facts: Option<Vec<_>> = answers.iter().map(|it| Some(&it.known()?.facts)).collect();
+
+    // Only the leader of a topology on Raft has these figures, and another release may lack its table.
+    let mut free = BTreeMap::new();
+    if let (Some(node), Some(all @ [first, ..])) = (nodes.first(), facts.as_deref())
+        && all.iter().all(|it| it.topology == Migration::Raft && it.version == first.version)
+    {
+        free = access.free_space(node.route).await;
+    }
+
+    let free = &free;
+    let readings = nodes.iter().zip(&answers).map(|(node, answer)| async move {
+        let free = answer.known().and_then(|known| free.get(&known.facts.host_id).copied());
+        let space = access.space(node.route).await;
+        (node.name.clone(), space.map(|space| Space { free, ..space }))
+    });
+    join_all(readings).await.into_iter().collect()
 }

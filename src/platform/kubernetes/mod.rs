@@ -14,6 +14,7 @@
 
 mod backup;
 mod caches;
+mod capacity;
 mod certificate;
 pub(crate) mod crashes;
 pub mod credentials;

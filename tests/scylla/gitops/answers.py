@@ -119,6 +119,7 @@ def endpoint(node: Node, other: Node) -> Json:
 def get(database: Database, node: Node, path: str) -> tuple[int, Any]:
     members, leader = database.members(), database.leader(node)
     bodies = {
+        "/commitlog/metrics/total_commit_log_size": 32 << 20,
         "/failure_detector/endpoints/": [endpoint(node, it) for it in members],
         "/gossiper/endpoint/live/": [it.address for it in members if node.sees(it)],
         "/gossiper/endpoint/down/": [it.address for it in members if not node.sees(it)],
@@ -127,6 +128,7 @@ def get(database: Database, node: Node, path: str) -> tuple[int, Any]:
         "/storage_proxy/schema_versions": [{}],
         "/storage_service/host_id": [{"key": it.address, "value": it.host} for it in members],
         "/storage_service/hostid/local": node.host,
+        "/storage_service/load": float(database.data_bytes),
         "/storage_service/native_transport": node.serves,
         "/storage_service/nodes/joining": [it.address for it in members if it.state == "bootstrapping"],
         "/storage_service/operation_mode": "NORMAL" if node.serves else "JOINING",

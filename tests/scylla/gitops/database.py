@@ -47,6 +47,7 @@ class Node:
 
 class Database:
     def __init__(self, box: Sandbox, on_gossip: bool) -> None:
+        self.data_bytes = 100 << 20
         self.box, self.on_gossip, self.has_tablets_feature = box, on_gossip, not on_gossip
         self.former = self.group = self.history = time_id()
         self.nodes = [Node(f"{box.net}.{number + 1}", self.group, self.group, {self.group}) for number in range(FOUNDERS)]

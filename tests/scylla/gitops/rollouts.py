@@ -53,7 +53,8 @@ def rollout_of_the_whole_route(box):
             approve(world, "move the topology")
         complete(world, release)
     counts = [sum(word in it for it in world.servers.writes) for word in ("snapshots", "sync_point")]
-    assert (len(world.kubelet.starts), counts) == (21, [2 * 18, 6]), counts
+    assert (len(world.kubelet.starts), counts) == (21, [2 * 18 + 15, 6]), counts
+    assert len({tag for _, tag in world.servers.snapshots}) == 1 and len(world.servers.snapshots) == 3, world.servers.snapshots
     assert {"Approved", "PointOfNoReturn", "RunEnded"} <= {it["reason"] for it in box.call("GET", "events")["items"]}
     expect(box.plane.run("kubectl", "get", "g0u", "-n", box.name), "Complete 3/3", ROUTE[-1])
     commit(world, release=RELEASE)
@@ -139,6 +140,19 @@ def rollout_of_a_failing_probe(box):
     assert len(world.kubelet.starts) == 2
 
 
+def rollout_without_room_for_the_snapshot(box):
+    """This release does not report its free space, and each PVC has 1 GiB."""
+    world = guarded(box, 0, release="6.2.3")
+    complete(world, "6.2.3")
+    world.database.data_bytes = 600 << 20
+    commit(world, release="2025.1.14")
+    expect(world.blocked_by("RolloutRefused")["status"]["message"], "0.4 GB of free space, by the capacity of its PVC", "little-space@")
+    assert not world.servers.snapshots
+
+    world.database.data_bytes = 100 << 20
+    box.until("the first new pod", lambda: world.kubelet.starts)
+
+
 def rollout_with_a_slow_snapshot(box):
     """The port-forward stays silent for longer than any request to the API server may."""
     world = guarded(box, 0)
@@ -209,5 +223,5 @@ def rollout_of_scylla_operator_is_held(box):
     assert is_admitted("db-0") and len(world.kubelet.starts) == 5
 
 
-STORIES = [rollout_of_the_whole_route, rollout_of_the_shortest_object, rollout_after_a_recovery, rollout_of_bad_changes, rollout_of_scylla_operator_is_held, rollout_of_a_failing_probe,
+STORIES = [rollout_of_the_whole_route, rollout_without_room_for_the_snapshot, rollout_of_the_shortest_object, rollout_after_a_recovery, rollout_of_bad_changes, rollout_of_scylla_operator_is_held, rollout_of_a_failing_probe,
            rollout_with_a_slow_snapshot, rollout_without_an_operator]

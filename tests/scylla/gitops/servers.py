@@ -49,6 +49,7 @@ class SimulatedServers:
         self.listeners: dict[tuple[str, int], Listener] = {}
         self.cached: dict[tuple[str, str], Any] = {}
         self.writes: list[str] = []
+        self.snapshots: set[tuple[str, str]] = set()
         self.clients = Clients()
         # Runs before the writer gets its answer, and so before that writer's next action.
         self.after_write: Callable[[str], None] = lambda _: None
@@ -112,7 +113,10 @@ class SimulatedServers:
             if url.path == "/raft/read_barrier":
                 return (200, None) if self.database.leader(node) else (500, {"message": "raft operation [read_barrier] timed out", "code": 500})
         with self.changing() as database:
-            database.post(url.path, dict(parse_qsl(url.query)))
+            database.post(url.path, given := dict(parse_qsl(url.query)))
+            if url.path == "/storage_service/snapshots":
+                change = self.snapshots.discard if method == "DELETE" else self.snapshots.add
+                change((node.host, given["tag"]))
         self.wrote(node, target)
         return 200, 1
 

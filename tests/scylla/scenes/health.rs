@@ -138,3 +138,22 @@ fn a_node_without_tokens_is_advised_only_where_the_release_has_one() {
         scene.serve_both().expect("health", '0', &["VotersInOneDataCenter", words]);
     }
 }
+
+#[test]
+fn health_lists_only_our_snapshots() {
+    let snapshots = [
+        ("group0-20260102T030405", 7_000_000),
+        ("group0-before-recovery-0a0a0a0a", 0),
+        ("nightly", 9),
+        ("group0-$(reboot)", 9),
+    ];
+    let words = [
+        "SnapshotKept",
+        "group0-20260102T030405 (on 3 nodes, up to 7 MB)",
+        "only copy of rows",
+        "!nightly",
+        "!reboot",
+    ];
+
+    Scene::load(HEALTHY).with_snapshots(&snapshots).serve().expect("health", '0', &words);
+}

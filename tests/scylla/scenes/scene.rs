@@ -181,6 +181,16 @@ impl Scene {
         self
     }
 
+    /// Gives each node these snapshots of one table, with the bytes that only they take.
+    pub fn with_snapshots(mut self, snapshots: &[(&str, u64)]) -> Self {
+        let columns = json!([["snapshot_name", "text"], ["live", "bigint"]]);
+        let table = json!({"columns": columns, "rows": snapshots});
+        for node in self.0["nodes"].as_array().unwrap().clone() {
+            self.0["tables"]["system.snapshots"][node.as_str().unwrap()] = json!([table, table]);
+        }
+        self
+    }
+
     /// Asks each client for a password.
     pub fn with_login(mut self) -> Self {
         self.0["login"] = json!(true);

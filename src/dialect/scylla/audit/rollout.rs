@@ -4,12 +4,21 @@ use crate::{
     dialect::scylla::{cluster::release::Release, node::Observation},
     model::{
         crd::Group0UpgradeSpec,
-        journal::{Action, Journal, MaintenanceTask as Task, TurnStage},
+        journal::{Action, Journal, MaintenanceTask as Task, Preparation, RunState, TurnStage},
         observe::PodName,
         plan::Plan,
         request::{Risk, Target},
     },
 };
+
+/// Only a rollout names a snapshot by its time, so that of a recovery never passes.
+fn replaces_own_snapshots(before: &Journal, work: &Preparation) -> bool {
+    let recorded = RunState::load(before).snapshot_tags;
+    work.replaced_tags.iter().all(|tag| {
+        let is_time = tag.chars().all(|letter| letter.is_ascii_digit() || letter == 'T');
+        is_time && recorded.contains(tag) && *tag < work.tag && work.snapshot
+    })
+}
 
 pub(super) fn permits(
     spec: &Group0UpgradeSpec,
@@ -29,7 +38,9 @@ pub(super) fn permits(
         [Action::Maintain { task: Task::VersionSchema, .. }] => is_approved,
         [Action::Maintain { task: Task::CompareViews, .. }] => true,
         _ if !is_same_change || spec.cancel => false,
-        [Action::Maintain { task: Task::Prepare(work), .. }] => work.settings.is_empty(),
+        [Action::Maintain { task: Task::Prepare(work), .. }] => {
+            work.settings.is_empty() && replaces_own_snapshots(before, work)
+        }
         [Action::Maintain { task: Task::RaiseLogins { .. }, .. }] => owes_repair(&plan.journal),
         [Action::Recreate { node, uid, .. }] => {
             let away = plan.journal.roll.iter().flat_map(|it| it.in_stage(TurnStage::Restarting));

@@ -10,7 +10,11 @@ use super::{
 use crate::{
     dialect::scylla::placement::AUTH,
     model::{
-        act::Failure, journal::Preparation, observe::InEffect, request::Risk, text::cql_string,
+        act::Failure,
+        journal::{Preparation, snapshot_name},
+        observe::InEffect,
+        request::Risk,
+        text::cql_string,
     },
 };
 use cassandra_protocol::consistency::Consistency;
@@ -44,6 +48,11 @@ fn named(request: &str, consent: &str, failure: Failure) -> Failure {
     }
 }
 
+/// The name is never empty, which would mean every snapshot.
+fn snapshot_path(tag: &str) -> String {
+    format!("/storage_service/snapshots?tag={}", snapshot_name(tag))
+}
+
 impl Access {
     /// Takes the snapshot of a preparation, if it has one. `consent` says how the user does without it,
     /// if that is possible.
@@ -58,6 +67,14 @@ impl Access {
         }
 
         let outcome = self.snapshot(route, &work.tag, &work.keyspaces).await;
+        if outcome.is_ok() {
+            for tag in &work.replaced_tags {
+                // A snapshot that stays only takes space, and `health` lists it.
+                if let Err(failure) = self.delete_snapshot(route, tag).await {
+                    tracing::warn!(%route, tag, %failure, "an earlier snapshot stays");
+                }
+            }
+        }
         let Some(consent) = consent else { return outcome };
 
         let way_on = format!("{consent} to go on without snapshots");
@@ -67,7 +84,7 @@ impl Access {
     /// Whether the node lists a snapshot with this tag. It needs no REST API.
     pub(crate) async fn has_snapshot(&self, route: &Route, tag: &str) -> Result<bool, Failure> {
         let names = self.texts::<1>(route, "SELECT snapshot_name FROM system.snapshots").await?;
-        Ok(names.contains(&format!("group0-{tag}")))
+        Ok(names.contains(&snapshot_name(tag)))
     }
 
     /// Awaits the delivery of the hints of a preparation. `accept` words the consent to a risk.
@@ -177,6 +194,10 @@ impl Access {
         Ok(self.loopback(route).await?.patient().order("/storage_service/drain").await?)
     }
 
+    async fn delete_snapshot(&self, route: &Route, tag: &str) -> Result<(), Failure> {
+        Ok(self.loopback(route).await?.patient().delete(&snapshot_path(tag)).await?)
+    }
+
     /// Takes a snapshot of these keyspaces, or else of all. It replaces one with this tag, which a kill may have
     /// left half done.
     async fn snapshot(
@@ -185,8 +206,7 @@ impl Access {
         tag: &str,
         keyspaces: &[String],
     ) -> Result<(), Failure> {
-        // An empty tag would delete every snapshot.
-        let path = format!("/storage_service/snapshots?tag=group0-{tag}");
+        let path = snapshot_path(tag);
         let mut rest = self.loopback(route).await?.patient();
         rest.delete(&path).await?;
         let only = if keyspaces.is_empty() { "" } else { "&kn=" };

@@ -33,6 +33,7 @@ pub mod rest;
 pub mod route;
 pub(crate) mod sample;
 pub(crate) mod sessions;
+mod space;
 pub(crate) mod ssh;
 pub(crate) mod stillness;
 mod tcp;

@@ -40,6 +40,20 @@ pub(crate) fn faults(survey: &Survey) -> Vec<(&String, Fault)> {
     faults
 }
 
+/// Returns the PVC with the data of the host in this pod.
+pub(crate) fn data_pvc<'a>(survey: &'a Survey, pod: &str, host: uuid::Uuid) -> Option<&'a str> {
+    let layout = survey.pods.get(pod)?.layout.as_ref()?;
+    let present = layout.present.as_ref().ok()?;
+    let pod = Pod { present, next: None, storage: layout.storage.as_ref()? };
+
+    let options = survey.vitals.get(&host).and_then(|vitals| vitals.options.as_ref());
+    let told = options.and_then(|options| options.data_folder());
+    match &place(present, told.unwrap_or_else(|| pod.likely_folder()))?.0.backing {
+        Backing::Claim(name) => Some(name),
+        _ => None,
+    }
+}
+
 struct Pod<'a> {
     present: &'a Server,
     next: Option<&'a Server>,

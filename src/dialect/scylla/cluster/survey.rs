@@ -45,6 +45,9 @@ pub(crate) struct Survey {
     /// Read only before a removal.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub volumes: BTreeMap<Uuid, Volume>,
+    /// The bytes that only each snapshot takes, by its name. Read only for `health`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub snapshots: BTreeMap<Uuid, BTreeMap<String, u64>>,
     /// The facts that Kubernetes has about each pod, by its name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub pods: BTreeMap<String, super::pod::PodFacts>,

@@ -15,6 +15,7 @@ pub(super) mod releases;
 mod replicas;
 mod restart;
 mod runs;
+mod snapshots;
 mod start;
 pub(crate) mod table;
 mod topology;
@@ -67,6 +68,7 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedF
     all.extend(cluster.fleeting_data());
     all.extend(cluster.fragile_logins());
     all.extend(cluster.of_operations());
+    all.extend(snapshots::of(view.survey));
     all.extend(rule.iter().flat_map(|rule| cluster.metadata(*rule)));
     all.extend(cluster.would_be_joiners());
     all.extend(cluster.leftovers());

@@ -87,7 +87,7 @@ impl KubernetesPlatform {
             }
         }
 
-        scylla.measurements.hand_over(&mut hosting);
+        scylla.measurements.hand_over(reader, &mut hosting);
         crashes::add(client, reader, &upgrade.spec.cluster_ref, &nodes, &mut hosting).await;
         crashes::add_errors(client, reader, upgrade, &nodes, &mut hosting).await;
 

@@ -31,6 +31,7 @@ pub(super) fn action(context: Context<'_>, node: &PodName, request: &Request) ->
             keeps_packages: false,
             snapshot: true,
             keyspaces: Vec::new(),
+            replaced_tags: Vec::new(),
             command: None,
             hinted: Vec::new(),
         }))

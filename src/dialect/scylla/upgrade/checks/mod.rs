@@ -15,5 +15,6 @@ pub(super) mod preconditions;
 pub(super) mod preflight;
 pub(super) mod progress;
 pub(super) mod readiness;
+pub(super) mod space;
 pub(super) mod stop;
 pub(super) mod trial;

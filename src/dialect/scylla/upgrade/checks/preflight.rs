@@ -32,7 +32,7 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 /// A snapshot first flushes the memtables, which needs at least so many bytes.
-const FREE_MIN: u64 = 256 << 20;
+pub(super) const FREE_MIN: u64 = 256 << 20;
 
 /// Refuses a plan that would fail on one of these hosts.
 pub(crate) fn check(context: Context<'_>, job: &Job, hosts: &Batch) -> Result<(), Wait> {

@@ -10,7 +10,7 @@ use crate::{
         roll,
         roll::{Batch, Next, options::RollOptions},
         upgrade::{
-            checks::{effect, logins, progress, readiness, stop, stop::Cleared},
+            checks::{effect, logins, progress, readiness, space, stop, stop::Cleared},
             context::{
                 ActiveRoll, Context,
                 contract::{Mandate, Policy, Restarter, Subject},
@@ -344,6 +344,9 @@ fn prepare(active: ActiveRoll<'_>, batch: &Batch) -> Result<Action, Wait> {
         context.gossip_key().action(node.clone())
     } else {
         let work = preparation::of(active, host)?;
+        if work.snapshot {
+            space::require_room(active)?;
+        }
         Action::Maintain { node: node.clone(), task: MaintenanceTask::Prepare(work.into()) }
     };
 

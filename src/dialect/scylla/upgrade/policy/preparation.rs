@@ -5,7 +5,7 @@ use crate::{
         cluster::caveats,
         roll,
         upgrade::{
-            checks::{inspections, packages, preflight},
+            checks::{inspections, packages, preflight, space},
             context::ActiveRoll,
             reason::wait::Wait,
         },
@@ -39,16 +39,19 @@ pub(crate) fn of(active: ActiveRoll<'_>, host: Uuid) -> Result<Preparation, Wait
         _ => Settings::new(),
     };
 
+    let snapshot = job.installs()
+        && !job.snapshots.contains(&host)
+        && active.serves(host)
+        && !context.accepts(Risk::NoSnapshot);
+
     Ok(Preparation {
         settings: settings.clone(),
         replaced,
         release: packages::release_for(context, job, host),
         tag: job.tag(),
         keeps_packages: packages::are_kept(context, job, host),
-        snapshot: job.installs()
-            && !job.snapshots.contains(&host)
-            && active.serves(host)
-            && !context.accepts(Risk::NoSnapshot),
+        snapshot,
+        replaced_tags: if snapshot { space::replaced_tags(context, job) } else { Vec::new() },
         keyspaces: snapshot_keyspaces(active),
         command: job.changes.prepare.clone(),
         hinted: hinted_peers(active, host),

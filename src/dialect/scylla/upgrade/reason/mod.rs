@@ -82,6 +82,7 @@ pub(crate) enum Pending {
     PodForRepair(PodName),
     StatefulSets,
     SystemConfig,
+    FreeSpace,
 }
 
 /// Something that forbids the next action.

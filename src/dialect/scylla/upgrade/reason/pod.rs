@@ -16,6 +16,17 @@ pub(crate) enum PodObstacle {
     HostWithoutPod,
     Unreadable(PodName),
     InTransit(PodName),
+    /// In bytes. An estimate follows from the capacity of the PVC.
+    LittleSpace {
+        pod: PodName,
+        free: u64,
+        needed: u64,
+        is_estimate: bool,
+    },
+    UnknownSpace {
+        pod: PodName,
+        why: String,
+    },
     /// `OrderedReady` would not recreate the `next` pod.
     UnreadyPredecessor {
         pod: UnreadyPod,

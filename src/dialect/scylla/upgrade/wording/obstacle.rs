@@ -37,7 +37,7 @@ pub(crate) fn entries(obstacle: &Obstacle, audience: Audience<'_>) -> Vec<Entry>
             return machine_fault::entries(faults, *cluster_size);
         }
         Obstacle::Command(obstacle) => return command_obstacle::entries(obstacle),
-        Obstacle::Pod(obstacle) => pod_obstacle::of_pod(obstacle),
+        Obstacle::Pod(obstacle) => pod_obstacle::of_pod(obstacle, audience),
         Obstacle::Commit(fault) => commit_fault::text(fault, audience),
     };
 

@@ -29,6 +29,7 @@ pub(crate) fn texts(pending: &Pending) -> Vec<String> {
             format!("{pod} to run again, because the repair of system_auth needs it")
         }
         Pending::StatefulSets => "the present state of the StatefulSets".into(),
+        Pending::FreeSpace => "a reading of the free space".into(),
         Pending::SystemConfig => "a reading of system.config".into(),
     };
 

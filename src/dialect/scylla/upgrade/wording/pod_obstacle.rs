@@ -1,23 +1,44 @@
 //! Words the obstacles that only pods have.
 
+use super::audience::Audience;
 use crate::{
     dialect::scylla::{
         cluster::{gossip_key::GossipKey, impediments::NAME_CONTAINER},
+        gate::room::gigabytes,
         upgrade::reason::pod::{PodObstacle, SetupFault, UnreadyPod},
     },
     model::{
         blocker::Blocker,
         finding::{Code, Finding, Outcome},
         journal::AuthVeto,
+        request::Risk,
         text::shell_word,
     },
 };
 
-pub(crate) fn of_pod(obstacle: &PodObstacle) -> String {
+pub(crate) fn of_pod(obstacle: &PodObstacle, audience: Audience<'_>) -> String {
     match obstacle {
         PodObstacle::HostWithoutPod => "its host answers in no pod".into(),
         PodObstacle::Unreadable(pod) => format!("{pod} cannot be read"),
         PodObstacle::InTransit(pod) => format!("the pod {pod} stops or starts"),
+        PodObstacle::LittleSpace { pod, free, needed, is_estimate } => {
+            let source = if *is_estimate { ", by the capacity of its PVC" } else { "" };
+            let cause = format!(
+                "{pod} has {} of free space{source}, and its snapshot can come to take {}. Enlarge \
+                 the PVC, delete snapshots that you do not need, or set \
+                 spec.rollout.snapshotOnlySystem",
+                gigabytes(*free),
+                gigabytes(*needed)
+            );
+            audience.overrule(&cause, Risk::LittleSpace)
+        }
+        PodObstacle::UnknownSpace { pod, why } => {
+            let cause = format!(
+                "the free space of {pod} is unknown: {why}. Its snapshot can grow to the size of \
+                 its data, so compare `nodetool status` with `df` in each pod"
+            );
+            audience.overrule(&cause, Risk::LittleSpace)
+        }
         PodObstacle::UnreadyPredecessor { pod, next } => format!(
             "with OrderedReady, Kubernetes would not recreate {next} while {} is not Ready: {}",
             pod.name,

@@ -155,6 +155,7 @@ fn of_pending(event: &Pending, has_rollout: bool) -> Vec<Blocker> {
         | Pending::PodForRepair(_)
         | Pending::Readiness(_)
         | Pending::StatefulSets
+        | Pending::FreeSpace
         | Pending::SystemConfig => true,
         Pending::ClientCount
         | Pending::ClientVerdict(_)

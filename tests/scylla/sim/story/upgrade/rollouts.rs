@@ -12,7 +12,7 @@ use group0_operator::testing::{
         act::Failure,
         crd::{Group0UpgradeStatus, Phase},
         journal::{Action, MaintenanceTask},
-        observe::{Part, PodState},
+        observe::{Part, PodState, Space},
     },
 };
 use serde::{Deserialize, Serialize};
@@ -41,6 +41,8 @@ pub struct Git {
     /// Whether the disruption budget refuses the next eviction.
     refuses_eviction: bool,
     has_rolling_update: bool,
+    /// The pod whose volume has less room than its data takes.
+    full_pod: Option<usize>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -91,6 +93,8 @@ impl World<Upgrade> {
             probes.push(if is_unready { Err("its probe fails".into()) } else { Ok(()) });
             home.image = observations::image(own, next);
             home.traffic = Some(Ok(traffic));
+            let free = if git.full_pod == Some(of) { 1 << 30 } else { 1 << 40 };
+            home.space = Some(Ok(Space { data: 1 << 30, free: Some(free), ..Space::default() }));
         }
 
         let probes = all.nodes.keys().cloned().zip(probes);
@@ -549,14 +553,36 @@ fn a_setting_that_the_server_ignores_halts_the_rollout() {
 }
 
 #[test]
+fn no_pod_gets_a_release_while_any_lacks_room_for_its_snapshot() {
+    for pod in 0..3 {
+        let mut world = on_raft();
+        world.git().full_pod = Some(pod);
+        world.commit(Commit::Release);
+
+        let refused = world.settle();
+        let consent = format!("little-space@{}", refused.run_id);
+        assert!(refused.message.contains(&format!("db-{pod} has 1.0 GB")), "{}", refused.message);
+        assert!(refused.message.contains(&consent) && world.story.snapshots.is_empty());
+
+        let field = world.api.edit().rollout.as_mut().unwrap();
+        if pod == 0 {
+            field.snapshot_only_system = true;
+        } else {
+            field.accept = vec![consent];
+        }
+        assert_eq!(world.settle_with_approvals().completed_release.as_deref(), Some("2026.2.5"));
+    }
+}
+
+#[test]
 fn the_plan_names_what_a_rollout_does_not_cover() {
-    for (commit, names_space) in [(Commit::Release, true), (Commit::BadSetting, false)] {
+    for (commit, is_release) in [(Commit::Release, true), (Commit::BadSetting, false)] {
         let mut world = on_raft();
         world.commit(commit);
         let plan = world.settle().plan.join("\n");
 
         assert!(plan.contains("not covered: the proof of a clean stop"), "{plan}");
-        assert_eq!(plan.contains("not covered: the free space"), names_space, "{plan}");
-        assert_eq!(plan.contains(&format!("pods differs in {SETTING}")), !names_space, "{plan}");
+        assert_eq!(plan.contains("after the snapshot"), is_release, "{plan}");
+        assert_eq!(plan.contains(&format!("pods differs in {SETTING}")), !is_release, "{plan}");
     }
 }

@@ -180,7 +180,12 @@ fn finish(context: Context<'_>, drift: &Drift, ledger: &mut Ledger) -> Plan {
     ledger.forget_run();
 
     let mut run = context.run.clone();
-    run.job = None;
+    if let Some(job) = run.job.take()
+        && job.undoes.is_none()
+        && context.facts().all(|facts| job.snapshots.contains(&facts.host_id))
+    {
+        run.snapshot_tags.retain(|tag| *tag >= job.tag());
+    }
     run.migration.owes_views = false;
 
     let plan = object::wait(Context { run: &run, ..context }, Phase::Rolling, Wait::default());

@@ -4,7 +4,7 @@ use super::drift::{Drift, ImageChange};
 use crate::{
     dialect::scylla::{
         cluster::caveats,
-        upgrade::{context::Context, wording::status},
+        upgrade::{checks::space, context::Context, wording::status},
     },
     model::{
         coverage::Platform,
@@ -77,6 +77,9 @@ pub(crate) fn of_change(context: Context<'_>, drift: &Drift, ledger: &Ledger) ->
         && let Some(oldest) = context.releases().min()
     {
         lines.push(format!("each pod gets {target}, after the snapshot group0-{}", job.tag()));
+        for tag in space::replaced_tags(context, job) {
+            lines.push(format!("that snapshot replaces group0-{tag}, which each pod then deletes"));
+        }
         lines.extend(caveats::of_jump(oldest, target.release()).map(ToString::to_string));
         lines.push(match drift.reported {
             Some(_) => {

@@ -20,7 +20,7 @@ use group0_operator::testing::{
         act::Failure,
         crd::Group0Upgrade,
         journal::Action,
-        observe::{self, Home, HostId, Part, PodState, Reach, RemoteNode, Set},
+        observe::{self, Home, HostId, Part, PodState, Reach, RemoteNode, Set, Space},
     },
 };
 use group0_testkit::observed::{known, new_pod};
@@ -145,6 +145,7 @@ impl World<Team> {
             image: image(pod.map_or(head, |pod| &pod.revision).tag(), head.tag()),
             traffic: team.counted.map(|length| self.traffic(of, length)),
             inspection: Some(inspection),
+            space: Some(Ok(Space { free: Some(1 << 40), ..Space::default() })),
             ..Home::default()
         }
     }
