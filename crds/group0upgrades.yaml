@@ -337,8 +337,8 @@ spec:
                   bakeSeconds: 0
                   minSecondsBetweenNodes: 0
                 description: >-
-                  How fast the rolling restart may go. For ScyllaDB clusters it needs
-                  spec.rollout.
+                  How fast the rolling restart may go. For ScyllaDB clusters it applies only to
+                  rollouts.
                 properties:
                   bakeSeconds:
                     default: 0
@@ -483,7 +483,7 @@ spec:
                   For ScyllaDB clusters only: lets the operator restart the pods with the setting that a move needs.
                   The schema's move needs consistent_cluster_management: true. The topology's move needs a file
                   without force_gossip_topology_changes.
-                  It is a special case of rollout, which includes it. Without either, that is left to you.
+                  It is a special case of rollout, which includes it. roll.enabled alone declines all other rollouts.
                 nullable: true
                 properties:
                   enabled:
@@ -507,7 +507,7 @@ spec:
               rollout:
                 description: |-
                   For ScyllaDB clusters only: the operator rolls out each change of the image, the pod template
-                  or scylla.yaml, and makes each move to Raft that a release allows.
+                  or scylla.yaml, and makes each move to Raft that a release allows. A new object needs no such field.
                 nullable: true
                 properties:
                   accept:
@@ -521,16 +521,19 @@ spec:
                     maxItems: 32
                     type: array
                   enabled:
-                    default: false
                     description: |-
                       Restart each outdated pod, one at a time, and halt at the first that fails. The StatefulSets
                       need the updateStrategy OnDelete. Under scylla-operator, hold its rollout by the readiness
-                      gate group0.dev/rollout. This includes roll.enabled.
+                      gate group0.dev/rollout. This includes roll.enabled. If absent, a new object does so as soon as
+                      it finds OnDelete or that gate, and an object from before this default does not.
+                    nullable: true
                     type: boolean
                   requireClients:
                     description: |-
                       Stop no second pod before clients have tested the change. Without clients, the run waits
-                      for them, or for the entry unwatched@RUN in accept.
+                      for them, or for the entry unwatched@RUN in accept. If absent, it is true for a new object,
+                      unless watchSeconds is 0, and false for an object from before this default.
+                    nullable: true
                     type: boolean
                   revision:
                     description: |-
@@ -1903,8 +1906,9 @@ spec:
         - message: "clusterRef.scylla, rollout and roll are for ScyllaDB: set spec.clusterRef.dialect to ScyllaDB, or remove them for group0-node"
           rule: >-
             has(self.status) || self.spec.clusterRef.dialect == 'ScyllaDB' ||
-            !(has(self.spec.clusterRef.scylla) || (has(self.spec.rollout) && self.spec.rollout.enabled) ||
-            (has(self.spec.roll) && self.spec.roll.enabled))
+            !(has(self.spec.clusterRef.scylla) || (has(self.spec.rollout) &&
+            has(self.spec.rollout.enabled) && self.spec.rollout.enabled) || (has(self.spec.roll) &&
+            self.spec.roll.enabled))
     served: true
     storage: true
     subresources:
