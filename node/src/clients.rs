@@ -5,6 +5,7 @@
 use crate::{
     config::Config,
     cql::{Backend, CqlServer},
+    credentials::Credentials,
     listeners::{CQL_KEYS, ListenError, listen},
     metrics::Metrics,
     port::{Port, PortError},
@@ -34,6 +35,7 @@ const CLOSING: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 pub struct Clients {
     listeners: Vec<Listener>,
+    credentials: Option<Credentials>,
     port: Port,
     metrics: Metrics,
     events: broadcast::Sender<Event>,
@@ -76,8 +78,20 @@ struct Open {
 
 impl Clients {
     /// Creates the CQL server, but does not listen yet.
-    pub fn new(listeners: Vec<Listener>, port: Port, metrics: Metrics) -> Self {
-        Self { listeners, port, metrics, events: broadcast::Sender::new(EVENTS), open: None }
+    pub fn new(
+        listeners: Vec<Listener>,
+        credentials: Option<Credentials>,
+        port: Port,
+        metrics: Metrics,
+    ) -> Self {
+        Self {
+            listeners,
+            credentials,
+            port,
+            metrics,
+            events: broadcast::Sender::new(EVENTS),
+            open: None,
+        }
     }
 
     /// Opens the listener, unless it is open.
@@ -88,11 +102,11 @@ impl Clients {
         let mut listeners = Vec::new();
         for Listener { address, keys, tls } in &self.listeners {
             listeners.push((listen(*address, keys).await?, tls.clone()));
-            tracing::info!(target: "cql", %address, encrypted = tls.is_some(), "Starting listening for CQL clients");
+            tracing::info!(target: "cql", %address, encrypted = tls.is_some(), authenticated = self.credentials.is_some(), "Starting listening for CQL clients");
         }
         let (port, metrics, events) =
             (self.port.clone(), self.metrics.clone(), self.events.clone());
-        let server = CqlServer::new(Statements { port, metrics, events });
+        let server = CqlServer::new(Statements { port, metrics, events }, self.credentials.clone());
         self.metrics.show_cql(server.counts());
         let shutdown = CancellationToken::new();
         let task = tokio::spawn(server.serve_all(listeners, shutdown.clone()));

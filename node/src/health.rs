@@ -50,13 +50,12 @@ impl Health {
         });
     }
 
-    /// Sets which protection the configuration asks for and the node lacks. This does not make the
-    /// node unusable.
+    /// Sets the settings that a new node would refuse. They do not make this node unusable.
     pub fn set_missing(&self, missing: Vec<String>) {
         drop(self.1.set(missing));
     }
 
-    /// Returns which protection the configuration asks for and the node lacks.
+    /// Returns the settings that a new node would refuse.
     pub fn missing(&self) -> &[String] {
         self.1.get().map_or(&[], Vec::as_slice)
     }

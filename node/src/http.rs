@@ -6,6 +6,7 @@
 
 mod injection;
 mod logger;
+mod login;
 mod nodetool;
 mod raft;
 mod ring;
@@ -13,6 +14,7 @@ mod scylla;
 mod tables;
 
 use crate::{
+    credentials::Credentials,
     health::Health,
     injection::Injections,
     metrics::Metrics,
@@ -56,6 +58,10 @@ pub struct Sources {
     pub injections: Injections,
     /// Sends requests to the driver loop of the node.
     pub port: Arc<OnceLock<Port>>,
+    /// The credentials that clients need, if any.
+    pub credentials: Option<Credentials>,
+    /// Whether the node imitates ScyllaDB, whose tools send no credentials with a change.
+    pub imitates_scylla: bool,
     /// When the node started.
     pub start: Start,
 }
@@ -128,6 +134,7 @@ fn routes(sources: Sources) -> Router {
         .merge(scylla::routes())
         .fallback(async || Failed::not_found())
         .method_not_allowed_fallback(async || Failed::not_found())
+        .layer(middleware::from_fn_with_state(sources.clone(), login::guard_changes))
         .with_state(sources)
 }
 

@@ -10,6 +10,7 @@
 //!
 //! * [`clients`] opens and closes the CQL server, which is in [`cql`]
 //! * [`admin`] and [`http`] have the Admin service and the REST API
+//! * [`credentials`] checks the passwords of clients
 //! * [`tls`] reads the certificates
 //! * [`telemetry`] writes the logs
 //! * [`program`] restarts the process in place
@@ -24,6 +25,7 @@ pub mod clients;
 pub mod config;
 pub mod cost;
 pub mod cql;
+pub mod credentials;
 pub mod descriptors;
 pub mod disk;
 pub mod driver;

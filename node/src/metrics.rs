@@ -109,7 +109,7 @@ gauges! {
     schema_bytes: "Size of the schema, which has a limit",
     gossip_live: "Peers that are up",
     gossip_down: "Peers that are down",
-    config_missing_protection: "Configured security or safety features that this release lacks; /readyz lists them",
+    config_missing_protection: "Keys of the configuration that a new node would refuse; /readyz lists them",
 }
 
 impl Default for Metrics {

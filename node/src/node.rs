@@ -4,8 +4,9 @@
 use crate::{
     admin,
     clients::{Clients, Listener},
-    config::{Config, ConfigError},
+    config::{CREDENTIALS, Config, ConfigError},
     cost::RoundTrips,
+    credentials::Credentials,
     disk::{self, Disk, DiskError},
     driver::{Clock, Driver, DriverIo, Machine},
     health::Health,
@@ -102,14 +103,22 @@ pub async fn start<M: Machine>(
 ) -> Result<Running, StartError> {
     let Tls { peers, to_peers, admin, cql, identities } = Tls::read(&config)?;
     let injections = Injections::new(config.injections.clone(), config.enable_injections);
-    let sources = Sources { injections: injections.clone(), ..Sources::default() };
+    let sources = Sources {
+        injections: injections.clone(),
+        credentials: credentials(&config)?,
+        imitates_scylla: config.scylla_release.is_some(),
+        ..Sources::default()
+    };
     let (mut tasks, mut background) = (JoinSet::new(), JoinSet::new());
+    if let Some(credentials) = sources.credentials.clone() {
+        background.spawn(credentials.follow());
+    }
     let front = Front::open(&config).await?;
     let shown = serve_front(&mut background, front, &config, &sources)?;
     let (disk, image) = open_disk(&config).await?;
     settings::keep_cluster_name(&mut config, &image);
     settings::check_schema_commit_log(&config, &image)?;
-    settings::check_protection(&config, &image)?;
+    settings::check_first_boot(&config, &image)?;
     sources.health.set_missing(config.missing.clone());
     let back = Back::open(&config).await?;
     let addresses = Addresses::of(shown, &back)?;
@@ -150,12 +159,21 @@ pub async fn start<M: Machine>(
     tasks.spawn(follow(identities, port.clone()));
     let (end, ended) = watch::channel(None);
     background.spawn(restart_after_full_disk(sources.health.clone(), workdir, end.clone()));
-    let clients = Clients::new(listeners, port.clone(), sources.metrics.clone());
+    let clients =
+        Clients::new(listeners, sources.credentials.clone(), port.clone(), sources.metrics.clone());
     tasks.spawn(attend(
         applied,
         Audience { clients, health: sources.health.clone(), injections, end },
     ));
     Ok(Running { addresses, port, sources, ended, stop, tasks, background, driver: Some(driver) })
+}
+
+fn credentials(config: &Config) -> Result<Option<Credentials>, ConfigError> {
+    let Some(directory) = &config.credentials_directory else { return Ok(None) };
+    let credentials = Credentials::read(directory).map_err(|error| {
+        ConfigError::bad(format!("{CREDENTIALS}: {error}. Correct the file, and start again"))
+    })?;
+    Ok(Some(credentials))
 }
 
 async fn open_disk(config: &Config) -> Result<(Disk, Image), StartError> {

@@ -72,10 +72,9 @@ pub fn check_schema_commit_log(config: &Config, image: &Image) -> Result<(), Con
     Ok(())
 }
 
-/// Returns an error if a new node is configured with a security or safety feature that this release
-/// lacks. For a node that already has data, logs a warning instead. Release 0.1.0 accepted such a
-/// configuration, and the node must still start after an update.
-pub fn check_protection(config: &Config, image: &Image) -> Result<(), ConfigError> {
+/// Returns an error if a new node has an unsupported or empty setting for its first boot. A node
+/// that already has data does not use these settings, so it only logs a warning.
+pub fn check_first_boot(config: &Config, image: &Image) -> Result<(), ConfigError> {
     match config.missing.first() {
         Some(missing) if image.is_empty() => Err(ConfigError::Bad(missing.clone())),
         _ => {
@@ -142,20 +141,13 @@ mod tests {
     }
 
     #[test]
-    fn protection_that_is_missing_keeps_only_a_new_node_from_starting() {
-        let read = |text| Layers::parse(text).and_then(Config::read).expect("it is fine");
+    fn a_setting_of_the_first_boot_keeps_only_a_new_node_from_starting() {
+        let layers = Layers::parse("replace_address_first_boot: 10.0.0.7");
+        let config = layers.and_then(Config::read).expect("it is fine");
         let stored = vec![(Table::Local, b"host_id".to_vec(), b"x".to_vec())];
-        for (text, key) in [
-            ("authenticator: PasswordAuthenticator", "authenticator is PasswordAuthenticator"),
-            ("authorizer: com.x.CassandraAuthorizer", "authorizer is com.x.CassandraAuthorizer"),
-            ("replace_address_first_boot: 10.0.0.7", "set replace_node_first_boot to that id"),
-        ] {
-            let config = read(text);
-            let error = check_protection(&config, &Image::new()).expect_err(text).to_string();
-            assert!(error.contains(key), "{error}");
-            assert_eq!(check_protection(&config, &stored), Ok(()), "{text}");
-        }
-        let open = "authenticator: org.apache.cassandra.auth.AllowAllAuthenticator";
-        assert_eq!(check_protection(&read(open), &Image::new()), Ok(()));
+
+        let error = check_first_boot(&config, &Image::new()).expect_err("it is new").to_string();
+        assert!(error.contains("set replace_node_first_boot to that id"), "{error}");
+        assert_eq!(check_first_boot(&config, &stored), Ok(()));
     }
 }

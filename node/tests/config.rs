@@ -284,6 +284,53 @@ fn mistakes_are_named() {
 }
 
 #[test]
+fn a_protection_that_the_node_would_not_give_is_refused() {
+    for (file, expected) in [
+        ("authenticator: PasswordAuthenticator", "credentials_directory is missing"),
+        (
+            "authenticater: PasswordAuthenticator\ncredentials_directory: c",
+            "would need no password",
+        ),
+        (
+            "authenticator: com.x.TransitionalAuthenticator",
+            "is TransitionalAuthenticator, expected",
+        ),
+        ("authenticator: AllowAllAuthenticator\nauthenticator: X", "the key authenticator twice"),
+        ("authorizer: com.x.CassandraAuthorizer", "authorizer is com.x.CassandraAuthorizer"),
+        ("audit: table", "audit is table"),
+        ("user_info_encryption: {enabled: true}", "does not encrypt its files"),
+        ("client_encryption_options: {require_client_auth: true}", "but TLS is off"),
+        ("admin_encryption_options: {enabled: false, require_client_auth: true}", "but TLS is off"),
+        ("server_encryption_options: {certificate: c}", "internode_encryption is missing"),
+        ("client_encryption_options: {enable: true, certificate: c}", "enabled is missing"),
+        ("client_encryption_options: {enabled: false, enabled: true}", "the key enabled twice"),
+        (
+            "client_encryption_options: {enabled: true, require_client_aut: true}",
+            "aut is not supported",
+        ),
+    ] {
+        let error = read(file, &[]).expect_err(file);
+        assert!(error.contains(expected), "{file}: {error}");
+    }
+
+    let open = "authenticator: org.apache.cassandra.auth.AllowAllAuthenticator\naudit: none\n\
+                user_info_encryption: {enabled: false}\n\
+                client_encryption_options: {enabled: false, certificate: c, keystore_password: LEAK}";
+    let config = read(open, &[]).expect("it asks for no protection");
+    assert_eq!(config.credentials_directory, None);
+    assert!(!format!("{config:?}").contains("LEAK"));
+}
+
+#[test]
+fn a_password_beside_open_ports_of_grpc_gets_a_warning() {
+    let file = "authenticator: PasswordAuthenticator\ncredentials_directory: c";
+    assert_eq!(read(file, &[]).unwrap().warnings, [""; 0]);
+
+    let warnings = read(file, &[("GROUP0_LISTEN_ADDRESS", "10.0.0.1")]).unwrap().warnings.concat();
+    assert!(warnings.contains("10.0.0.1:7000") && warnings.contains("10.0.0.1:7001"), "{warnings}");
+}
+
+#[test]
 fn names_keep_their_text_and_numbers_their_value() {
     for name in ["01", "1.10", "no", "True", "1e3", "0x1F", "1_000", "+1", ".inf", "1e999", "7"] {
         let file = format!("cluster_name: &name {name}\nrack: *name\n<<: {{data_center: {name}}}");

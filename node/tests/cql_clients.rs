@@ -3,6 +3,7 @@
 
 mod cql_protocol;
 mod cql_toy;
+mod login;
 
 use cql_toy::Toy;
 use group0_core::{
@@ -32,7 +33,7 @@ use tokio_util::sync::CancellationToken;
 async fn start() -> (SocketAddr, Arc<Counts>, CancellationToken) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    let server = CqlServer::new(Toy::new(address.ip()));
+    let server = CqlServer::new(Toy::new(address.ip()), None);
     let (counts, shutdown) = (server.counts(), CancellationToken::new());
     tokio::spawn(server.serve(listener, shutdown.clone()));
     (address, counts, shutdown)
@@ -268,7 +269,7 @@ async fn a_client_that_does_not_read_is_not_answered_without_end_and_then_given_
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let made = Arc::<AtomicUsize>::default();
-    let server = CqlServer::new(Long(made.clone(), broadcast::Sender::new(1)));
+    let server = CqlServer::new(Long(made.clone(), broadcast::Sender::new(1)), None);
     let counts = server.counts();
     tokio::spawn(server.serve(listener, CancellationToken::new()));
     let mut socket = TcpStream::connect(address).await.unwrap();
@@ -320,11 +321,14 @@ async fn start_held() -> (SocketAddr, Arc<AtomicUsize>, Arc<Semaphore>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let (come, may_answer) = (Arc::<AtomicUsize>::default(), Arc::new(Semaphore::new(0)));
-    let server = CqlServer::new(Held {
-        come: come.clone(),
-        may_answer: may_answer.clone(),
-        events: broadcast::Sender::new(1),
-    });
+    let server = CqlServer::new(
+        Held {
+            come: come.clone(),
+            may_answer: may_answer.clone(),
+            events: broadcast::Sender::new(1),
+        },
+        None,
+    );
     tokio::spawn(server.serve(listener, CancellationToken::new()));
     (address, come, may_answer)
 }
@@ -422,5 +426,5 @@ async fn a_connection_whose_client_has_vanished_is_noticed() {
 async fn serve() {
     let listener = TcpListener::bind("127.0.0.1:19042").await.unwrap();
     let toy = Toy::new(listener.local_addr().unwrap().ip());
-    CqlServer::new(toy).serve(listener, CancellationToken::new()).await;
+    CqlServer::new(toy, None).serve(listener, CancellationToken::new()).await;
 }

@@ -45,7 +45,7 @@ impl Backend for Long {
 async fn start() -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    let server = CqlServer::new(Long(broadcast::Sender::new(1)));
+    let server = CqlServer::new(Long(broadcast::Sender::new(1)), None);
     tokio::spawn(server.serve(listener, CancellationToken::new()));
     address
 }

@@ -2,6 +2,7 @@
 //! its answers to `nodetool`.
 
 mod nodetool;
+mod password;
 
 use group0_api::v1::{GetStatusRequest, RestartRequest, Status, admin_client::AdminClient};
 use group0_node::cql::client::CqlClient;

@@ -3,7 +3,7 @@
 //! CQL clients.
 //!
 //! Connections between peers use mutual TLS, as do those from the operator to the Admin service.
-//! Incomplete options are an error: a node never listens without the encryption that its
+//! Incomplete or unknown options are an error: a node never listens without the encryption that its
 //! configuration asks for.
 
 use super::keys::{ConfigError, Keys, Section};
@@ -46,10 +46,13 @@ pub fn internode(keys: &mut Keys) -> Result<Option<Internode>, ConfigError> {
     const MODE: &str = "internode_encryption";
     let known =
         [MODE, "certificate", "keyfile", "truststore", "server_name", "require_client_auth"];
-    let options = keys.section(INTERNODE, &known)?;
+    let options = keys.section(INTERNODE)?;
+    keys.show(&options, &known);
+
     match options.optional::<String>(MODE)?.as_deref() {
-        None | Some("none" | "false") => Ok(None),
+        None | Some("none" | "false") => check_disabled(&options, MODE).map(|()| None),
         Some("all") => {
+            check_known(&options, &known)?;
             Ok(Some(Internode { files: files(&options)?, server_name: server_name(&options)? }))
         }
         Some(other) => Err(options.bad(MODE, format!("is {other}, expected none or all"))),
@@ -61,10 +64,17 @@ pub fn internode(keys: &mut Keys) -> Result<Option<Internode>, ConfigError> {
 pub fn admin(keys: &mut Keys) -> Result<(Option<Files>, bool), ConfigError> {
     const NODES: &str = "allow_node_certificate";
     let known = ["enabled", "certificate", "keyfile", "truststore", "require_client_auth", NODES];
-    let options = keys.section(ADMIN, &known)?;
-    let is_enabled = options.optional("enabled")? == Some(true);
-    let files = is_enabled.then(|| files(&options)).transpose()?;
-    Ok((files, options.optional(NODES)? == Some(true)))
+    let options = keys.section(ADMIN)?;
+    keys.show(&options, &known);
+
+    let allows_nodes = options.optional(NODES)? == Some(true);
+    if options.optional("enabled")? != Some(true) {
+        check_disabled(&options, "enabled")?;
+        return Ok((None, allows_nodes));
+    }
+
+    check_known(&options, &known)?;
+    Ok((Some(files(&options)?), allows_nodes))
 }
 
 /// Reads `client_encryption_options`. Returns `None` if client encryption is not enabled. As in
@@ -72,16 +82,15 @@ pub fn admin(keys: &mut Keys) -> Result<(Option<Files>, bool), ConfigError> {
 /// truststore is needed.
 pub fn cql(keys: &mut Keys) -> Result<Option<Cql>, ConfigError> {
     let known = ["enabled", "certificate", "keyfile", "truststore", "require_client_auth"];
-    let options = keys.section(CQL, &known)?;
+    let options = keys.section(CQL)?;
+    keys.show(&options, &known);
+
     if options.optional("enabled")? != Some(true) {
-        if options.optional("require_client_auth") == Ok(Some(true)) {
-            keys.warn(format!(
-                "CQL clients need no certificate: {CQL}.require_client_auth has no effect unless \
-                 {CQL}.enabled is true"
-            ));
-        }
+        check_disabled(&options, "enabled")?;
         return Ok(None);
     }
+
+    check_known(&options, &known)?;
     let must_prove = options.optional("require_client_auth")? == Some(true);
     let needs = if must_prove { ALL } else { "certificate and keyfile" };
     let certificate = path(&options, Part::Certificate, needs)?;
@@ -89,6 +98,37 @@ pub fn cql(keys: &mut Keys) -> Result<Option<Cql>, ConfigError> {
         if must_prove { path(&options, Part::Truststore, needs)? } else { certificate.clone() };
     let files = Files { keyfile: path(&options, Part::Keyfile, needs)?, certificate, truststore };
     Ok(Some(Cql { files, must_prove }))
+}
+
+/// Returns an error if options without TLS still ask for it. `switch` is the option that enables it.
+fn check_disabled(options: &Section, switch: &str) -> Result<(), ConfigError> {
+    const CLIENT_AUTH: &str = "require_client_auth";
+    if options.optional(CLIENT_AUTH)? == Some(true) {
+        let why = format!(
+            "is true, but TLS is off, so clients would need no certificate. Enable TLS with \
+             {switch}, or remove {CLIENT_AUTH}"
+        );
+        return Err(options.bad(CLIENT_AUTH, why));
+    }
+
+    let has_certificate = options.optional::<String>("certificate")?.is_some();
+    if has_certificate && options.optional::<String>(switch)?.is_none() {
+        let why = "is missing, so the certificate would not be used. Set it, to turn TLS on or off";
+        return Err(options.bad(switch, why));
+    }
+    Ok(())
+}
+
+/// Returns an error for an option that the node would ignore. It may be a list of revoked
+/// certificates, or a misspelt `require_client_auth`.
+fn check_known(options: &Section, known: &[&str]) -> Result<(), ConfigError> {
+    match options.options().find(|option| !known.contains(option)) {
+        Some(option) => {
+            let why = format!("is not supported. Remove it; the options are {}", known.join(", "));
+            Err(options.bad(option, why))
+        }
+        None => Ok(()),
+    }
 }
 
 fn files(options: &Section) -> Result<Files, ConfigError> {

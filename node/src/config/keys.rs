@@ -37,7 +37,6 @@ impl ConfigError {
 pub struct Keys {
     left: Map<String, Value>,
     effective: BTreeMap<String, String>,
-    unknown: Vec<String>,
     warnings: Vec<String>,
 }
 
@@ -50,7 +49,7 @@ pub struct Section {
 impl Keys {
     /// Takes the merged layers. No key is read yet.
     pub const fn new(merged: Map<String, Value>) -> Self {
-        Self { left: merged, effective: BTreeMap::new(), unknown: Vec::new(), warnings: Vec::new() }
+        Self { left: merged, effective: BTreeMap::new(), warnings: Vec::new() }
     }
 
     /// Records a value that the node accepts, but that may not do what its author wants.
@@ -122,10 +121,8 @@ impl Keys {
         }
     }
 
-    /// Reads a key whose value is a map. `known` lists the supported keys of that map. Any other
-    /// key in the map has no effect, and [`Self::finish`] reports it. Returns an empty map if the
-    /// configuration lacks the key.
-    pub fn section(&mut self, key: &'static str, known: &[&str]) -> Result<Section, ConfigError> {
+    /// Reads a key whose value is a map. Returns an empty map if the configuration lacks the key.
+    pub fn section(&mut self, key: &'static str) -> Result<Section, ConfigError> {
         let map = match self.left.remove(key) {
             None | Some(Value::Null) => Map::new(),
             Some(Value::Object(map)) => map,
@@ -133,12 +130,16 @@ impl Keys {
                 return Err(ConfigError::bad(format!("{key} is {other}, expected a map")));
             }
         };
-        let strange = map.keys().filter(|inner| !known.contains(&inner.as_str()));
-        self.unknown.extend(strange.map(|inner| format!("{key}.{inner}")));
-        if !map.is_empty() {
-            self.effective.insert(key.to_owned(), Value::Object(map.clone()).to_string());
-        }
         Ok(Section { key, map })
+    }
+
+    /// Records the `known` options of a map as its effective value. The others may hold secrets.
+    pub fn show(&mut self, section: &Section, known: &[&str]) {
+        let mut map = section.map.clone();
+        map.retain(|option, _| known.contains(&option.as_str()));
+        if !map.is_empty() {
+            self.effective.insert(section.key.to_owned(), Value::Object(map).to_string());
+        }
     }
 
     /// Whether the configuration has a list of seeds, but no address in it. This happens when a
@@ -221,7 +222,7 @@ impl Keys {
 
     /// Returns the effective values, the unknown keys and the warnings.
     pub fn finish(self) -> (BTreeMap<String, String>, Vec<String>, Vec<String>) {
-        let unknown = self.left.into_iter().map(|(key, _)| key).chain(self.unknown);
+        let unknown = self.left.into_iter().map(|(key, _)| key);
         (self.effective, unknown.collect(), self.warnings)
     }
 }
@@ -236,6 +237,11 @@ impl Section {
         };
         let wrong = || self.bad(inner, format!("is {value}, expected {}", T::EXPECTED));
         T::parse(value).map(Some).ok_or_else(wrong)
+    }
+
+    /// The keys of this map.
+    pub fn options(&self) -> impl Iterator<Item = &str> {
+        self.map.keys().map(String::as_str)
     }
 
     /// Returns an error that names this key of the map.

@@ -133,7 +133,7 @@ fn unreadable(path: &Path, cause: &impl ToString) -> ConfigError {
 const SEEDS: [&str; 2] = ["seeds", "seed_provider"];
 
 /// Keys that the environment can set.
-const KEYS: [&str; 40] = [
+const KEYS: [&str; 41] = [
     "admin_address",
     "admin_encryption_options",
     "admin_port",
@@ -147,6 +147,7 @@ const KEYS: [&str; 40] = [
     "cluster_name",
     "consistent_cluster_management",
     "consistent_cluster_management_hold",
+    "credentials_directory",
     "enable_error_injections",
     "endpoint_snitch",
     "error_injections_at_startup",

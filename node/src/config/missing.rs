@@ -1,28 +1,13 @@
-//! Finds settings that would be dangerous to ignore:
+//! Finds settings that would be dangerous to ignore at the first boot of a node:
 //!
-//! * Keys that ask for a ScyllaDB security or safety feature that this release lacks. Users would
-//!   wrongly believe that clients need a password, or that a dead node is being replaced.
+//! * The address of a node to replace. Users would wrongly believe that it is being replaced.
 //! * An empty list of seeds, which would make a new node create its own cluster.
 
 use super::keys::{ConfigError, Keys};
 
-/// Returns one message for each key that asks for missing protection. Each message says what to do
-/// instead.
-pub fn protection(keys: &mut Keys) -> Result<Vec<String>, ConfigError> {
+/// Returns one message for each such setting. Each message says what to do instead.
+pub fn for_first_boot(keys: &mut Keys) -> Result<Vec<String>, ConfigError> {
     let mut found = Vec::new();
-    for (key, open) in
-        [("authenticator", "AllowAllAuthenticator"), ("authorizer", "AllowAllAuthorizer")]
-    {
-        let class = keys.optional::<String>(key)?.unwrap_or_default();
-        if !class.is_empty() && class.rsplit('.').next() != Some(open) {
-            found.push(format!(
-                "{key} is {class}, but this node does not support roles or passwords. Remove the \
-                 key. Use a firewall, a NetworkPolicy or client certificates to restrict who can \
-                 connect. To require certificates, set the options 'enabled' and \
-                 'require_client_auth' of client_encryption_options to true"
-            ));
-        }
-    }
     for key in ["replace_address_first_boot", "replace_address"] {
         if let Some(address) = keys.optional::<String>(key)? {
             found.push(format!(

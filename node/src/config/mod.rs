@@ -11,6 +11,7 @@ mod keys;
 mod layers;
 mod missing;
 mod ports;
+mod protection;
 mod snitch;
 mod value;
 mod yaml;
@@ -18,6 +19,7 @@ mod yaml;
 pub use encryption::{ADMIN, CQL, Cql, INTERNODE, Internode};
 pub use keys::ConfigError;
 pub use layers::{Layers, default_path};
+pub use protection::CREDENTIALS;
 
 use group0_api::tls;
 use group0_core::{ids::HostId, io::Replacement};
@@ -69,8 +71,10 @@ pub struct Config {
     pub cql_encryption: Option<Cql>,
     /// `native_transport_port_ssl`: the port for TLS, if `native_transport_port` stays unencrypted.
     pub cql_tls_port: Option<u16>,
-    /// One message for each configuration key that asks for an unsupported security or safety
-    /// feature, or that is dangerously empty. Each message says what to do instead. A new node starts only if this list is empty.
+    /// `credentials_directory`: the folder with the username and the password that clients need.
+    pub credentials_directory: Option<PathBuf>,
+    /// One message for each key of the first boot that is unsupported or dangerously empty. Each
+    /// message says what to do instead. A new node starts only if this list is empty.
     pub missing: Vec<String>,
     /// The address that the node announces to CQL clients: `broadcast_rpc_address`.
     pub broadcast_rpc: IpAddr,
@@ -136,9 +140,11 @@ impl Config {
         let (cql_port, cql_tls_port) = ports::cql(&mut keys, cql_encryption.as_ref())?;
         let (admin_files, allows_node_certificate) = encryption::admin(&mut keys)?;
         for key in layers.repeated {
+            protection::refuse_repeated(&key)?;
             keys.warn(format!("the file has the key {key} again; only its first value counts"));
         }
-        let mut missing = missing::protection(&mut keys)?;
+        protection::refuse_unsupported(&mut keys)?;
+        let mut missing = missing::for_first_boot(&mut keys)?;
         let listen: IpAddr = keys.host("listen_address", IpAddr::from([127, 0, 0, 1]))?;
         let broadcast = broadcast(&mut keys, "broadcast_address", listen)?;
         let rpc = keys.host("rpc_address", listen)?;
@@ -152,6 +158,7 @@ impl Config {
             cql: SocketAddr::new(rpc, cql_port),
             cql_encryption,
             cql_tls_port,
+            credentials_directory: protection::credentials_directory(&mut keys)?,
             missing,
             broadcast_rpc: self::broadcast(
                 &mut keys,
@@ -190,7 +197,8 @@ impl Config {
             unknown: Vec::new(),
             warnings: Vec::new(),
         };
-        let (effective, unknown, warnings) = keys.finish();
+        let (effective, unknown, mut warnings) = keys.finish();
+        warnings.extend(protection::ways_around_password(&config));
         Ok(Self { effective, unknown, warnings, ..config })
     }
 

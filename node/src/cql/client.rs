@@ -3,7 +3,9 @@
 use super::codec::{Frame, FrameDecoder, FrameError};
 use futures::StreamExt;
 use group0_core::{
-    cql::frame::{ErrorBody, Event, Malformed, Parameters, Request, Response, read_response},
+    cql::frame::{
+        AuthToken, ErrorBody, Event, Malformed, Parameters, Request, Response, read_response,
+    },
     io::{ResultSet, SchemaEvent},
 };
 use std::{collections::VecDeque, io, net::SocketAddr};
@@ -92,7 +94,7 @@ impl From<FrameError> for ClientError {
 }
 
 impl CqlClient {
-    /// Connects and starts a session.
+    /// Connects and starts a session. If the node asks for a password, call [`Self::log_in`] next.
     pub async fn connect(address: SocketAddr) -> Result<Self, ClientError> {
         let socket = TcpStream::connect(address).await?;
         socket.set_nodelay(true)?;
@@ -106,6 +108,11 @@ impl CqlClient {
         let options = [("CQL_VERSION".to_owned(), "3.0.0".to_owned())];
         client.request(&Request::Startup(options.into())).await?;
         Ok(client)
+    }
+
+    /// Sends the credentials for which the node has asked.
+    pub async fn log_in(&mut self, username: &str, password: &str) -> Result<(), ClientError> {
+        self.request(&Request::AuthResponse(AuthToken::plain(username, password))).await.map(drop)
     }
 
     /// Runs one statement.

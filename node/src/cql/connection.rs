@@ -2,10 +2,11 @@
 //! own, and writes answers and events as soon as they are ready.
 
 use super::{
-    ANSWERS_QUEUED_MAX, Backend, Counts, CqlServer, DRAIN_MAX, GREETING_MAX, IN_FLIGHT_MAX,
-    WRITE_MAX, WRITTEN_BYTES,
+    ANSWERS_QUEUED_MAX, Backend, Counts, CqlServer, DRAIN_MAX, GREETING_MAX,
+    HANDSHAKE_REQUESTS_MAX, IN_FLIGHT_MAX, WRITE_MAX, WRITTEN_BYTES,
     answers::{Share, Taken},
     codec::FrameError,
+    handshake::{Handshake, Outcome},
     intake::{self, Chosen, Received, Room},
     places::Start,
     roster::Listed,
@@ -57,10 +58,10 @@ pub(super) async fn run<B: Backend>(
     let (answers, queue) = mpsc::channel(ANSWERS_QUEUED_MAX);
     let compression = Chosen::default();
     let mut writer = pin!(write_all(write, queue, compression.clone()));
+    let handshake = Handshake::new(server.credentials.clone(), client.address, compression.clone());
     let connection = Connection {
-        frames: intake::frames(read, server.room.clone(), compression.clone()),
+        frames: intake::frames(read, server.allowances.clone(), start.clone(), compression.clone()),
         events: None,
-        session: Arc::new(Session::new(server.clone(), start.clone(), compression, client.address)),
         client,
         version: VERSION,
         share: Share::of(server.answers.clone()),
@@ -68,7 +69,7 @@ pub(super) async fn run<B: Backend>(
         answers,
         tasks: JoinSet::new(),
     };
-    let mut reader = pin!(connection.run(start, shutdown));
+    let mut reader = pin!(connection.run(handshake, start, shutdown));
     tokio::select! {
         () = &mut writer => {}
         () = &mut reader => {
@@ -116,7 +117,6 @@ struct Connection<B> {
     /// `None` until the client registers for events, so that a schema change does not wake the
     /// tasks of all connections.
     events: Option<broadcast::Receiver<Event>>,
-    session: Arc<Session<B>>,
     client: Listed,
     /// The version of the protocol that the client used last.
     version: u8,
@@ -132,23 +132,74 @@ enum Next {
     Stop,
 }
 
+/// A valid request.
+struct Incoming {
+    header: Header,
+    request: Request,
+    room: Option<Room>,
+}
+
 impl<B: Backend> Connection<B> {
-    async fn run(mut self, start: &Start, shutdown: CancellationToken) {
-        let mut greeting = pin!(time::sleep(GREETING_MAX));
+    async fn run(mut self, handshake: Handshake, start: &Start, shutdown: CancellationToken) {
+        let session = tokio::select! {
+            session = self.shake_hands(handshake) => session,
+            () = time::sleep(GREETING_MAX) => None,
+            () = start.given_up() => None,
+            () = shutdown.cancelled() => None,
+        };
+
+        if let Some(session) = session {
+            start.complete();
+            self.serve(&Arc::new(session), shutdown).await;
+        }
+    }
+
+    /// Answers one request at a time until the handshake is complete. Returns `None` if the
+    /// connection must close.
+    async fn shake_hands(&mut self, mut handshake: Handshake) -> Option<Session<B>> {
+        for _ in 0..HANDSHAKE_REQUESTS_MAX {
+            let received = self.frames.next().await?;
+            let Incoming { header, request, room } = match self.request(received).await {
+                Ok(incoming) => incoming,
+                Err(Next::Go) => continue,
+                Err(Next::Stop) => return None,
+            };
+
+            let (response, outcome) = handshake.answer(&request);
+            drop(room);
+            Counts::add(&self.server.counts.requests);
+            if matches!(response, Response::Error(_)) {
+                Counts::add(&self.server.counts.errors);
+            } else if let Request::Startup(options) = &request {
+                self.client.start(header.version, options);
+            }
+
+            let to = ReplyTo { version: header.version, stream: header.stream, trace: None };
+            match (self.send(response.write(&to)).await, outcome) {
+                (Next::Stop, _) | (_, Outcome::Refused) => return None,
+                (Next::Go, Outcome::Pending) => {}
+                (Next::Go, Outcome::Complete { username }) => {
+                    self.client.ready(username);
+                    return Some(Session::new(self.server.clone(), self.client.address));
+                }
+            }
+        }
+        None
+    }
+
+    async fn serve(&mut self, session: &Arc<Session<B>>, shutdown: CancellationToken) {
         loop {
             let event = OptionFuture::from(self.events.as_mut().map(broadcast::Receiver::recv));
             let next = tokio::select! {
                 () = shutdown.cancelled() => break,
-                () = &mut greeting, if !start.is_done() => break,
-                () = start.given_up(), if !start.is_done() => return,
                 Some(_) = self.tasks.join_next() => Next::Go,
                 received = self.frames.next(), if self.tasks.len() < IN_FLIGHT_MAX => match received {
                     // The client has closed the connection, so nobody waits for the remaining
                     // answers.
                     None => return,
-                    Some(received) => self.frame(received).await,
+                    Some(received) => self.frame(session, received).await,
                 },
-                Some(event) = event => self.event(event).await,
+                Some(event) = event => self.event(session, event).await,
             };
             if matches!(next, Next::Stop) {
                 break;
@@ -158,41 +209,52 @@ impl<B: Backend> Connection<B> {
             .await;
     }
 
-    async fn frame(&mut self, received: Result<Received, FrameError>) -> Next {
+    async fn frame(
+        &mut self,
+        session: &Arc<Session<B>>,
+        received: Result<Received, FrameError>,
+    ) -> Next {
+        match self.request(received).await {
+            Ok(incoming) => {
+                self.start(session, incoming);
+                Next::Go
+            }
+            Err(next) => next,
+        }
+    }
+
+    /// Returns the request in a frame. If the frame is invalid, sends the error instead.
+    async fn request(&mut self, received: Result<Received, FrameError>) -> Result<Incoming, Next> {
         let Received { header, body, room } = match received {
             Ok(received) => received,
-            Err(error) => return self.unreadable(error).await,
+            Err(error) => return Err(self.unreadable(error).await),
         };
         self.server
             .counts
             .bytes_received
             .fetch_add((HEADER_LEN + header.length) as u64, Ordering::Relaxed);
         if !VERSIONS.contains(&header.version) {
-            return self.refuse(CONNECTION_STREAM, unsupported_version(header.version)).await;
+            return Err(self.refuse(CONNECTION_STREAM, unsupported_version(header.version)).await);
         }
+
         self.version = header.version;
         match body.and_then(|body| Request::read(&header, &body)) {
-            Ok(request) => {
-                match &request {
-                    Request::Startup(options) => self.client.start(header.version, options),
-                    Request::Register(_) if self.events.is_none() => {
-                        self.events = Some(self.server.backend.events());
-                    }
-                    _ => {}
-                }
-                self.start(&header, request, room);
-                Next::Go
-            }
+            Ok(request) => Ok(Incoming { header, request, room }),
             Err(reason) => {
-                self.refuse(header.stream, ErrorBody::Protocol(reason.to_string())).await
+                Err(self.refuse(header.stream, ErrorBody::Protocol(reason.to_string())).await)
             }
         }
     }
 
     /// Answers `request` in its own task, so that other requests do not wait for it.
-    fn start(&mut self, header: &Header, request: Request, room: Option<Room>) {
+    fn start(&mut self, session: &Arc<Session<B>>, incoming: Incoming) {
+        let Incoming { header, request, room } = incoming;
+        if matches!(request, Request::Register(_)) && self.events.is_none() {
+            self.events = Some(self.server.backend.events());
+        }
+
         let (session, answers, server) =
-            (self.session.clone(), self.answers.clone(), self.server.clone());
+            (session.clone(), self.answers.clone(), self.server.clone());
         let share = self.share.clone();
         let asks = header.flags & flags::TRACING != 0;
         let statement = if asks { session.statement(&request) } else { None };
@@ -258,13 +320,17 @@ impl<B: Backend> Connection<B> {
     /// Sends an event to the client if the client has registered for events of this kind. If the
     /// client may have missed events for which it has registered, ends the connection instead. The
     /// client then connects again and reads the current state of the cluster.
-    async fn event(&mut self, event: Result<Event, broadcast::error::RecvError>) -> Next {
+    async fn event(
+        &mut self,
+        session: &Session<B>,
+        event: Result<Event, broadcast::error::RecvError>,
+    ) -> Next {
         match event {
-            Ok(event) if self.session.wants(event.kind()) => {
+            Ok(event) if session.wants(event.kind()) => {
                 self.send(Response::Event(event).write(&ReplyTo::no_request(self.version))).await
             }
             Ok(_) => Next::Go,
-            Err(broadcast::error::RecvError::Lagged(_)) if !self.session.wants_any() => Next::Go,
+            Err(broadcast::error::RecvError::Lagged(_)) if !session.wants_any() => Next::Go,
             Err(_) => Next::Stop,
         }
     }

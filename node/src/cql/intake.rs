@@ -3,9 +3,10 @@
 //! decompresses the body of a large frame.
 
 use super::{
-    BODY_TIME_MAX, SMALL_FRAME_MAX,
+    BODY_TIME_MAX, HANDSHAKE_BODY_MAX, HANDSHAKE_BYTES_MAX, LARGE_BYTES_MAX, SMALL_FRAME_MAX,
     codec::{Frame, FrameDecoder, FrameError, head},
     compression::Compression,
+    places::Start,
 };
 use bytes::{Bytes, BytesMut};
 use futures::{StreamExt, TryStreamExt, stream, stream::BoxStream};
@@ -28,6 +29,36 @@ pub(super) type Room = OwnedSemaphorePermit;
 /// The compression that a client has chosen. Empty until then.
 pub(super) type Chosen = Arc<OnceLock<Compression>>;
 
+/// The limits for the frames of all connections in one stage.
+#[derive(Clone, Debug)]
+struct Allowance {
+    /// The maximum size of a body in bytes, also after decompression.
+    body_max: usize,
+    /// The memory that large frames share.
+    room: Arc<Semaphore>,
+}
+
+/// The limits before and after the handshake. Clones share the memory.
+#[derive(Clone, Debug)]
+pub(super) struct Allowances {
+    handshake: Allowance,
+    session: Allowance,
+}
+
+impl Default for Allowances {
+    fn default() -> Self {
+        let of = |body_max, bytes| Allowance { body_max, room: Arc::new(Semaphore::new(bytes)) };
+        Self {
+            handshake: of(HANDSHAKE_BODY_MAX, HANDSHAKE_BYTES_MAX),
+            session: of(BODY_MAX, LARGE_BYTES_MAX),
+        }
+    }
+}
+
+/// The error for a body above [`HANDSHAKE_BODY_MAX`]. A body above [`BODY_MAX`] is refused earlier.
+const TOO_LONG: Malformed =
+    Malformed("the body is longer than 64 KiB before the handshake is complete");
+
 /// A received frame.
 pub(super) struct Received {
     pub header: Header,
@@ -38,21 +69,27 @@ pub(super) struct Received {
 }
 
 /// Returns the stream of received frames. If waiting for the next frame is cancelled, no data is
-/// lost.
+/// lost. A frame gets the limits of the stage in which the caller first waits for it.
 pub(super) fn frames(
     read: impl AsyncRead + Send + Unpin + 'static,
-    room: Arc<Semaphore>,
+    allowances: Allowances,
+    start: Arc<Start>,
     compression: Chosen,
 ) -> BoxStream<'static, Result<Received, FrameError>> {
-    let parts = FramedRead::new(read, Announcing::default());
-    let next = |(mut parts, room, compression): (_, _, Chosen)| async move {
-        let received = match receive(&mut parts, &room).await.transpose()? {
-            Ok((frame, taken)) => Ok(unpack(frame, taken, &room, compression.get()).await),
-            Err(error) => Err(error),
-        };
-        Some((received, (parts, room, compression)))
+    let next = move |mut parts| {
+        let allowance = if start.is_done() { &allowances.session } else { &allowances.handshake };
+        let allowance = allowance.clone();
+        let compression = compression.clone();
+
+        async move {
+            let received = match receive(&mut parts, &allowance).await.transpose()? {
+                Ok((frame, taken)) => Ok(unpack(frame, taken, &allowance, compression.get()).await),
+                Err(error) => Err(error),
+            };
+            Some((received, parts))
+        }
     };
-    stream::unfold((parts, room, compression), next).boxed()
+    stream::unfold(FramedRead::new(read, Announcing::default()), next).boxed()
 }
 
 /// Decompresses the body of a frame if it is compressed. `taken` is the memory that was reserved
@@ -62,7 +99,7 @@ pub(super) fn frames(
 async fn unpack(
     Frame { header, body }: Frame,
     mut taken: Option<Room>,
-    room: &Arc<Semaphore>,
+    Allowance { body_max, room }: &Allowance,
     compression: Option<&Compression>,
 ) -> Received {
     if header.flags & flags::COMPRESSION == 0 {
@@ -73,6 +110,9 @@ async fn unpack(
         return Received { header, body: Err(reason), room: taken };
     };
     let length = compression.announced(&body).unwrap_or_default();
+    if length > *body_max {
+        return Received { header, body: Err(TOO_LONG), room: taken };
+    }
     if taken.is_none() && length > SMALL_FRAME_MAX {
         taken = room.clone().acquire_many_owned(permits(length)).await.ok();
     }
@@ -93,8 +133,9 @@ fn permits(bytes: usize) -> u32 {
 /// [`BODY_TIME_MAX`], because the frame meanwhile occupies memory that all clients share.
 async fn receive(
     parts: &mut FramedRead<impl AsyncRead + Unpin, Announcing>,
-    room: &Arc<Semaphore>,
+    Allowance { body_max, room }: &Allowance,
 ) -> Result<Option<(Frame, Option<Room>)>, FrameError> {
+    parts.decoder_mut().body_max = *body_max;
     match parts.try_next().await? {
         None => Ok(None),
         Some(Part::Whole(frame)) => Ok(Some((frame, None))),
@@ -129,6 +170,8 @@ impl Part {
 struct Announcing {
     /// Whether `Part::Announced` was already returned for the next frame.
     is_announced: bool,
+    /// The maximum size of the next body in bytes.
+    body_max: usize,
 }
 
 impl Decoder for Announcing {
@@ -137,11 +180,15 @@ impl Decoder for Announcing {
 
     fn decode(&mut self, bytes: &mut BytesMut) -> Result<Option<Part>, FrameError> {
         let Some(header) = head(bytes)? else { return Ok(None) };
+        if header.length > self.body_max {
+            return Err(FrameError::Malformed { stream: header.stream, reason: TOO_LONG });
+        }
         if header.length > SMALL_FRAME_MAX && !mem::replace(&mut self.is_announced, true) {
             // The length of the decompressed body is unknown until the compressed body has arrived.
             // So reserve the maximum now. Reserving in two steps could deadlock: two frames could
             // each wait for the other's memory.
-            let decompressed = if header.flags & flags::COMPRESSION == 0 { 0 } else { BODY_MAX };
+            let decompressed =
+                if header.flags & flags::COMPRESSION == 0 { 0 } else { self.body_max };
             return Ok(Some(Part::Announced(permits(header.length + decompressed))));
         }
         let frame = FrameDecoder.decode(bytes)?;

@@ -9,7 +9,8 @@
 //! * `codec` splits the received bytes into frames
 //! * `compression` compresses and decompresses their bodies
 //! * `connection` passes each request to its session, and writes the answers
-//! * `session` answers requests
+//! * `handshake` starts a connection, and checks the password
+//! * `session` answers the later requests
 //! * `answers` limits the memory of the answers
 //! * `prepared` stores prepared statements
 //! * `roster` lists the open connections
@@ -21,6 +22,7 @@ pub mod client;
 mod codec;
 mod compression;
 mod connection;
+mod handshake;
 mod intake;
 mod places;
 mod prepared;
@@ -91,11 +93,22 @@ pub const PREPARED_MAX: usize = 10_000;
 /// statements take half of this limit.
 const PREPARED_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// A client must send STARTUP within this time after it connected. Otherwise the node closes the
-/// connection.
+/// The maximum size in bytes of a request before the handshake is complete, also after
+/// decompression. A STARTUP can be this large if the driver reports its configuration in it.
+const HANDSHAKE_BODY_MAX: usize = 64 * 1024;
+
+/// The same as [`LARGE_BYTES_MAX`], for all connections whose handshake is not complete. The two
+/// limits are separate, so that clients without a password cannot delay the others.
+const HANDSHAKE_BYTES_MAX: usize = 4 * 1024 * 1024;
+
+/// The number of requests within which a client must complete the handshake. Drivers need three.
+const HANDSHAKE_REQUESTS_MAX: usize = 16;
+
+/// A client must complete the handshake, including its login, within this time after it connected.
+/// Otherwise the node closes the connection.
 const GREETING_MAX: std::time::Duration = std::time::Duration::from_secs(30);
 
-/// The time limit for STARTUP while the node is at its connection limit. It includes the TLS
+/// The time limit for the handshake while the node is at its connection limit. It includes the TLS
 /// handshake.
 const START_MAX: std::time::Duration = std::time::Duration::from_secs(1);
 

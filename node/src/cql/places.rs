@@ -1,6 +1,6 @@
 //! Limits the number of client connections. Each connection occupies a slot ([`Place`]). If all
-//! slots are taken, a new connection replaces the oldest connection that has not sent its STARTUP
-//! message in time. If there is no such connection, the new client gets an "overloaded" error.
+//! slots are taken, a new connection replaces the oldest connection that has not completed its
+//! handshake in time. If there is no such connection, the new client gets an "overloaded" error.
 
 use super::{PLACE_FREED_MAX, REFUSAL_MAX, REFUSALS_MAX, START_MAX};
 use group0_api::{log_limit::LogLimit, tls};
@@ -58,12 +58,12 @@ impl Start {
         }
     }
 
-    /// Records that the client has sent a valid STARTUP.
+    /// Records that the handshake is complete, including the login.
     pub fn complete(&self) {
         self.is_done.store(true, Ordering::Relaxed);
     }
 
-    /// Whether the client has sent a valid STARTUP.
+    /// Whether the handshake is complete.
     pub fn is_done(&self) -> bool {
         self.is_done.load(Ordering::Relaxed)
     }
@@ -104,7 +104,7 @@ impl Places {
         Some(Place { start, _permit: permit })
     }
 
-    /// Closes the oldest connection that has not sent STARTUP, if it has been open for at least
+    /// Closes the oldest connection without a complete handshake, if it has been open for at least
     /// [`START_MAX`]. Returns whether it closed a connection.
     fn give_up_oldest(&self) -> bool {
         let mut starting = self.starting.lock().unwrap_or_else(PoisonError::into_inner);

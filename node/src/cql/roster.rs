@@ -63,12 +63,22 @@ impl Listed {
     pub fn start(&self, version: u8, options: &BTreeMap<String, String>) {
         let mut rows = self.roster.rows();
         let Some(row) = rows.get_mut(&(self.address, self.has_tls)) else { return };
-        row.insert("connection_stage", Value::text("READY"));
+        row.insert("connection_stage", Value::text("AUTHENTICATING"));
         row.insert("protocol_version", Value::Int(version.into()));
         for column in ["driver_name", "driver_version"] {
             if let Some(text) = options.get(&column.to_ascii_uppercase()) {
                 row.insert(column, Value::Text(text.chars().take(DRIVER_CHARS_MAX).collect()));
             }
+        }
+    }
+
+    /// Records that the handshake is complete, and who has logged in.
+    pub fn ready(&self, username: Option<String>) {
+        let mut rows = self.roster.rows();
+        let Some(row) = rows.get_mut(&(self.address, self.has_tls)) else { return };
+        row.insert("connection_stage", Value::text("READY"));
+        if let Some(username) = username {
+            row.insert("username", Value::Text(username));
         }
     }
 }

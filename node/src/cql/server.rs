@@ -1,15 +1,16 @@
 //! Accepts connections, and holds the data that all of them share.
 
 use super::{
-    CONNECTIONS_MAX, LARGE_BYTES_MAX, SILENCE_MAX,
+    CONNECTIONS_MAX, SILENCE_MAX,
     answers::Answers,
     connection,
+    intake::Allowances,
     places::{Place, Places},
     prepared::PreparedCache,
     roster::Roster,
     traces::Traces,
 };
-use crate::descriptors;
+use crate::{credentials::Credentials, descriptors};
 use futures::future::join_all;
 use group0_api::{acceptor::Acceptor, tls};
 use group0_core::{
@@ -27,7 +28,7 @@ use std::{
 };
 use tokio::{
     net::{TcpListener, TcpStream},
-    sync::{Semaphore, broadcast},
+    sync::broadcast,
 };
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tracing::debug;
@@ -84,22 +85,23 @@ pub struct CqlServer<B> {
     pub(super) roster: Roster,
     pub(super) traces: Traces,
     pub(super) counts: Arc<Counts>,
-    /// Limits the size of all large requests together to [`LARGE_BYTES_MAX`].
-    pub(super) room: Arc<Semaphore>,
+    pub(super) allowances: Allowances,
+    /// `None` if clients need no password.
+    pub(super) credentials: Option<Credentials>,
     pub(super) answers: Arc<Answers>,
 }
 
 impl<B: Backend> CqlServer<B> {
-    /// Creates a server that passes statements to `backend`.
-    pub fn new(backend: B) -> Self {
-        let room = Arc::new(Semaphore::new(LARGE_BYTES_MAX));
+    /// Creates a server that passes statements to `backend`. With `credentials`, clients must log in.
+    pub fn new(backend: B, credentials: Option<Credentials>) -> Self {
         Self {
             backend,
             prepared: PreparedCache::default(),
             roster: Roster::default(),
             traces: Traces::default(),
             counts: Arc::default(),
-            room,
+            allowances: Allowances::default(),
+            credentials,
             answers: Arc::default(),
         }
     }

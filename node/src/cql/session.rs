@@ -1,10 +1,8 @@
-//! The state of a connection, and the answers to its requests.
+//! The state of a connection after its handshake, and the answers to its requests.
 
 use super::{
     Backend, CqlServer, READS_MAX,
     compression::Compression,
-    intake::Chosen,
-    places::Start,
     prepared::{self, Remembered},
     traces,
 };
@@ -20,7 +18,7 @@ use group0_core::{
     value::CqlType,
 };
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeSet,
     net::SocketAddr,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
@@ -64,8 +62,6 @@ impl From<Response> for Answer {
 #[derive(Debug)]
 pub(super) struct Session<B> {
     server: Arc<CqlServer<B>>,
-    start: Arc<Start>,
-    compression: Chosen,
     /// The kinds of events for which the client has registered.
     kinds: Mutex<BTreeSet<String>>,
     keyspace: Mutex<Option<String>>,
@@ -74,24 +70,10 @@ pub(super) struct Session<B> {
 }
 
 impl<B: Backend> Session<B> {
-    /// Creates the state of a new connection, on which the client has not sent STARTUP yet. The
-    /// session sets `compression` when the client chooses an algorithm.
-    pub fn new(
-        server: Arc<CqlServer<B>>,
-        start: Arc<Start>,
-        compression: Chosen,
-        client: SocketAddr,
-    ) -> Self {
+    /// Creates the state of a connection whose handshake is complete.
+    pub fn new(server: Arc<CqlServer<B>>, client: SocketAddr) -> Self {
         let reads = Arc::new(Semaphore::new(READS_MAX));
-        Self {
-            server,
-            start,
-            compression,
-            kinds: Mutex::default(),
-            keyspace: Mutex::default(),
-            reads,
-            client,
-        }
+        Self { server, kinds: Mutex::default(), keyspace: Mutex::default(), reads, client }
     }
 
     /// Whether the client registered for events of this kind.
@@ -127,16 +109,11 @@ impl<B: Backend> Session<B> {
     }
 
     async fn respond(&self, request: Request) -> Result<Answer, ErrorBody> {
-        if !self.start.is_done() && !matches!(request, Request::Options | Request::Startup(_)) {
-            return Err(ErrorBody::Protocol(
-                "Unexpected message, expecting STARTUP or OPTIONS".to_owned(),
-            ));
-        }
         match request {
             Request::Options => Ok(supported().into()),
-            Request::Startup(options) => self.startup(&options).map(Answer::from),
+            Request::Startup(_) => Err(already_started("STARTUP")),
             Request::Register(kinds) => self.register(kinds).map(Answer::from),
-            Request::AuthResponse => Err(ErrorBody::Protocol("Authentication is off".to_owned())),
+            Request::AuthResponse(_) => Err(already_started("AUTH_RESPONSE")),
             Request::Batch { writes: 0 } => Ok(Response::Void.into()),
             Request::Batch { .. } => {
                 Err(invalid("BATCH is not supported: a metadata node stores no data"))
@@ -161,28 +138,6 @@ impl<B: Backend> Session<B> {
     /// memory of its text.
     async fn begin_read(&self) -> Option<Read> {
         self.reads.clone().acquire_owned().await.ok()
-    }
-
-    fn startup(&self, options: &BTreeMap<String, String>) -> Result<Response, ErrorBody> {
-        if self.start.is_done() {
-            return Err(ErrorBody::Protocol(
-                "Unexpected message STARTUP, the connection is already initialized".to_owned(),
-            ));
-        }
-        let name = options.get("COMPRESSION").filter(|name| !name.is_empty());
-        let unknown = |name| ErrorBody::Protocol(format!("Unknown compression algorithm: {name}"));
-        let compression =
-            name.map(|name| Compression::named(name).ok_or_else(|| unknown(name))).transpose()?;
-        if !options.contains_key("CQL_VERSION") {
-            return Err(ErrorBody::Protocol(
-                "Missing value CQL_VERSION in STARTUP message".to_owned(),
-            ));
-        }
-        if let Some(compression) = compression {
-            let _ = self.compression.set(compression);
-        }
-        self.start.complete();
-        Ok(Response::Ready)
     }
 
     /// Registers the client for events of these kinds, in addition to the kinds that it registered
@@ -323,11 +278,18 @@ impl<B: Backend> Session<B> {
     }
 }
 
+fn already_started(message: &str) -> ErrorBody {
+    ErrorBody::Protocol(format!(
+        "Unexpected message {message}, the connection is already initialized"
+    ))
+}
+
 fn invalid(message: &str) -> ErrorBody {
     ErrorBody::Cql(CqlError::Invalid(message.to_owned()))
 }
 
-fn supported() -> Response {
+/// The answer to OPTIONS.
+pub(super) fn supported() -> Response {
     let option = |(key, values): (&str, &[&str])| {
         (key.to_owned(), values.iter().map(|value| (*value).to_owned()).collect())
     };

@@ -1,7 +1,7 @@
 //! REST routes that `nodetool` needs to describe the cluster and this node. All statistics about
 //! stored data are 0, because a metadata node stores no user data.
 
-use super::{Answer, Failed, Sources, tables::Location};
+use super::{Answer, Failed, Sources, login::LoggedIn, tables::Location};
 use axum::{
     Json, Router,
     extract::{Path, Query, State},
@@ -139,11 +139,15 @@ struct Keyspaces {
     kind: String,
 }
 
-async fn keyspaces(State(sources): State<Sources>, Query(asked): Query<Keyspaces>) -> Answer {
+async fn keyspaces(
+    State(sources): State<Sources>,
+    login: LoggedIn,
+    Query(asked): Query<Keyspaces>,
+) -> Answer {
     if asked.replication == "tablets" {
         return Ok(none().await);
     }
-    let mut names = sources.keyspaces().await?;
+    let mut names = sources.keyspaces(login).await?;
     if matches!(asked.kind.as_str(), "user" | "non_local_strategy") {
         names.retain(|name| !name.starts_with("system"));
     }
@@ -179,9 +183,10 @@ fn shares(tokens: &BTreeMap<i64, IpAddr>) -> BTreeMap<IpAddr, f64> {
 /// every node has all of it, regardless of the keyspace's replication settings.
 async fn effective_ownership(
     State(sources): State<Sources>,
+    login: LoggedIn,
     Path(keyspace): Path<String>,
 ) -> Answer {
-    if !sources.keyspaces().await?.contains(&keyspace) {
+    if !sources.keyspaces(login).await?.contains(&keyspace) {
         let why = format!("Can't find a keyspace {keyspace}");
         return Err(Failed(StatusCode::BAD_REQUEST, why));
     }
@@ -223,9 +228,9 @@ async fn uptime(State(sources): State<Sources>) -> Json<Value> {
     Json(json!(u64::try_from(uptime).unwrap_or(u64::MAX)))
 }
 
-async fn tables(State(sources): State<Sources>) -> Answer {
+async fn tables(State(sources): State<Sources>, login: LoggedIn) -> Answer {
     let table = |(keyspace, table): (String, String)| json!({ "ks": keyspace, "cf": table, "type": "ColumnFamilies" });
-    Ok(Json(sources.tables().await?.into_iter().map(table).collect()))
+    Ok(Json(sources.tables(login).await?.into_iter().map(table).collect()))
 }
 
 async fn cache_setting(Path(setting): Path<String>) -> Answer {

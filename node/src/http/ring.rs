@@ -1,6 +1,5 @@
 //! REST routes that remove, decommission and drain nodes. Paths and answers are those of ScyllaDB.
-//! Only clients on the node's own machine may use these routes, because this API has no
-//! authentication.
+//! Only clients on the node's own machine may use these routes.
 
 use super::{Failed, Sources, change};
 use axum::{

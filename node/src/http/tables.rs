@@ -1,6 +1,6 @@
 //! Reads the tables of this node for REST routes, through the same requests as CQL clients.
 
-use super::{Failed, STATUS_TIMEOUT, Sources};
+use super::{Failed, STATUS_TIMEOUT, Sources, login::LoggedIn};
 use group0_core::{
     cql::parse::parse,
     io::{ClientReply, ClientRequest},
@@ -52,13 +52,13 @@ impl Sources {
     }
 
     /// The names of all keyspaces.
-    pub(super) async fn keyspaces(&self) -> Result<Vec<String>, Failed> {
+    pub(super) async fn keyspaces(&self, _: LoggedIn) -> Result<Vec<String>, Failed> {
         let rows = self.rows("SELECT keyspace_name FROM system_schema.keyspaces").await?;
         Ok(rows.into_iter().map(|[name]: [String; 1]| name).collect())
     }
 
     /// The keyspace and the name of each table.
-    pub(super) async fn tables(&self) -> Result<Vec<(String, String)>, Failed> {
+    pub(super) async fn tables(&self, _: LoggedIn) -> Result<Vec<(String, String)>, Failed> {
         let rows = self.rows("SELECT keyspace_name, table_name FROM system_schema.tables").await?;
         Ok(rows.into_iter().map(|[keyspace, table]: [String; 2]| (keyspace, table)).collect())
     }

@@ -1,14 +1,17 @@
 """An application with the Python driver. `application.rs` describes what it does and prints."""
 
+import os
 import select
 import sys
 import time
 
+from cassandra.auth import PlainTextAuthProvider
 from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile
 
 REQUEST_SECONDS_MAX = 20
 AGREEMENT_SECONDS_MAX = 2
 PAUSE_SECONDS = 0.5
+LOGIN = PlainTextAuthProvider(os.environ["CQL_USERNAME"], os.environ["CQL_PASSWORD"])
 
 
 def change(session, kind, table, statement):
@@ -24,7 +27,7 @@ def change(session, kind, table, statement):
 
 def print_tables(addresses: list[str]) -> None:
     """Reads the metadata in a new session without events: a driver's threads change it on each event."""
-    with Cluster(addresses, schema_event_refresh_window=-1) as cluster:
+    with Cluster(addresses, auth_provider=LOGIN, schema_event_refresh_window=-1) as cluster:
         cluster.connect()
         for table in cluster.metadata.keyspaces["w"].tables.values():
             print("sees", table.name, *table.columns, flush=True)
@@ -35,6 +38,7 @@ def main():
     profile = ExecutionProfile(request_timeout=REQUEST_SECONDS_MAX)
     cluster = Cluster(
         addresses,
+        auth_provider=LOGIN,
         execution_profiles={EXEC_PROFILE_DEFAULT: profile},
         max_schema_agreement_wait=AGREEMENT_SECONDS_MAX,
     )

@@ -2,7 +2,8 @@
 //! restart.
 //!
 //! Each application is a program with the arguments `NAME ADDRESS…`. It connects to all addresses
-//! and uses the driver's default retry policy. In a loop it creates the tables `w.NAME_1`,
+//! and uses the driver's default retry policy. If the nodes ask for a password, it logs in with the
+//! variables `CQL_USERNAME` and `CQL_PASSWORD`. In a loop it creates the tables `w.NAME_1`,
 //! `w.NAME_2` and so on, and adds the column `wide` to each. It also drops every second table. No
 //! statement is idempotent, and the application never repeats a statement. The application prints
 //! these lines:
@@ -19,7 +20,7 @@
 
 use crate::clients::drivers::Program;
 use group0_testkit::cluster::{
-    WAIT_MAX,
+    PASSWORD, USERNAME, WAIT_MAX,
     workload::{Acknowledged, Known},
 };
 use std::{collections::BTreeSet, process::Stdio};
@@ -103,6 +104,7 @@ impl Application {
     pub async fn start((name, command): Program, addresses: &[String]) -> Self {
         let mut command = Command::from(command);
         command.args(addresses).stdin(Stdio::piped()).stdout(Stdio::piped()).kill_on_drop(true);
+        command.env("CQL_USERNAME", USERNAME).env("CQL_PASSWORD", PASSWORD);
         let mut process = command.spawn().expect("its interpreter is installed");
         let input = process.stdin.take().expect("it is piped");
         let mut lines = BufReader::new(process.stdout.take().expect("it is piped")).lines();

@@ -2,7 +2,7 @@
 //! would.
 
 use crate::clients::environment::Environments;
-use group0_testkit::cluster::WAIT_MAX;
+use group0_testkit::cluster::{PASSWORD, USERNAME, WAIT_MAX};
 use std::{path::PathBuf, process::Output};
 use tokio::{process::Command, time::timeout};
 
@@ -82,6 +82,25 @@ impl Cqlsh {
         );
     }
 
+    /// Checks a node that asks for a password: only the right one is accepted.
+    pub async fn logs_in(&self, address: &str) {
+        let select = "SELECT username FROM system.clients";
+        let run = async |options: &[&str]| {
+            let output = self.run_with(options, address, select).await;
+            (output.status.success(), String::from_utf8([output.stdout, output.stderr].concat()))
+        };
+
+        for (options, succeeds, expected) in [
+            (&["-u", USERNAME, "-p", PASSWORD][..], true, USERNAME),
+            (&["-u", USERNAME, "-p", "wrong"], false, "The username or the password is wrong"),
+            (&[], false, "requires authentication"),
+        ] {
+            let (has_succeeded, text) = run(options).await;
+            let text = text.expect("cqlsh prints text");
+            assert!(has_succeeded == succeeds && text.contains(expected), "{}: {text}", self.name);
+        }
+    }
+
     async fn says(&self, address: &str, statement: &str, expected: &[&str]) {
         let output = self.run(address, statement).await;
         let (said, told) =
@@ -97,9 +116,13 @@ impl Cqlsh {
     }
 
     async fn run(&self, address: &str, statement: &str) -> Output {
+        self.run_with(&[], address, statement).await
+    }
+
+    async fn run_with(&self, options: &[&str], address: &str, statement: &str) -> Output {
         let home = tempfile::tempdir().expect("a temporary folder");
         let mut command = Command::new(&self.program);
-        command.args([
+        command.args(options).args([
             address,
             "9042",
             "--connect-timeout",

@@ -18,7 +18,7 @@ use futures::future::join_all;
 use go::Go;
 use group0_testkit::{
     binary::group0_node,
-    cluster::{Cluster, Start, workload},
+    cluster::{Cluster, PASSWORD, Start, USERNAME, workload},
     subnet::Subnet,
 };
 use python::Driver;
@@ -173,6 +173,32 @@ async fn no_driver_repeats_a_change_while_nodes_restart() {
         }
     }
     cluster.same_schema().await;
+}
+
+#[tokio::test]
+async fn every_client_logs_in() {
+    let shells = had(environment::set_up());
+    let programs: Vec<_> = drivers::install().into_iter().map(had).collect();
+    let mut cluster = Cluster::new(1);
+    cluster.node(0).start(&Start { has_password: true, ..Start::default() });
+    let node = &cluster.nodes()[0];
+    let addresses = [node.address().to_string()];
+
+    let mut client = node.client().await;
+    client.log_in(USERNAME, PASSWORD).await.expect("the password is right");
+    let keyspace = "CREATE KEYSPACE w WITH replication = {'class': 'SimpleStrategy', \
+                    'replication_factor': 1}";
+    client.query(keyspace).await.expect("the node is ready");
+
+    for shell in [Cqlsh::apache(&shells), Cqlsh::scylla(&shells)] {
+        shell.logs_in(&addresses[0]).await;
+    }
+    for program in programs {
+        let application = Application::start(program, &addresses).await;
+        application.acknowledged(1).await;
+        tell(&format!("{}: has logged in, and changed the schema", application.name()));
+        assert_eq!(application.stop().await.failed, [""; 0]);
+    }
 }
 
 /// Runs all statements of the Python driver and of both cqlsh on a healthy cluster.

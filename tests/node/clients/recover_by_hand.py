@@ -1,4 +1,5 @@
 """Tests the documented manual recovery, with CQL through the Python driver, REST and restarts.
+The nodes ask for a password, so each login here succeeds without a quorum.
 
     recover_by_hand.py NODE_PROGRAM ADDRESS...
 
@@ -11,6 +12,7 @@ Prints its steps. The exit code is 0 if no acknowledged schema change is lost an
 are refused.
 """
 
+import base64
 import json
 import pathlib
 import shutil
@@ -24,6 +26,7 @@ import urllib.parse
 import urllib.request
 
 from cassandra import InvalidRequest, Unauthorized
+from cassandra.auth import PlainTextAuthProvider
 from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile
 from cassandra.policies import FallthroughRetryPolicy, WhiteListRoundRobinPolicy
 
@@ -34,6 +37,7 @@ FORGET = [
     "TRUNCATE system.group0_history",
     "DELETE value FROM system.scylla_local WHERE key='raft_group0_id'",
 ]
+CREDENTIALS = {"username": "ann", "password": "by hand"}
 FINAL = "use_post_raft_procedures"
 # The time limit of every wait, also on a busy machine.
 SECONDS_MAX = 90
@@ -68,7 +72,11 @@ class Node:
 
     def start(self):
         self.folder.mkdir(parents=True, exist_ok=True)
+        for name, value in CREDENTIALS.items():
+            (self.folder / name).write_text(value)
         config = {
+            "authenticator": "PasswordAuthenticator",
+            "credentials_directory": str(self.folder),
             "cluster_name": "by hand",
             "workdir": str(self.folder / "data"),
             "seeds": [self.seed],
@@ -94,6 +102,7 @@ class Node:
 
     def rest(self, path, method="GET"):
         request = urllib.request.Request(f"http://{self.address}:10000{path}", method=method)
+        request.add_header("Authorization", "Basic " + base64.b64encode(":".join(CREDENTIALS.values()).encode()).decode())
         with urllib.request.urlopen(request, timeout=SECONDS_MAX) as answer:
             return answer.read().decode()
 
@@ -116,7 +125,7 @@ class Node:
             retry_policy=FallthroughRetryPolicy(),
             request_timeout=SECONDS_MAX,
         )
-        with Cluster([self.address], execution_profiles={EXEC_PROFILE_DEFAULT: profile}) as cluster:
+        with Cluster([self.address], auth_provider=PlainTextAuthProvider(**CREDENTIALS), execution_profiles={EXEC_PROFILE_DEFAULT: profile}) as cluster:
             session = cluster.connect()
             return [session.execute(statement).all() for statement in statements]
 

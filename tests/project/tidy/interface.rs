@@ -80,13 +80,14 @@ pub fn differing_keys(source: &str, page: &str) -> Vec<String> {
 
 /// The configuration keys that the chart sets itself. Users cannot set them in `config`, a value of
 /// the chart.
-const OF_THE_CHART: [&str; 14] = [
+const OF_THE_CHART: [&str; 15] = [
     "admin_encryption_options",
     "admin_port",
     "api_port",
     "cluster_name",
     "consistent_cluster_management",
     "consistent_cluster_management_hold",
+    "credentials_directory",
     "listen_address",
     "native_transport_port",
     "prometheus_port",

@@ -42,6 +42,7 @@ public final class Application {
         .withString(DefaultDriverOption.PROTOCOL_COMPRESSION, "lz4")
         .build();
     var builder = CqlSession.builder().withLocalDatacenter("datacenter1").withConfigLoader(settings);
+    builder.withAuthCredentials(System.getenv("CQL_USERNAME"), System.getenv("CQL_PASSWORD"));
     for (int index = 1; index < arguments.length; index++) {
       builder.addContactPoint(new InetSocketAddress(arguments[index], 9042));
     }

@@ -13,6 +13,7 @@ const PAUSE_MILLIS = 500;
 const [name, ...contactPoints] = process.argv.slice(2);
 const client = new Client({
   contactPoints,
+  credentials: { username: process.env.CQL_USERNAME, password: process.env.CQL_PASSWORD },
   localDataCenter: 'datacenter1',
   protocolOptions: { maxSchemaAgreementWaitSeconds: AGREEMENT_MAX_SECONDS },
   socketOptions: { readTimeout: REQUEST_MAX_MILLIS },

@@ -9,10 +9,12 @@ mod request;
 mod response;
 #[cfg(test)]
 mod tests;
+mod token;
 
 pub use bytes::{Malformed, Reader, Writer, ip};
 pub use request::{Bound, Parameters, Request};
 pub use response::{ErrorBody, Event, PreparedBody, Response, RowsBody, read_response};
+pub use token::AuthToken;
 
 use std::ops::RangeInclusive;
 use uuid::Uuid;
@@ -71,6 +73,8 @@ pub mod opcodes {
     pub const STARTUP: u8 = 0x01;
     /// See [`super::Response::Ready`].
     pub const READY: u8 = 0x02;
+    /// See [`super::Response::Authenticate`].
+    pub const AUTHENTICATE: u8 = 0x03;
     /// See [`super::Request::Options`].
     pub const OPTIONS: u8 = 0x05;
     /// See [`super::Response::Supported`].
@@ -91,6 +95,8 @@ pub mod opcodes {
     pub const BATCH: u8 = 0x0D;
     /// See [`super::Request::AuthResponse`].
     pub const AUTH_RESPONSE: u8 = 0x0F;
+    /// See [`super::Response::AuthSuccess`].
+    pub const AUTH_SUCCESS: u8 = 0x10;
 }
 
 impl Header {

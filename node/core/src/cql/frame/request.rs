@@ -1,6 +1,6 @@
 //! The requests that a client sends.
 
-use super::{Header, Malformed, Reader, VERSION, Writer, flags, opcodes};
+use super::{AuthToken, Header, Malformed, Reader, VERSION, Writer, flags, opcodes};
 use std::collections::BTreeMap;
 
 /// A request.
@@ -12,8 +12,8 @@ pub enum Request {
     Startup(BTreeMap<String, String>),
     /// Registers for events of these kinds.
     Register(Vec<String>),
-    /// Credentials. This node never asks for them.
-    AuthResponse,
+    /// Logs in with these credentials.
+    AuthResponse(AuthToken),
     /// Runs a statement.
     Query {
         /// The CQL text.
@@ -119,7 +119,9 @@ impl Request {
                 Self::Startup(pairs.into_iter().collect())
             }
             opcodes::REGISTER => Self::Register(reader.string_list()?),
-            opcodes::AUTH_RESPONSE => Self::AuthResponse,
+            opcodes::AUTH_RESPONSE => {
+                Self::AuthResponse(AuthToken(reader.bytes()?.unwrap_or_default().to_vec()))
+            }
             opcodes::QUERY => Self::Query {
                 text: reader.long_string()?.to_owned(),
                 parameters: Parameters::read(reader, header.version)?,
@@ -155,8 +157,8 @@ impl Request {
                 body.string_list(kinds);
                 opcodes::REGISTER
             }
-            Self::AuthResponse => {
-                body.bytes(None);
+            Self::AuthResponse(token) => {
+                body.bytes(Some(&token.0));
                 opcodes::AUTH_RESPONSE
             }
             Self::Query { text, parameters } => {

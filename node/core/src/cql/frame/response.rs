@@ -15,6 +15,10 @@ pub enum Response {
     Error(ErrorBody),
     /// The connection has started, or the client is registered for events.
     Ready,
+    /// The client must log in, in the way of this authenticator.
+    Authenticate(String),
+    /// The client has logged in, and the connection has started.
+    AuthSuccess,
     /// The supported options.
     Supported(BTreeMap<String, Vec<String>>),
     /// The request succeeded and has no result.
@@ -38,6 +42,8 @@ pub enum ErrorBody {
     Cql(CqlError),
     /// 0x000A: the client violated the protocol.
     Protocol(String),
+    /// 0x0100: the login has failed.
+    BadCredentials(String),
     /// 0x2500: no prepared statement has this id.
     Unprepared(Vec<u8>),
     /// An error that this node never sends, read from another server.
@@ -167,6 +173,7 @@ impl ErrorBody {
         match self {
             Self::Cql(CqlError::Server(_)) => 0x0000,
             Self::Protocol(_) => 0x000A,
+            Self::BadCredentials(_) => 0x0100,
             Self::Cql(CqlError::Unavailable { .. }) => 0x1000,
             Self::Cql(CqlError::Overloaded(_)) => 0x1001,
             Self::Cql(CqlError::Unknown(_)) => 0x1100,
@@ -184,7 +191,9 @@ impl ErrorBody {
     pub fn message(&self) -> String {
         match self {
             Self::Cql(error) => error.to_string(),
-            Self::Protocol(message) | Self::Other(_, message) => message.clone(),
+            Self::Protocol(message) | Self::BadCredentials(message) | Self::Other(_, message) => {
+                message.clone()
+            }
             Self::Unprepared(_) => {
                 "No prepared statement with this id: prepare it again".to_owned()
             }
@@ -212,6 +221,7 @@ impl ErrorBody {
         Ok(match code {
             0x0000 => Self::Cql(CqlError::Server(message)),
             0x000A => Self::Protocol(message),
+            0x0100 => Self::BadCredentials(message),
             0x1000 => {
                 reader.short()?;
                 Self::Cql(CqlError::Unavailable {
@@ -277,6 +287,12 @@ impl Response {
         match self {
             Self::Error(error) => error.write(body),
             Self::Ready => {}
+            Self::Authenticate(authenticator) => {
+                body.string(authenticator);
+            }
+            Self::AuthSuccess => {
+                body.bytes(None);
+            }
             Self::Supported(options) => {
                 body.short_count(options.len());
                 for (key, values) in options {
@@ -301,6 +317,8 @@ impl Response {
         match self {
             Self::Error(_) => opcodes::ERROR,
             Self::Ready => opcodes::READY,
+            Self::Authenticate(_) => opcodes::AUTHENTICATE,
+            Self::AuthSuccess => opcodes::AUTH_SUCCESS,
             Self::Supported(_) => opcodes::SUPPORTED,
             Self::Event(_) => opcodes::EVENT,
             _ => opcodes::RESULT,
@@ -492,6 +510,8 @@ pub fn read_response(header: &Header, body: &[u8]) -> Result<Response, Malformed
     Ok(match header.opcode {
         opcodes::ERROR => Response::Error(ErrorBody::read(&mut reader)?),
         opcodes::READY => Response::Ready,
+        opcodes::AUTHENTICATE => Response::Authenticate(reader.string()?.to_owned()),
+        opcodes::AUTH_SUCCESS => Response::AuthSuccess,
         opcodes::SUPPORTED => {
             let pairs =
                 reader.many(|reader| Ok((reader.string()?.to_owned(), reader.string_list()?)))?;

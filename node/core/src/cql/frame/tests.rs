@@ -126,6 +126,9 @@ fn responses() -> Vec<Response> {
         Response::Error(ErrorBody::Unprepared(vec![4])),
         Response::Error(unsupported_version(66)),
         Response::Rows(rows()),
+        Response::Authenticate("a.PasswordAuthenticator".to_owned()),
+        Response::AuthSuccess,
+        Response::Error(ErrorBody::BadCredentials(message)),
     ]
 }
 
@@ -219,6 +222,7 @@ fn requests_read_back() {
         Request::Prepare { text: "é".to_owned() },
         Request::Execute { id: vec![0; 16], parameters: Parameters::default() },
         Request::Batch { writes: 2 },
+        Request::AuthResponse(AuthToken::plain("ann", "word")),
     ] {
         let frame = request.write(-2);
         let (header, body) = split(&frame);
@@ -267,7 +271,7 @@ proptest! {
     }
 
     #[test]
-    fn truncated_frames_never_panic(which in 0_usize..16, keep in 0_usize..200, flip in any::<u8>(), at in 0_usize..200) {
+    fn truncated_frames_never_panic(which in 0_usize..19, keep in 0_usize..200, flip in any::<u8>(), at in 0_usize..200) {
         let mut frame = responses().get(which).unwrap().write(&to(1));
         frame.truncate(keep.max(HEADER_LEN));
         if let Some(byte) = frame.get_mut(at.max(HEADER_LEN)) { *byte ^= flip; }

@@ -1,6 +1,6 @@
 //! An application for `tests/node/clients`, whose `application.rs` describes what it does and prints.
 
-use scylla::client::{Compression, session::Session, session_builder::SessionBuilder};
+use scylla::client::{Compression, session::Session};
 use std::{io, time::Duration};
 use tokio::{sync::oneshot, time::sleep};
 
@@ -9,7 +9,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 
 /// Changes the schema until standard input has a line. Table names begin with `name`.
 pub async fn run(name: &str, addresses: &[String]) -> Result<(), String> {
-    let session = SessionBuilder::new()
+    let session = crate::login::session_builder()
         .known_nodes(addresses)
         .connection_timeout(REQUEST_MAX)
         .compression(Some(Compression::Lz4))

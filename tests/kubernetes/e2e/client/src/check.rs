@@ -4,7 +4,7 @@ use super::{
     KEYSPACE,
     work::{ANSWER_MAX, STOPPED},
 };
-use scylla::client::{execution_profile::ExecutionProfile, session_builder::SessionBuilder};
+use scylla::client::execution_profile::ExecutionProfile;
 use scylla::policies::load_balancing::{NodeIdentifier, SingleTargetLoadBalancingPolicy};
 use std::{
     collections::BTreeSet,
@@ -105,7 +105,7 @@ async fn tables(node: &str) -> Result<BTreeSet<String>, String> {
         lookup_host(node).await.map_err(|error| error.to_string())?.next().ok_or("no address")?;
     let only = SingleTargetLoadBalancingPolicy::new(NodeIdentifier::NodeAddress(address), None);
     let profile = ExecutionProfile::builder().load_balancing_policy(only).build();
-    let builder = SessionBuilder::new()
+    let builder = crate::login::session_builder()
         .known_node_addr(address)
         .default_execution_profile_handle(profile.into_handle());
     let session = builder.build().await.map_err(|error| error.to_string())?;

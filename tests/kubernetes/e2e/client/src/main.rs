@@ -8,14 +8,12 @@
 
 mod application;
 mod check;
+mod login;
 mod outage;
 mod work;
 
 use clap::Parser;
-use scylla::{
-    client::{session::Session, session_builder::SessionBuilder},
-    errors::NewSessionError,
-};
+use scylla::{client::session::Session, errors::NewSessionError};
 use std::{
     net::SocketAddr,
     path::{Path, PathBuf},
@@ -87,7 +85,7 @@ fn stop(file: &Path) -> PathBuf {
 }
 
 async fn connect(nodes: &[String]) -> Result<Session, NewSessionError> {
-    SessionBuilder::new()
+    login::session_builder()
         .known_nodes(nodes)
         .connection_timeout(Duration::from_secs(5))
         .build()

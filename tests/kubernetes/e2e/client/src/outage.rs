@@ -1,6 +1,6 @@
 //! Measures for how long one node accepts no schema change.
 
-use scylla::{client::session_builder::SessionBuilder, policies::host_filter::AllowListHostFilter};
+use scylla::policies::host_filter::AllowListHostFilter;
 use std::{
     error::Error,
     net::SocketAddr,
@@ -37,7 +37,7 @@ pub async fn measure(node: SocketAddr, duration: Duration) {
 /// Connects anew and to this node alone, because a driver's own waits for lost nodes would count as
 /// an outage.
 async fn change(node: SocketAddr, number: u32) -> Result<(), Box<dyn Error>> {
-    let session = SessionBuilder::new()
+    let session = crate::login::session_builder()
         .known_node_addr(node)
         .host_filter(Arc::new(AllowListHostFilter::new([node])?))
         .fetch_schema_metadata(false)

@@ -11,6 +11,7 @@ func connect1(hosts []string) (driver, error) {
 	cluster.ReconnectInterval = reconnectInterval
 	cluster.Compressor = gocql.SnappyCompressor{}
 	cluster.ProtoVersion = 3
+	cluster.Authenticator = gocql.PasswordAuthenticator{Username: username, Password: password}
 	session, err := cluster.CreateSession()
 	return session1{session}, err
 }

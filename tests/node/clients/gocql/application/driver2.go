@@ -13,6 +13,7 @@ func connect2(hosts []string) (driver, error) {
 	cluster.MaxWaitSchemaAgreement = agreementMax
 	cluster.ReconnectInterval = reconnectInterval
 	cluster.Compressor = lz4.LZ4Compressor{}
+	cluster.Authenticator = gocql.PasswordAuthenticator{Username: username, Password: password}
 	session, err := cluster.CreateSession()
 	return session2{session}, err
 }

@@ -19,6 +19,8 @@ const (
 	pause             = 500 * time.Millisecond
 )
 
+var username, password = os.Getenv("CQL_USERNAME"), os.Getenv("CQL_PASSWORD")
+
 // The part of a driver that the application uses.
 type driver interface {
 	execute(statement string) error

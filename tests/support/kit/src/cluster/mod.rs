@@ -14,6 +14,6 @@ pub mod workload;
 
 pub use crate::running::WAIT_MAX;
 use crate::{binary, subnet};
-pub use node::{Node, Start};
+pub use node::{Node, PASSWORD, Start, USERNAME};
 pub use nodes::{Cluster, FINAL, same_schema};
 pub use status::brief;

@@ -32,6 +32,11 @@ const LOG_TAIL_LINES: usize = 40;
 /// The number of SIGKILL, as `ExitStatus::signal` returns it.
 const SIGKILL: i32 = 9;
 
+/// The username of a node with [`Start::has_password`].
+pub const USERNAME: &str = "tester";
+/// Its password.
+pub const PASSWORD: &str = "open: sésame";
+
 /// How a node is started.
 #[derive(Clone, Debug, Default)]
 pub struct Start {
@@ -47,6 +52,8 @@ pub struct Start {
     pub scylla_release: Option<&'static str>,
     /// Whether CQL clients must use TLS, and whether they must present a certificate.
     pub cql_encryption: Option<bool>,
+    /// Whether CQL clients must log in.
+    pub has_password: bool,
     /// The program, if it is not the current `group0-node`.
     pub program: Option<PathBuf>,
 }
@@ -104,6 +111,11 @@ impl Node {
         assert!(self.process.is_none(), "{} runs already", self.address);
         let config = self.folder.join("conf/scylla.yaml");
         fs::write(&config, self.config(start)).expect("the test's folder can be written");
+        if start.has_password {
+            for (file, text) in [("conf/username", USERNAME), ("conf/password", PASSWORD)] {
+                fs::write(self.folder.join(file), text).expect("the test's folder can be written");
+            }
+        }
         let log = OpenOptions::new()
             .create(true)
             .append(true)
@@ -145,6 +157,11 @@ impl Node {
         }
         if let (Some(must_prove), Some(encryption)) = (start.cql_encryption, encryption) {
             encryption.write_cql_keys(&mut yaml, must_prove);
+        }
+        if start.has_password {
+            yaml.push_str("authenticator: PasswordAuthenticator\n");
+            writeln!(yaml, "credentials_directory: {}", folder.join("conf").display())
+                .expect("a string takes text");
         }
         if let Some(host) = &start.replaces {
             writeln!(yaml, "replace_node_first_boot: {host}").expect("a string takes text");
