@@ -19,7 +19,7 @@ use crate::{
         crd::{Group0Upgrade, Phase, ScyllaAccess},
         error::Error,
     },
-    platform::kubernetes::credentials::Stored,
+    platform::kubernetes::{credentials::Stored, node_credentials},
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
@@ -63,14 +63,14 @@ pub(super) async fn object(
 }
 
 /// Returns the way to the nodes of the namespace, with the ports, the login and the certificates of
-/// the upgrade.
+/// the upgrade. Pods of `group0-node` get the login that they mount.
 pub(super) async fn source(
     cluster: &Cluster,
     object: Option<&Group0Upgrade>,
 ) -> Result<Source, Error> {
     let reference = object.map(|object| &object.spec.cluster_ref);
     // The certificate of a `group0-node` is that of its Admin service.
-    let access = match reference.filter(|it| !profile(it.dialect).has_guards) {
+    let mut access = match reference.filter(|it| !profile(it.dialect).has_guards) {
         Some(named) => {
             let stored = Stored::read(&cluster.client, &cluster.namespace, named).await;
             stored.and_then(|it| it.access(named, ANSWER_MAX)).map_err(Error::failure)?
@@ -78,6 +78,11 @@ pub(super) async fn source(
         None => plain_access(),
     };
     let sets = reference.map(|reference| reference.stateful_sets.clone());
+    if access.login.is_none() {
+        let login = node_credentials::find(&cluster.client, &cluster.namespace, sets.as_deref());
+        access.login = login.await.map_err(Error::failure)?;
+    }
+
     let mut namespace = Namespace::new(cluster.client.clone(), &cluster.namespace, sets);
     if let Some(reference) = reference {
         namespace = namespace.with_container(reference.container.clone());

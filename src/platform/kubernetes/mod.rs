@@ -32,6 +32,7 @@ mod measurements;
 mod metrics;
 mod namespace;
 pub(crate) mod network;
+pub(crate) mod node_credentials;
 pub(crate) mod observed;
 mod places;
 mod platform;
