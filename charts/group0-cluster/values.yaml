@@ -34,6 +34,16 @@ config: {}
 consistentClusterManagement: null
 consistentClusterManagementHold: null
 
+# The password of CQL clients (docs/node/password.md).
+auth:
+  # null: a new release asks for a password, and an existing release stays as it is. A change takes
+  # effect when the pods restart.
+  enabled: null
+  # Your own Secret with the keys username and password. It switches the password on. Argo CD and
+  # `helm template` need it, because they generate another password each time. Default: the chart
+  # creates the Secret RELEASE-credentials.
+  existingSecret: ""
+
 # Mutual TLS between nodes and for the Admin service. Decide this when you create the cluster: nodes
 # with TLS and nodes without it cannot connect to each other. Without TLS, a node accepts changes
 # only from its own pod, so the operator cannot upgrade the cluster.
@@ -95,13 +105,14 @@ podMonitor:
 # Each list below is the `from` of a rule; an empty list permits no connections. The kubelet's
 # probes and `kubectl port-forward` need no rule.
 networkPolicy:
-  enabled: false
-  # Clients of the Admin service, port 7001.
+  # null: a new release gets the NetworkPolicy, and an existing release stays as it is.
+  enabled: null
+  # Clients of the Admin service, port 7001, which also need a certificate. Default: the operator,
+  # in any namespace.
   operators:
-    - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: group0-system}}
+    - namespaceSelector: {}
       podSelector: {matchLabels: {app.kubernetes.io/name: group0-operator}}
-  # CQL clients, port 9042. Default: all pods of the same namespace. CQL has no login: every client
-  # can change the schema and write the recovery state.
+  # CQL clients, port 9042. Default: all pods of the same namespace.
   clients:
     - podSelector: {}
   # Readers of metrics, port 9180. Default: all pods. This port also answers the GET requests of

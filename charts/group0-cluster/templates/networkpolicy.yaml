@@ -1,5 +1,5 @@
+{{- if (include "cluster.protection" . | fromJson).networkPolicy }}
 {{- with .Values.networkPolicy }}
-{{- if .enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -17,7 +17,12 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "cluster.selector" $ | nindent 14 }}
-    {{- range $port, $from := dict "admin" .operators "cql" .clients "metrics" .metrics }}
+    {{- $clients := .clients | default list }}
+    {{- /* The operator reaches nodes that imitate ScyllaDB by CQL. */}}
+    {{- if $.Values.config.scylla_release }}
+    {{- $clients = concat $clients (.operators | default list) }}
+    {{- end }}
+    {{- range $port, $from := dict "admin" .operators "cql" $clients "metrics" .metrics }}
     {{- with $from }}
     - ports: [{port: {{ $port }}}]
       from:

@@ -6,6 +6,12 @@ metadata:
   name: {{ include "cluster.name" . }}-peers
   labels:
     {{- include "cluster.labels" . | nindent 4 }}
+  {{- with include "cluster.protection" . | fromJson }}
+  # The next `helm upgrade` keeps these protections as they are, unless its values decide.
+  annotations:
+    group0.dev/auth: {{ .auth | quote }}
+    group0.dev/network-policy: {{ .networkPolicy | quote }}
+  {{- end }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

@@ -6,6 +6,12 @@
 {{- if and $cql.enabled (not .Values.tls.enabled) (not $cql.existingSecret) }}
 {{- fail "tls.cql.enabled needs certificates: set tls.cql.existingSecret, or tls.enabled to use those of the nodes" }}
 {{- end }}
+{{- $hasAuth := (include "cluster.protection" . | fromJson).auth }}
+{{- include "cluster.protection.checkConfig" . }}
+{{- $config := omit .Values.config "rpc_address" "api_address" }}
+{{- if $hasAuth }}
+{{- $config = omit $config "authenticator" }}
+{{- end }}
 {{- range $rack := $racks }}
 {{- $own := list $name $rack.name | compact | join "-" }}
 {{- if gt (len $own) 52 }}
@@ -99,6 +105,12 @@ spec:
             - name: GROUP0_CLIENT_ENCRYPTION_OPTIONS
               value: {{ merge (dict "enabled" true "require_client_auth" $cql.requireClientAuth) (include "cluster.cql.files" $ | fromJson) | toJson | quote }}
             {{- end }}
+            {{- if $hasAuth }}
+            - name: GROUP0_AUTHENTICATOR
+              value: PasswordAuthenticator
+            - name: GROUP0_CREDENTIALS_DIRECTORY
+              value: /etc/group0/credentials
+            {{- end }}
             {{- with $rack.name }}
             - name: GROUP0_RACK
               value: {{ . | quote }}
@@ -111,7 +123,7 @@ spec:
             - name: GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD
               value: {{ $.Values.consistentClusterManagementHold | quote }}
             {{- end }}
-            {{- range $key, $value := omit $.Values.config "rpc_address" "api_address" }}
+            {{- range $key, $value := $config }}
             - name: GROUP0_{{ upper $key }}
               value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
             {{- end }}
@@ -147,7 +159,10 @@ spec:
             {{- if $hasCqlSecret }}
             - {name: cql-tls, mountPath: /etc/group0/cql-tls, readOnly: true}
             {{- end }}
-      {{- if or $.Values.tls.enabled $hasCqlSecret }}
+            {{- if $hasAuth }}
+            - {name: credentials, mountPath: /etc/group0/credentials, readOnly: true}
+            {{- end }}
+      {{- if or $.Values.tls.enabled $hasCqlSecret $hasAuth }}
       # The modes make them readable by the group of the node (fsGroup).
       volumes:
         {{- if $.Values.tls.enabled }}
@@ -160,6 +175,12 @@ spec:
         - name: cql-tls
           secret:
             secretName: {{ $cql.existingSecret }}
+            defaultMode: 0440
+        {{- end }}
+        {{- if $hasAuth }}
+        - name: credentials
+          secret:
+            secretName: {{ include "cluster.auth.secret" $ | quote }}
             defaultMode: 0440
         {{- end }}
       {{- end }}

@@ -19,6 +19,10 @@ spec:
       image: group0-e2e-client:0.6.0
       imagePullPolicy: IfNotPresent
       args: [work, --nodes, "NODES"]
+      # A release that an earlier chart has installed has no such Secret, and asks for no password.
+      env:
+        - {name: CQL_USERNAME, valueFrom: {secretKeyRef: {name: db-credentials, key: username, optional: true}}}
+        - {name: CQL_PASSWORD, valueFrom: {secretKeyRef: {name: db-credentials, key: password, optional: true}}}
       securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
       volumeMounts:
         - {name: tmp, mountPath: /tmp}

@@ -66,6 +66,7 @@ JOBS = [
     given(waits("ssh-1", CI, "tests/scylla/ssh/run.py {group0-operator}", "build"), HALF="0"),
     given(waits("ssh-2", CI, "tests/scylla/ssh/run.py {group0-operator}", "build"), HALF="1"),
     waits("gitops", CI, "tests/scylla/gitops/run.py {group0-operator}", "build-fast", slots=[HEAVY], needs="operator"),
+    waits("cluster-chart", CI, "tests/kubernetes/chart/run.py {group0-operator} {group0-node}", "build-fast", needs="operator"),
     waits("operator", CI, Tests("operator"), "build-fast", slots=[HEAVY], needs="operator"),
     sample(given(waits("scenes", QUICK, Tests("scylla", ["scenes::"], SLOW_SCENES), *SAMPLES), GROUP0_SCENES="sample")),
     sample(waits("upgrade-and-recovery", QUICK, Tests("scylla", ["recovery_plan::"]), *SAMPLES)),
