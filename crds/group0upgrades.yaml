@@ -258,7 +258,7 @@ spec:
                 description: |-
                   Only show what the operator would do, and change nothing in the cluster. The field
                   status.plan lists the remaining steps. Before the first restart, it also lists the result of
-                  each safety check.
+                  each safety check. A recovery plan for ScyllaDB that you approve is still carried out.
                 type: boolean
               eviction:
                 description: |-
@@ -362,7 +362,6 @@ spec:
                 type: boolean
               recovery:
                 default:
-                  carryOut: false
                   deadAfter: 300s
                   mode: Approve
                   replaceLostNodes: true
@@ -371,9 +370,8 @@ spec:
                   left in recovery mode.
                 properties:
                   addNodes:
-                    description: |-
-                      For ScyllaDB before 2025.2, or with its topology on gossip: give each lost pod an empty disk,
-                      and wait for its new node before the repair. Other ScyllaDB clusters always get new nodes.
+                    description: "Deprecated: use replaceLostNodes. For ScyllaDB clusters, this field overrides it."
+                    nullable: true
                     type: boolean
                   allowNewerRelease:
                     description: |-
@@ -381,21 +379,23 @@ spec:
                       knows. Compare it with the manual of that release first.
                     type: boolean
                   approvedPlanHash:
-                    description: >-
-                      The hash of the recovery plan that a person approved, copied from
-                      status.recovery.planHash.
+                    description: |-
+                      The hash of the recovery plan that a person approved, copied from status.recovery.planHash.
+                      It permits all that the plan shows, including the deletion of the PVCs that the plan names.
                     maxLength: 128
                     minLength: 1
                     nullable: true
                     type: string
                   carryOut:
-                    default: false
                     description: |-
-                      For ScyllaDB clusters only: carry out the recovery plan after its approval. If this is
-                      false, the operator only describes the steps, and people carry them out.
+                      Deprecated: the approval of a plan is the only consent. If this is false, the operator only
+                      describes the recovery of a ScyllaDB cluster. Release 0.5 stored false by default.
+                    nullable: true
                     type: boolean
                   confirmDead:
-                    description: Hosts that a person declares permanently lost.
+                    description: |-
+                      Hosts that a person declares permanently lost. A declaration ends when its host answers again.
+                      To declare that host once more, change its reason. status.declaredLost lists those in force.
                     items:
                       description: A host that a person declares permanently lost.
                       properties:
@@ -429,14 +429,15 @@ spec:
                       rule: duration(self) >= duration('1s')
                   deleteLostClaims:
                     description: |-
-                      For ScyllaDB clusters only: delete the volume claims that the approved plan names, so that
-                      empty nodes replace the lost ones. These claims hold user data. If this is false, the
-                      operator prints the commands, and continues when a person has run them.
+                      Deprecated: the approval of a plan is the only consent. If this is false, the operator prints
+                      the commands that delete the PVCs of lost ScyllaDB nodes, and waits for a person.
+                    nullable: true
                     type: boolean
                   despiteDryRun:
                     description: |-
-                      For ScyllaDB clusters only: carry out an approved recovery although dryRun is set. An object that
-                      watches a cluster can so stay as it is in Git. kubectl group0 recover sets this field.
+                      Deprecated: the approval of a plan is the only consent. If this is false, dryRun also holds
+                      an approved recovery back.
+                    nullable: true
                     type: boolean
                   mode:
                     default: Approve
@@ -452,14 +453,16 @@ spec:
                   replaceLostNodes:
                     default: true
                     description: |-
-                      For the dialect Group0 only: after a recovery, delete the volume claims and the pod of each removed host. The StatefulSet
-                      then starts a new member in place of that host. In mode Automatic, this also applies to a
-                      lost host that was removed without a recovery.
+                      Give each lost pod an empty disk and a new node. This deletes the PVCs of the lost hosts. Set it
+                      to false to shrink the cluster instead. For the dialect Group0 in mode Automatic, it also applies
+                      to a lost host that was removed without a recovery. ScyllaDB can shrink only in the procedure with
+                      the state recovery.
                     type: boolean
                   replaceMinority:
                     description: |-
-                      For ScyllaDB clusters only: if group 0 has its majority, make a plan that replaces or removes the
-                      hosts of confirmDead. That plan restarts no other node, and needs an approval like any other.
+                      Deprecated: the approval of a plan is the only consent. If this is false, lost ScyllaDB nodes
+                      get no plan while group 0 has its majority.
+                    nullable: true
                     type: boolean
                   skipRepair:
                     description: "For ScyllaDB clusters only: leave the final repair to another tool, such as ScyllaDB Manager."
@@ -733,6 +736,15 @@ spec:
                 format: date-time
                 nullable: true
                 type: string
+              declaredLost:
+                description: |-
+                  The hosts of spec.recovery.confirmDead whose declaration is in force: they are silent, and have
+                  not answered since they were declared lost.
+                items:
+                  maxLength: 36
+                  type: string
+                maxItems: 100
+                type: array
               epoch:
                 default: 0
                 description: |-

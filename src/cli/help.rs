@@ -50,8 +50,8 @@ const PLUGIN: [Entry; 18] = [
 #[rustfmt::skip]
 const HEADINGS: [(&str, &[&str]); 9] = [
     ("Pace", &["stop-after", "stop-before-last", "parallel", "pause", "return-within", "wait"]),
-    ("Safety checks", &["check", "accept", "watch", "allow", "consistency", "ignore-keyspace", "assume-down", "allow-newer-release"]),
-    ("Lost nodes", &["lost", "replace", "replace-host", "remove-host", "retry"]),
+    ("Safety checks", &["check", "accept", "watch", "allow", "consistency", "ignore-keyspace", "assume-down"]),
+    ("Lost nodes", &["lost", "shrink", "replace", "replace-host", "remove-host", "retry"]),
     ("Connection", &["context", "hosts", "ssh", "ssh-user", "ssh-config", "cql-port", "api-port", "metrics-port", "timeout", "gap"]),
     ("Kubernetes", &["namespace", "kubeconfig", "as", "as-group", "credentials-secret"]),
     ("Login", &["cqlshrc", "user", "password-file"]),
@@ -63,7 +63,7 @@ const HEADINGS: [(&str, &[&str]); 9] = [
 /// The options that `-h` shows for a command that reads a cluster.
 #[rustfmt::skip]
 const USUAL: [&str; 21] = [
-    "to", "install", "set", "rack", "lost", "add-nodes", "replace", "fail-on", "dry-run", "yes", "rollback", "resume",
+    "to", "install", "set", "rack", "lost", "shrink", "replace", "fail-on", "dry-run", "yes", "rollback", "resume",
     "stop-before-last", "wait", "context", "hosts", "ssh", "namespace", "credentials-secret", "user", "password-file",
 ];
 

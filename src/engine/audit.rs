@@ -5,7 +5,7 @@
 //! conclusions, so it can also detect mistakes in them.
 
 use crate::model::{
-    crd::Group0UpgradeSpec,
+    crd::{Dialect, Group0UpgradeSpec},
     journal::{Action, Journal},
     observe::{NodeFacts, NodeView, Observation, Part},
     plan::Plan,
@@ -50,8 +50,9 @@ impl<N: NodeFacts> Audit<'_, N> {
                 .is_some_and(|recovery| recovery.owns(task)),
             _ => false,
         };
-        let only_recovers =
-            self.spec.recovery.despite_dry_run && self.plan.actions.iter().all(recovers);
+        let only_recovers = self.spec.cluster_ref.dialect == Dialect::ScyllaDb
+            && self.spec.recovery.present_powers(&self.plan.journal).acts_in_dry_run
+            && self.plan.actions.iter().all(recovers);
         let is_stopped = self.spec.paused || (self.spec.dry_run && !only_recovers);
         (is_stopped && !self.plan.actions.is_empty())
             .then(|| "to act although spec.paused or spec.dryRun is set".into())

@@ -140,13 +140,14 @@ pub fn start<N: Rules>(
     // Neither source is enough alone: the object may have been recreated, and a node may have lost
     // its data.
     let highest = N::highest_epoch(observed).max(stored.epoch);
+    let only_watches = object.spec.only_watches(&stored);
     match epoch {
         Some(epoch) if epoch != stored.epoch => Start::Deposed,
         // A node may know a higher epoch than the object, if an operator has claimed that epoch for
         // an earlier `Group0Upgrade`. The node may have been unreachable when this operator chose
         // its own epoch. This operator must then claim an epoch that is higher than both.
-        Some(epoch) if object.spec.only_watches() || highest == epoch => Start::Continue(stored),
-        None if object.spec.only_watches() => Start::Continue(begin_if_new(stored)),
+        Some(epoch) if only_watches || highest == epoch => Start::Continue(stored),
+        None if only_watches => Start::Continue(begin_if_new(stored)),
         _ => {
             let mut journal = Journal { epoch: highest + 1, ..begin_if_new(stored.clone()) };
             if stored.epoch == 0 {

@@ -155,6 +155,20 @@ pub(super) fn milestones(object: &Group0Upgrade, now: &Group0UpgradeStatus) -> V
         add("PointOfNoReturn", false, format!("run {run} can no longer be undone"));
     }
 
+    for entry in &object.spec.recovery.confirm_dead {
+        let has_ended = |status: &Group0UpgradeStatus| {
+            status.journal.as_ref().is_some_and(|journal| journal.has_outlived(entry))
+        };
+        if has_ended(now) && !has_ended(before) {
+            let message = format!(
+                "host {} is alive, so it no longer counts as lost. Remove it from \
+                 spec.recovery.confirmDead",
+                entry.host_id
+            );
+            add("DeclarationEnded", true, message);
+        }
+    }
+
     let is_new = |ended: &&Run| before.history.iter().all(|old| old.run_id != ended.run_id);
     for ended in now.history.iter().filter(is_new) {
         let result = format!("run {} has ended: {}", ended.run_id, ended.result);

@@ -55,23 +55,26 @@ pub fn plan<N: Rules>(
 }
 
 /// Returns the part of the plan that may be carried out now. A paused run and a dry run have no
-/// actions, except those of a recovery with `recovery.despiteDryRun`.
+/// actions, except that a dry run has those of an approved recovery of ScyllaDB.
 fn permitted<N: Rules>(input: &PlanInput<'_, N>, mut plan: Plan) -> Plan {
     let is_open = plan.report.phase != Phase::Complete;
+    let is_recovering = plan.report.phase == Phase::Recovering;
+    let is_approved = is_recovering && plan.journal.active_database_recovery().is_some();
+
     if input.spec.paused {
         if is_open {
             plan.report.phase = Phase::Paused;
         }
         input.suspend(plan, is_open.then_some(Blocker::Paused))
-    } else if input.spec.only_watches() {
+    } else if input.spec.only_watches(input.journal) {
         input.suspend(plan, is_open.then_some(Blocker::DryRun))
-    } else if input.spec.dry_run && plan.report.phase != Phase::Recovering {
+    } else if input.spec.dry_run && !is_approved {
         let recovery = plan.journal.database_recovery.take();
-        let is_held = plan
-            .report
-            .blockers
-            .iter()
-            .any(|why| why.refuses_recovery() || matches!(why, Blocker::RecoveryByHand { .. }));
+        let is_held =
+            is_recovering
+                || plan.report.blockers.iter().any(|why| {
+                    why.refuses_recovery() || matches!(why, Blocker::RecoveryByHand { .. })
+                });
         let mut plan = input.suspend(plan, (is_open && !is_held).then_some(Blocker::DryRun));
         plan.journal.database_recovery = recovery;
         plan

@@ -251,16 +251,16 @@ blockers! {
          {until}"
     )),
 
-    /// A ScyllaDB cluster has permanently lost the majority of its voters, and the problem in the
-    /// message prevents or interrupts its recovery. Ends when that problem is fixed.
+    /// Nodes of a ScyllaDB cluster are declared lost, and the problem in the
+    /// message prevents or interrupts their recovery. Ends when that problem is fixed.
     RecoveryRefused { code: RefusalCode, nodes: Vec<String>, why: String }: ByRepair => row(if nodes.is_empty() {
         why.clone()
     } else {
         format!("{}: {why}", nodes.join(", "))
     }),
     /// A ScyllaDB cluster has permanently lost the majority of its voters, and people must carry
-    /// out the recovery plan. Ends when they have done so. Also ends when `recovery.carryOut` is
-    /// set, provided that the operator is able to carry out the plan itself.
+    /// out the recovery plan. Ends when they have done so. If the cause is a stored
+    /// `recovery.carryOut: false`, it also ends when that field is true or removed.
     RecoveryByHand { why: &'static str }: ByRepair => row(format!(
         "group 0 has lost its majority and needs a recovery: run group0-operator recovery-plan and \
          follow the steps that it prints; {why}"

@@ -8,6 +8,7 @@ pub mod act;
 mod approval;
 pub mod blocker;
 pub(crate) mod command_settings;
+pub(crate) mod consent;
 pub(crate) mod coverage;
 pub mod crd;
 pub mod error;

@@ -122,7 +122,7 @@ async fn recover_says_what_to_do_and_continues_after_a_kill() {
     assert!(asked.contains("point of no return") && asked.contains("Not confirmed"), "{asked}");
 
     // These nodes take no snapshot.
-    let line = ["recover", "--yes", "--lost", &lost];
+    let line = ["recover", "--yes", "--shrink", "--lost", &lost];
     let refused = until_exit(2, &mut on_machines(&cluster, folder.path(), &line)).await;
     assert!(refused.contains("no-snapshot"), "{refused}");
 

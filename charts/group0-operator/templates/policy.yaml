@@ -100,13 +100,23 @@ spec:
         ? 'rollout.requireClients' : '',
         variables.old.?mode.orValue('') == 'Supervised' && variables.spec.?mode.orValue('') != 'Supervised'
         ? 'mode' : '',
+        oldObject == null && variables.spec.?mode.orValue('') != 'Supervised' &&
+        variables.spec.clusterRef.?dialect.orValue('') != 'ScyllaDB'
+        ? 'mode, whose default Automatic passes the point of no return unasked. Or set it to Supervised' : '',
         variables.spec.?recovery.?mode.orValue('') == 'Automatic' && variables.old.?recovery.?mode.orValue('') != 'Automatic'
         ? 'recovery.mode' : '',
         variables.spec.?recovery.?mode.orValue('') == 'Automatic' &&
         duration(variables.spec.recovery.deadAfter) < duration(variables.old.?recovery.?deadAfter.orValue('0s'))
         ? 'recovery.deadAfter' : '',
-        {{- range $field := list "carryOut" "deleteLostClaims" "addNodes" "skipRepair" "skipSnapshot" "replaceMinority" "allowNewerRelease" "despiteDryRun" }}
+        {{- range $field := list "skipRepair" "skipSnapshot" "allowNewerRelease" }}
         variables.spec.?recovery.?{{ $field }}.orValue(false) && !variables.old.?recovery.?{{ $field }}.orValue(false)
+        ? 'recovery.{{ $field }}' : '',
+        {{- end }}
+        {{- /* `true` empowers an approval from release 0.5, and only `false` restricts a later one. That release stored `carryOut: false` in every object, so anybody may drop it while no plan is approved. */}}
+        {{- range $field := list "carryOut" "deleteLostClaims" "addNodes" "replaceMinority" "despiteDryRun" }}
+        variables.spec.?recovery.?{{ $field }}.orValue(false) && !variables.old.?recovery.?{{ $field }}.orValue(false) ||
+        variables.spec.?recovery.?{{ $field }}.orValue(true) && !variables.old.?recovery.?{{ $field }}.orValue(true)
+        {{- if eq $field "carryOut" }} && variables.spec.?recovery.?approvedPlanHash.hasValue(){{ end }}
         ? 'recovery.{{ $field }}' : '',
         {{- end }}
         variables.spec.?recovery.?toRelease.hasValue() &&

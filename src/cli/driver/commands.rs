@@ -16,7 +16,7 @@ use clap::{Args as _, Command};
 use uuid::Uuid;
 
 /// The options that a record may pass on to another person. None is a secret, a command, a consent or a limit.
-const PASSED_ON: [&str; 13] = [
+const PASSED_ON: [&str; 12] = [
     "consistency",
     "ignore-keyspace",
     "allow",
@@ -28,7 +28,6 @@ const PASSED_ON: [&str; 13] = [
     "metrics-port",
     "unit",
     "config-file",
-    "add-nodes",
     "skip-repair",
 ];
 

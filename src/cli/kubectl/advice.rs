@@ -171,8 +171,8 @@ fn losses(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
     lost.map(declare).collect()
 }
 
-/// Suggests `confirm-alive` for hosts that are declared lost but answer. The declaration would
-/// turn their next outage into a permanent loss.
+/// Suggests `confirm-alive` for hosts that are declared lost but answer. Such a declaration ends by
+/// itself, but its entry stays in the spec.
 fn mistaken_declarations(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Vec<Advice> {
     // A recovery has removed these, so they are not silent. The status of their pods still has their ids.
     let recovery = status.journal.iter().filter_map(|journal| journal.recovery_state());

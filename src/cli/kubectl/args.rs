@@ -5,7 +5,7 @@ use crate::{
     cli::{
         health::args::{GATE_EXIT_CODES, HEALTH_EXIT_CODES, HealthOptions, Remove, Stop, formats},
         help,
-        recover::args::{LITTLE_SPACE, LIVING_MAJORITY, NEWER_RELEASE, NO_SNAPSHOT, UNDOCUMENTED},
+        recover::args::risks,
         terminal::{Output, WIDTH},
     },
     model::{crd::Dialect, request},
@@ -162,14 +162,17 @@ pub struct RecoverArguments {
     /// Approve without a question.
     #[arg(short, long, requires = "lost")]
     pub(super) yes: bool,
-    /// Give each lost pod an empty disk and a new node, on every release. From 2025.2 on, a topology on Raft implies this.
+    /// Remove the lost nodes, and keep their PVCs. This works before 2025.2, and while the topology is on gossip.
     #[arg(long)]
+    pub(super) shrink: bool,
+    /// Replace the lost nodes, which is the default. Scripts for release 0.5 pass it.
+    #[arg(long, hide = true, conflicts_with = "shrink")]
     pub(super) add_nodes: bool,
-    /// Only show the plan, or what forbids it. The loss is declared in the Group0Upgrade until this command ends.
+    /// Only show the plan, or what forbids it. This stores nothing, and needs no operator.
     #[arg(long)]
     pub(super) dry_run: bool,
     /// Go on in spite of a risk that a refusal has named.
-    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [LITTLE_SPACE, LIVING_MAJORITY, NEWER_RELEASE, NO_SNAPSHOT, UNDOCUMENTED])]
+    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = risks())]
     pub(super) accept: Vec<String>,
     /// Let the survivors rejoin with this release, whose image you have committed. ScyllaDB does not
     /// document this way, so it needs --accept undocumented.

@@ -8,16 +8,14 @@ use crate::{
     model::request::Target,
     platform::machines::host::hooks::Hooks,
 };
-use clap::Args;
-use std::{
-    collections::BTreeSet,
-    io::{self, IsTerminal as _},
-    path::PathBuf,
+use clap::{
+    Args,
+    builder::{PossibleValue, PossibleValuesParser},
 };
+use std::{collections::BTreeSet, path::PathBuf};
 use uuid::Uuid;
 
 pub(in crate::cli) const LITTLE_SPACE: &str = "little-space";
-pub(in crate::cli) const LIVING_MAJORITY: &str = "living-majority";
 pub(in crate::cli) const NEWER_RELEASE: &str = "newer-release";
 pub(in crate::cli) const NO_SNAPSHOT: &str = "no-snapshot";
 pub(in crate::cli) const UNDOCUMENTED: &str = "undocumented";
@@ -52,21 +50,24 @@ pub struct RecoverArguments {
     /// lost nodes down. If one of them lives, the recovery splits the cluster. --yes does not imply this.
     #[arg(long)]
     pub(super) assume_down: bool,
-    /// Wait for a new node in the place of each lost one, before the repair. This works on every release.
+    /// Remove the lost nodes, and wait for no new ones. With `recovery_leader`, a node is still replaced
+    /// if a keyspace needs it.
     #[arg(long)]
-    pub(super) add_nodes: bool,
-    /// A lost host that gets a new node, even if the cluster could do without it. With --replace, that
-    /// is the default for all.
+    pub(super) shrink: bool,
+    /// Has no effect, because it is the default. Scripts for release 0.5 pass it.
+    #[arg(long, hide = true, conflicts_with = "shrink")]
+    add_nodes: bool,
+    /// A lost host that gets a new node in spite of --shrink.
     #[arg(long, value_name = "HOST_ID", value_delimiter = ',')]
     pub(super) replace_host: Vec<Uuid>,
-    /// A lost host that is removed in spite of --replace, if the cluster can do without it.
+    /// A lost host that is removed and gets no new node, if the cluster can do without it.
     #[arg(long, value_name = "HOST_ID", value_delimiter = ',')]
     pub(super) remove_host: Vec<Uuid>,
     /// Begin a failed replacement again. Its message gives the number, which works once.
     #[arg(long, value_name = "NUMBER", overrides_with = "retry")]
     pub(super) retry: Option<u32>,
     /// Go on in spite of a risk that a refusal has named.
-    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [LITTLE_SPACE, LIVING_MAJORITY, NEWER_RELEASE, NO_SNAPSHOT, UNDOCUMENTED])]
+    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = risks())]
     pub(super) accept: Vec<String>,
     /// Let the survivors rejoin with this release, such as 2026.1. That recovers 2025.1 with tablets.
     /// ScyllaDB does not document this way, so it needs --accept undocumented.
@@ -82,9 +83,6 @@ pub struct RecoverArguments {
     /// Leave the final repair to another tool, such as ScyllaDB Manager.
     #[arg(long)]
     pub(super) skip_repair: bool,
-    /// The former name of --accept newer-release.
-    #[arg(long)]
-    pub(super) allow_newer_release: bool,
     #[command(flatten)]
     pub(super) cluster: CheckArguments,
     #[command(flatten)]
@@ -104,17 +102,19 @@ impl RecoverArguments {
         self.accept.iter().any(|accepted| accepted == risk)
     }
 
+    pub(super) const fn replaces_none(&self) -> bool {
+        self.shrink && self.replace_host.is_empty()
+    }
+
     pub(super) fn declared(&self) -> BTreeSet<Uuid> {
         self.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect()
     }
-
-    pub(super) fn replaces_minority(&self) -> bool {
-        replaces_minority(&self.accept, !self.yes && !self.dry_run)
-    }
 }
 
-/// Whether lost nodes get a plan beside a living majority. Scripts rely on `recover` to change
-/// nothing then, so that needs its consent, or a person who answers the question.
-pub(in crate::cli) fn replaces_minority(accepted: &[String], asks: bool) -> bool {
-    accepted.iter().any(|risk| risk == LIVING_MAJORITY) || (asks && io::stdin().is_terminal())
+/// Returns the values of `--accept`. Scripts for release 0.5 pass `living-majority`, which has no effect.
+pub(in crate::cli) fn risks() -> PossibleValuesParser {
+    let shown = [LITTLE_SPACE, NEWER_RELEASE, NO_SNAPSHOT, UNDOCUMENTED].map(PossibleValue::new);
+    PossibleValuesParser::new(
+        shown.into_iter().chain([PossibleValue::new("living-majority").hide(true)]),
+    )
 }

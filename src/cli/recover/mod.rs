@@ -27,6 +27,7 @@ use crate::{
     model::{
         crd::Group0Upgrade,
         error::Error,
+        journal::Completion,
         outline::Section,
         progress::{End, Events},
     },
@@ -191,8 +192,12 @@ async fn may_continue(
         return false;
     }
 
-    if state.led.is_none() && begun.spec.recovery.add_nodes && !arguments.add_nodes {
-        console.events.say("This recovery was begun with --add-nodes. Without that option it gives the lost nodes up.");
+    let adds_nodes = begun.spec.recovery.powers(&state.plan_hash).adds_nodes
+        && state.completion.as_ref().is_some_and(Completion::adds_nodes);
+    if state.led.is_none() && adds_nodes && arguments.replaces_none() {
+        console.events.say(
+            "The approved plan ends with new nodes. With --shrink it gives the lost nodes up.",
+        );
         return arguments.dry_run || console.confirms("Give them up?").await;
     }
 

@@ -54,12 +54,14 @@ pub(in crate::cli) fn declared(
         .iter()
         .map(|host| ConfirmedDead { host_id: host.to_string(), reason: "--lost".into() })
         .collect();
-    spec.carry_out = true;
     spec.skip_repair = arguments.skip_repair;
     spec.skip_snapshot = arguments.accepts(NO_SNAPSHOT);
-    spec.replace_minority = arguments.replaces_minority();
-    spec.add_nodes = arguments.add_nodes;
-    spec.allow_newer_release |= arguments.accepts(NEWER_RELEASE) || arguments.allow_newer_release;
+    spec.allow_newer_release |= arguments.accepts(NEWER_RELEASE);
+    // An approved choice stays until an option changes it.
+    if arguments.replaces_none() {
+        spec.replace_lost_nodes = false;
+        spec.add_nodes = None;
+    }
     if let Some(target) = arguments.to {
         spec.to_release = Some(target.to_string());
     }

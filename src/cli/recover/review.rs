@@ -39,6 +39,9 @@ use uuid::Uuid;
 
 const WITHOUT_JOURNAL: &str = "The survivors have left the group 0 of the lost hosts, and this run has no journal of that. So the loss is not known here, nor whether the data was repaired. Give the journal of that recovery with --journal. Otherwise repair all data at the end, and restore from a backup the tables whose replicas were all lost.";
 
+const OR_SHRINK: &str = "Each host that is replaced needs an empty machine. For a plan with as few new \
+                         nodes as possible, or to give up a lost data centre, add --shrink.";
+
 /// One run of the command, after its first reading of the cluster.
 pub(super) struct Review<'a> {
     pub arguments: &'a RecoverArguments,
@@ -104,6 +107,9 @@ impl Review<'_> {
         }
         reviewed.remarks.extend(offer);
         reviewed.remarks.extend(self.needed_hosts(&plan));
+        if !is_continued && !self.arguments.shrink && self.hooks.replace.is_none() {
+            reviewed.remarks.push(Section::text(OR_SHRINK));
+        }
 
         Ok(Ok(reviewed))
     }
@@ -131,13 +137,13 @@ impl Review<'_> {
         situation.wishes.release = arguments.to.or(approved_release);
         situation.wishes.skips_repair = arguments.skip_repair;
         situation.wishes.skips_snapshots = arguments.accepts(NO_SNAPSHOT);
-        situation.wishes.replaces_minority = arguments.replaces_minority();
+        situation.wishes.replaces_minority = !arguments.lost.is_empty();
         situation.wishes.to_replace = self.to_replace(&situation)?;
 
         Ok(situation)
     }
 
-    /// Returns the hosts that the user wants replaced. An approved choice stays unless an option names its host,
+    /// Returns the hosts that the user wants replaced. An approved choice stays unless an option changes it,
     /// and a replacement wins.
     fn to_replace(&self, situation: &Situation<'_>) -> Result<BTreeSet<Uuid>, Error> {
         let arguments = self.arguments;
@@ -147,10 +153,12 @@ impl Review<'_> {
             situation::among_lost("--remove-host", &arguments.remove_host, &situation.lost)?;
 
         let approved = situation.begun.as_ref().and_then(|begun| begun.led.as_ref());
-        let by_default = arguments.add_nodes || arguments.replace.is_some();
+        let has_shrunk = self
+            .stored
+            .is_some_and(|object| approved.is_some() && !object.spec.recovery.replace_lost_nodes);
         for host in situation.lost.difference(&removed) {
             let fate = approved.and_then(|led| led.fates.get(&HostId(*host)));
-            if fate.map_or(by_default, |fate| fate.is_replaced) {
+            if !arguments.shrink && fate.map_or(!has_shrunk, |fate| fate.is_replaced) {
                 replaced.insert(*host);
             }
         }
@@ -185,21 +193,27 @@ impl Review<'_> {
         Ok(ways)
     }
 
-    /// Names the hosts of `--remove-host` that the plan replaces all the same.
+    /// Names the hosts of `--shrink` and `--remove-host` that the plan replaces all the same.
     fn needed_hosts(&self, plan: &RecoveryPlan) -> Option<Section> {
         let fates = &plan.led.as_ref()?.fates;
         let is_replaced =
             |host: &&Uuid| fates.get(&HostId(**host)).is_some_and(|fate| fate.is_replaced);
 
+        let RecoverArguments { shrink, remove_host, replace_host, .. } = self.arguments;
+        let is_unwanted =
+            |host: &&Uuid| (*shrink || remove_host.contains(host)) && !replace_host.contains(host);
+
+        let lost = plan.lost.keys();
         let hosts: Vec<_> =
-            self.arguments.remove_host.iter().filter(is_replaced).map(Uuid::to_string).collect();
+            lost.filter(is_unwanted).filter(is_replaced).map(Uuid::to_string).collect();
         if hosts.is_empty() {
             return None;
         }
 
         Some(Section::text(format!(
-            "--remove-host has no effect on {}: the survivors alone lack a node or a rack for the \
+            "{} has no effect on {}: the survivors alone lack a node or a rack for the \
              replicas. Decommission a new node afterwards, if the cluster can do without it.",
+            if *shrink { "--shrink" } else { "--remove-host" },
             listed(&hosts)
         )))
     }

@@ -189,7 +189,12 @@ pub(super) fn down(input: &PlanInput<'_>, waiting: &[Blocker]) -> Option<(StallC
         )
     };
     let unproven = host.filter(|host| input.cluster.unproven.contains(host)).map(|host| {
-        format!("; if host {host} can never come back, add it to spec.recovery.confirmDead")
+        let remedy = if input.journal.has_returned(&input.spec.recovery, host) {
+            "its last declaration has ended, so give it a new reason in"
+        } else {
+            "add it to"
+        };
+        format!("; if host {host} can never come back, {remedy} spec.recovery.confirmDead")
     });
     Some((
         StallClass::NodeDownRestartable,

@@ -22,7 +22,7 @@ pub(crate) const PROFILE: Profile = Profile {
     after_cancel: |_| {
         "The run ends, and restarts no further node. Its changes of scylla.yaml stay.".into()
     },
-    awaits_approval: |spec, _| spec.recovery.carry_out,
+    awaits_approval: |spec, recovery| spec.recovery.powers(&recovery.plan_hash).carries_out,
     before_recovery: Some(
         "Cut the lost nodes off from the network before you approve: see the first step of the \
          plan. Rows that only they had are lost, and so are the PVCs that the plan names.",

@@ -8,7 +8,9 @@
 use super::{bounded, release_0_1};
 use crate::model::{
     crd::{Group0UpgradeStatus, HaltStatus, IntentStatus, NodeStatus, UnresponsiveHostStatus},
-    journal::{Action, Intent, Journal, KnownNode, RecoveryStep, UnresponsiveHost},
+    journal::{
+        Action, DeclarationState, Intent, Journal, KnownNode, RecoveryStep, UnresponsiveHost,
+    },
     observe::{HostId, PodName},
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
@@ -45,6 +47,9 @@ pub fn write(journal: &Journal, status: &mut Group0UpgradeStatus) {
     status.last_progress_at = journal.progress.as_ref().map(|progress| Time(progress.since));
     status.overridden.clone_from(&journal.overridden);
     status.silent = journal.unresponsive.iter().map(unresponsive).collect();
+    let in_force =
+        journal.declarations.iter().filter(|declared| declared.state == DeclarationState::InForce);
+    status.declared_lost = in_force.map(|declared| declared.host.to_string()).collect();
     for (name, node) in &journal.nodes {
         if let Some(written) = status.nodes.iter_mut().find(|status| status.pod_name == name.name) {
             fill(written, node);

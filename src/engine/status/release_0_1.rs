@@ -34,6 +34,7 @@ pub(super) fn journal<'a>(
     let commit = status.known_commit.as_ref();
     Journal {
         roll: None,
+        declarations: Vec::new(),
         changes: std::collections::BTreeMap::new(),
         maintenance: None,
         rollout: None,

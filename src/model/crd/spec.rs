@@ -98,7 +98,7 @@ pub struct Group0UpgradeSpec {
     pub paused: bool,
     /// Only show what the operator would do, and change nothing in the cluster. The field
     /// status.plan lists the remaining steps. Before the first restart, it also lists the result of
-    /// each safety check.
+    /// each safety check. A recovery plan for ScyllaDB that you approve is still carried out.
     #[serde(default)]
     pub dry_run: bool,
     /// Cancel the run before its point of no return. For the dialect Group0, the operator then removes
@@ -181,12 +181,5 @@ impl Group0UpgradeSpec {
             eviction: None,
             rollout: None,
         }
-    }
-
-    /// Whether `dryRun` forbids every action.
-    pub(crate) fn only_watches(&self) -> bool {
-        self.dry_run
-            && !(self.recovery.despite_dry_run
-                && self.cluster_ref.dialect == super::Dialect::ScyllaDb)
     }
 }

@@ -334,28 +334,22 @@ pub struct Recovery {
     #[x_kube(validation = Rule::new("duration(self) >= duration('1s')").message("must be at least 1s"))]
     #[schemars(with = "String", regex(pattern = DURATION), length(max = 32))]
     pub dead_after: Duration,
-    /// Hosts that a person declares permanently lost.
+    /// Hosts that a person declares permanently lost. A declaration ends when its host answers again.
+    /// To declare that host once more, change its reason. status.declaredLost lists those in force.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100))]
     pub confirm_dead: Vec<ConfirmedDead>,
     /// The hash of the recovery plan that a person approved, copied from status.recovery.planHash.
+    /// It permits all that the plan shows, including the deletion of the PVCs that the plan names.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 128))]
     pub approved_plan_hash: Option<String>,
-    /// For the dialect Group0 only: after a recovery, delete the volume claims and the pod of each removed host. The StatefulSet
-    /// then starts a new member in place of that host. In mode Automatic, this also applies to a
-    /// lost host that was removed without a recovery.
+    /// Give each lost pod an empty disk and a new node. This deletes the PVCs of the lost hosts. Set it
+    /// to false to shrink the cluster instead. For the dialect Group0 in mode Automatic, it also applies
+    /// to a lost host that was removed without a recovery. ScyllaDB can shrink only in the procedure with
+    /// the state recovery.
     #[serde(default = "yes")]
     pub replace_lost_nodes: bool,
-    /// For ScyllaDB clusters only: carry out the recovery plan after its approval. If this is
-    /// false, the operator only describes the steps, and people carry them out.
-    #[serde(default)]
-    pub carry_out: bool,
-    /// For ScyllaDB clusters only: delete the volume claims that the approved plan names, so that
-    /// empty nodes replace the lost ones. These claims hold user data. If this is false, the
-    /// operator prints the commands, and continues when a person has run them.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub delete_lost_claims: bool,
     /// For ScyllaDB clusters only: leave the final repair to another tool, such as ScyllaDB Manager.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub skip_repair: bool,
@@ -363,27 +357,34 @@ pub struct Recovery {
     /// the recovery is then lost. With toRelease, this field has no effect.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub skip_snapshot: bool,
-    /// For ScyllaDB before 2025.2, or with its topology on gossip: give each lost pod an empty disk,
-    /// and wait for its new node before the repair. Other ScyllaDB clusters always get new nodes.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub add_nodes: bool,
     /// For ScyllaDB clusters only: carry the plan out on a release that is newer than this operator
     /// knows. Compare it with the manual of that release first.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub allow_newer_release: bool,
-    /// For ScyllaDB clusters only: carry out an approved recovery although dryRun is set. An object that
-    /// watches a cluster can so stay as it is in Git. kubectl group0 recover sets this field.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub despite_dry_run: bool,
     /// For ScyllaDB clusters only: the release with which the survivors rejoin, such as 2026.1. The pod
     /// template must have its image. ScyllaDB does not document this way, and this field is your consent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = RELEASE), length(max = 14))]
     pub to_release: Option<String>,
-    /// For ScyllaDB clusters only: if group 0 has its majority, make a plan that replaces or removes the
-    /// hosts of confirmDead. That plan restarts no other node, and needs an approval like any other.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub replace_minority: bool,
+    /// Deprecated: the approval of a plan is the only consent. If this is false, the operator only
+    /// describes the recovery of a ScyllaDB cluster. Release 0.5 stored false by default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub carry_out: Option<bool>,
+    /// Deprecated: the approval of a plan is the only consent. If this is false, the operator prints
+    /// the commands that delete the PVCs of lost ScyllaDB nodes, and waits for a person.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub delete_lost_claims: Option<bool>,
+    /// Deprecated: the approval of a plan is the only consent. If this is false, dryRun also holds
+    /// an approved recovery back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub despite_dry_run: Option<bool>,
+    /// Deprecated: the approval of a plan is the only consent. If this is false, lost ScyllaDB nodes
+    /// get no plan while group 0 has its majority.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replace_minority: Option<bool>,
+    /// Deprecated: use replaceLostNodes. For ScyllaDB clusters, this field overrides it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub add_nodes: Option<bool>,
 }
 
 impl Default for Recovery {
@@ -394,15 +395,15 @@ impl Default for Recovery {
             confirm_dead: Vec::new(),
             approved_plan_hash: None,
             replace_lost_nodes: true,
-            carry_out: false,
-            delete_lost_claims: false,
+            carry_out: None,
+            delete_lost_claims: None,
             skip_repair: false,
             skip_snapshot: false,
-            add_nodes: false,
+            add_nodes: None,
             allow_newer_release: false,
-            despite_dry_run: false,
+            despite_dry_run: None,
             to_release: None,
-            replace_minority: false,
+            replace_minority: None,
         }
     }
 }
@@ -439,7 +440,7 @@ pub struct ConfirmedDead {
 }
 
 impl Recovery {
-    /// Returns the hosts that a person has declared permanently lost.
+    /// Returns the hosts that `confirmDead` names. Only the journal knows which of these declarations hold.
     pub(crate) fn declared_dead(&self) -> impl Iterator<Item = group0_types::HostId> {
         self.confirm_dead
             .iter()

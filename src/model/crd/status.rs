@@ -175,6 +175,11 @@ pub struct Group0UpgradeStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 200))]
     pub silent: Vec<UnresponsiveHostStatus>,
+    /// The hosts of spec.recovery.confirmDead whose declaration is in force: they are silent, and have
+    /// not answered since they were declared lost.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 100), inner(length(max = 36)))]
+    pub declared_lost: Vec<String>,
     /// The recovery that is refused, prepared or under way. If there is none, the last recovery.
     pub recovery: Option<RecoveryStatus>,
     /// The last ten runs and recoveries.

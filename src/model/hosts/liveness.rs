@@ -57,6 +57,7 @@ pub(crate) fn update(
             || journal.has_lost_its_pod(*host, record)
     });
     journal.unresponsive = unresponsive;
+    super::declarations::update(liveness, &last_signs, journal);
 }
 
 /// Whether the host's loss is proven and no other host has answered in its pod since.
@@ -291,7 +292,7 @@ impl<'a, N: NodeFacts> Liveness<'a, N> {
     }
 
     fn is_declared(&self, host: HostId) -> bool {
-        self.spec.recovery.declared_dead().any(|dead| dead == host)
+        self.journal.declared_lost(&self.spec.recovery).any(|lost| lost == host)
     }
 
     /// Explains why this host does not count as lost although it does not answer the operator. The
@@ -307,6 +308,12 @@ impl<'a, N: NodeFacts> Liveness<'a, N> {
                 self.now.duration_since(since).as_secs(),
                 self.dead_after().as_secs()
             );
+        }
+        if self.journal.has_returned(&self.spec.recovery, host) {
+            return "it has answered since it was declared lost, which has ended that declaration; \
+                    start this host again, or give it a new reason in spec.recovery.confirmDead if \
+                    it can never come back"
+                .into();
         }
         let pod = record.pod.as_ref().and_then(|name| self.observed.nodes.get(name)?.pod.known());
         match pod.map(|pod| pod.kubernetes_node) {

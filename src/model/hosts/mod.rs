@@ -2,6 +2,7 @@
 //! once, after it has updated the journal. The audits compute such facts on their own, to catch
 //! mistakes in this module.
 
+mod declarations;
 mod liveness;
 
 pub(crate) use liveness::{DeadHost, Liveness, still_holds_its_pod, update};

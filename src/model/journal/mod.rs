@@ -10,6 +10,7 @@ pub(crate) mod change_key;
 mod comparison;
 mod completion;
 mod database;
+mod declaration;
 mod hosts;
 mod job;
 mod maintenance;
@@ -30,6 +31,8 @@ pub use database::{
     Advance, Contradiction, DatabaseRecovery, DatabaseTask, Exposure, Fate, LastTask, LeaderPlan,
     LostRange, TableLoss, Write,
 };
+pub use declaration::Declaration;
+pub(crate) use declaration::DeclarationState;
 pub use group0_types::{RecoveryPlan, RecoveryStep};
 pub use hosts::{Loss, LossEvidence, UnresponsiveHost};
 pub(crate) use job::{Former, Job};
@@ -120,6 +123,9 @@ pub struct Journal {
     /// Hosts that no peer sees up, and hosts whose loss is proven.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub unresponsive: BTreeMap<HostId, UnresponsiveHost>,
+    /// Whether each entry of `spec.recovery.confirmDead` still holds.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub declarations: Vec<Declaration>,
     /// The recovery that is under way, or the last one.
     pub recovery: Option<Recovery>,
     /// The recovery of a ScyllaDB cluster that is under way, or the last one.
@@ -236,7 +242,7 @@ impl Journal {
     ///
     /// * the epoch, the last recovery and the highest committed log index
     /// * the result of the last move, and the memory and the default of `spec.rollout`
-    /// * the records of StatefulSets and of unresponsive hosts
+    /// * the records of StatefulSets, of unresponsive hosts and of declared losses
     /// * which host runs in which pod, with each node's counts of retries and restarts reset
     /// * the record of the last restart, because the operator may not have observed its effect yet
     #[must_use]
@@ -255,6 +261,7 @@ impl Journal {
             sets: self.sets,
             commit: self.commit,
             unresponsive: self.unresponsive,
+            declarations: self.declarations,
             recovery: self.recovery,
             database_recovery: self.database_recovery,
             own_hosts: self.own_hosts,

@@ -83,20 +83,16 @@ impl Embedded {
     }
 }
 
-async fn run(
+/// Returns the platform that has the user's permissions, and the count of the changes in its caches.
+pub(super) fn platform(
     config: Config,
     object: &Group0Upgrade,
-    state: &watch::Sender<State>,
-) -> Result<(), String> {
+) -> Result<(KubernetesPlatform, watch::Receiver<u64>), String> {
     let requests = client_of(config.clone())?;
     let watches = client(config.clone(), None)?;
     let forwards = client(config, Some(FORWARD_SILENCE_MAX))?;
 
     let namespace = namespace_of(object);
-    let lease = embedded_lease(object);
-    let identity = format!("kubectl-group0-{}", unique::id());
-    let (mut candidate, leads) = Candidate::new(&requests, namespace, &lease, &identity);
-
     let caches = Arc::new(Caches::watch(&watches, namespace));
     let changed = caches.changed();
     let mut platform = KubernetesPlatform::new(
@@ -105,11 +101,25 @@ async fn run(
         caches,
         Arc::new(ClusterCaches::watch(&watches)),
         Recorder::new(requests, FIELD_MANAGER.into()),
-        format!("{namespace}/{lease}"),
+        format!("{namespace}/{}", embedded_lease(object)),
         false,
     );
     platform.embed();
 
+    Ok((platform, changed))
+}
+
+async fn run(
+    config: Config,
+    object: &Group0Upgrade,
+    state: &watch::Sender<State>,
+) -> Result<(), String> {
+    let requests = client_of(config.clone())?;
+    let identity = format!("kubectl-group0-{}", unique::id());
+    let (mut candidate, leads) =
+        Candidate::new(&requests, namespace_of(object), &embedded_lease(object), &identity);
+
+    let (platform, changed) = platform(config, object)?;
     let mut task = Task { platform, changed, state };
     tokio::select! {
         () = candidate.run() => {}

@@ -39,6 +39,7 @@ mod platform;
 mod pod;
 mod preconditions;
 pub(crate) mod presence;
+pub(crate) mod preview;
 mod readiness;
 #[doc(hidden)]
 pub mod replacement;

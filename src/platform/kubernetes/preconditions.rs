@@ -4,6 +4,7 @@
 use super::{network::Network, observed::Reader, replacement, scylla_operator, set, settings};
 use crate::model::{
     act::Failure,
+    consent::Consent,
     crd::{ClusterRef, Group0Upgrade},
     observe::{Part, Set},
 };
@@ -109,7 +110,7 @@ impl Preconditions {
         self.remedies_read_at = Some(Instant::now());
     }
 
-    /// Returns why a write of a recovery would fail. Sends dry runs while one may be about to begin,
+    /// Returns why a write of a recovery would fail. Sends dry runs while a host is declared lost,
     /// and rarely under `spec.rollout`, whose status promises a recovery.
     pub async fn refused_write(
         &mut self,
@@ -121,9 +122,22 @@ impl Preconditions {
         let options = &object.spec.recovery;
         let journal = object.status.as_ref().and_then(|status| status.journal.as_ref());
         let has_begun = journal.is_some_and(|journal| journal.active_database_recovery().is_some());
-        let is_near = lacks_member || !options.confirm_dead.is_empty();
-        let is_guarded = object.wanted_rollout().is_some() && !object.spec.only_watches();
-        let is_wanted = if is_near { options.carry_out } else { is_guarded };
+        let is_declared = match journal {
+            Some(journal) => {
+                let settled = journal.recovery_state().map(|state| state.settled_hosts());
+                let is_open = |host| settled.as_ref().is_none_or(|hosts| !hosts.contains(&host));
+                journal.declared_lost(options).any(is_open)
+            }
+            None => !options.confirm_dead.is_empty(),
+        };
+
+        let is_near = lacks_member || is_declared;
+        let is_guarded = object.wanted_rollout().is_some() && !object.spec.dry_run;
+        let is_wanted = if is_near {
+            is_declared && Consent::WholePlan.powers(options).carries_out
+        } else {
+            is_guarded
+        };
         if has_begun || !is_wanted {
             // An ordinary restart must not cost a further round of dry runs.
             if has_begun || !is_guarded {

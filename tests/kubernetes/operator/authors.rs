@@ -136,7 +136,7 @@ async fn an_author_needs_the_right_to_each_object_that_the_upgrade_names() {
     let scylla = json!({"credentialsSecretRef": "login", "caConfigMapRef": "ca"});
     let everything = upgrade(&json!({
         "clusterRef": {"statefulSets": sets, "dialect": "ScyllaDB", "tlsSecretRef": "tls", "scylla": scylla},
-        "backup": {"configMapName": "copy"}, "recovery": {"carryOut": true}, "roll": {"enabled": true},
+        "backup": {"configMapName": "copy"}, "recovery": {"skipRepair": true}, "roll": {"enabled": true},
         "rollout": {"enabled": true, "accept": ["crash@run"]},
     }));
     let get = |resource, name: &str| rule("", resource, "get", &[name.into()]);
@@ -192,10 +192,14 @@ async fn allowing_more_needs_the_right_to_approve_and_taking_it_back_does_not() 
         (json!({"recovery": {"skipRepair": true}}), true),
         (json!({"recovery": {"addNodes": true}}), true),
         (json!({"recovery": {"replaceLostNodes": true}}), false),
-        (json!({"mode": "Automatic"}), false),
-        (json!({"mode": null}), false),
+        (json!({"mode": "Automatic"}), true),
+        (json!({"mode": null}), true),
     ] {
-        let object = upgrade(&spec);
+        let mut object = upgrade(&spec);
+        if spec.get("mode").is_none() {
+            object["spec"]["mode"] = json!("Supervised");
+        }
+
         author.may_not(UPGRADE, &object, APPROVE).await;
         administrator.may(UPGRADE, &object).await;
         assert_eq!(author.tries("new", &object).await.is_err(), is_refused_at_creation, "{spec}");
@@ -234,6 +238,27 @@ async fn allowing_more_needs_the_right_to_approve_and_taking_it_back_does_not() 
         json!({"recovery": {"deadAfter": "1s"}}),
     ] {
         author.may_not(UPGRADE, &upgrade(&spec), APPROVE).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_automatic_upgrade_and_the_removal_of_a_no_need_the_right_to_approve() {
+    let scene = Scene::empty().await;
+    install(&scene).await;
+    let author = User::with(&scene, "author", &[patch_sets(&[])]).await;
+
+    author.may_not("new", &upgrade(&json!({})), "Or set it to Supervised").await;
+    author.may("new", &upgrade(&json!({"mode": "Supervised"}))).await;
+    author.may("new", &scylla_upgrade(&json!({"dryRun": true}))).await;
+
+    let fields = ["carryOut", "deleteLostClaims", "addNodes", "replaceMinority", "despiteDryRun"];
+    let noes: BTreeMap<_, _> = fields.into_iter().map(|field| (field, false)).collect();
+    scene.upgrade(json!({"recovery": noes})).await;
+    author.may(UPGRADE, &json!({"spec": {"recovery": {"carryOut": null}}})).await;
+
+    scene.edit(json!({"recovery": {"approvedPlanHash": "a"}})).await;
+    for field in fields {
+        author.may_not(UPGRADE, &json!({"spec": {"recovery": {field: null}}}), field).await;
     }
 }
 

@@ -1,4 +1,4 @@
-//! Tests `recovery.carryOut` with `dialect: ScyllaDB`. With `GROUP0_SCYLLA_PROGRAM`, the pods run
+//! Tests a recovery with `dialect: ScyllaDB`. With `GROUP0_SCYLLA_PROGRAM`, the pods run
 //! a real ScyllaDB.
 
 use crate::{
@@ -44,7 +44,7 @@ async fn execute(scene: &Scene, pod: u32, statement: &str) -> Answer {
 /// Creates the `Group0Upgrade`, and returns its status when the cluster is at rest.
 async fn prepare(scene: &Scene, topology: Topology) -> Group0UpgradeStatus {
     scene
-        .upgrade(json!({"clusterRef": {"dialect": "ScyllaDB"}, "recovery": {"carryOut": true, "skipRepair": true, "skipSnapshot": true}}))
+        .upgrade(json!({"clusterRef": {"dialect": "ScyllaDB"}, "recovery": {"replaceLostNodes": false, "skipRepair": true, "skipSnapshot": true}}))
         .await;
 
     // The seed is the address of pod 0. That pod survives here, but the status cannot know that.
@@ -136,13 +136,16 @@ async fn one_command_recovers_a_cluster_that_had_no_object() {
     }
     assert_eq!(person.group0("recover another").code, 2);
     let dry = person.does("recover --dry-run --yes --lost db-1,db-2");
-    assert!(dry.contains("declared lost") && dry.contains("has changed no node"), "{dry}");
+    assert!(dry.contains("declared lost") && dry.contains("has changed nothing"), "{dry}");
+    assert!(dry.contains("Its PVC data-db-1 is deleted"), "{dry}");
+    assert_eq!(scene.api::<Group0Upgrade>().get_opt(SET).await.unwrap(), None);
+
     let unconfirmed = person.group0("recover");
     assert_eq!(unconfirmed.code, 3, "{unconfirmed:?}");
     let recovery = scene.api::<Group0Upgrade>().get(SET).await.unwrap().spec.recovery;
-    assert!(recovery.confirm_dead.is_empty() && !recovery.carry_out, "{recovery:?}");
+    assert!(recovery.confirm_dead.is_empty() && recovery.carry_out.is_none(), "{recovery:?}");
 
-    let said = person.group0("recover --yes --lost db-1,db-2 --accept no-snapshot");
+    let said = person.group0("recover --yes --shrink --lost db-1,db-2 --accept no-snapshot");
     // `group0-node` refuses each snapshot and each repair.
     let is_real = std::env::var_os("GROUP0_SCYLLA_PROGRAM").is_some();
     let (code, result) = if is_real { (0, "recovery is complete") } else { (1, "NOT complete") };

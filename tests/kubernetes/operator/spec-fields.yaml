@@ -50,22 +50,17 @@ overrides.guard:
   from: &override {overrides: [{guard: ClockOff, reason: a, expiresAt: "2100-01-01T00:00:00Z"}]}
 overrides.expiresAt: {needs: [approve], to: "2200-01-01T00:00:00Z", from: *override}
 overrides.reason: {needs: [approve], to: b, from: *override}
-recovery.addNodes: {needs: [approve], to: true}
 recovery.allowNewerRelease: {needs: [approve], to: true}
 recovery.approvedPlanHash: {needs: [approve], to: hash}
-recovery.carryOut: {needs: [approve], to: true}
 recovery.confirmDead.hostID:
   needs: [approve]
   to: "00000000-0000-0000-0000-000000000002"
   from: &dead {recovery: {confirmDead: [{hostID: "00000000-0000-0000-0000-000000000001", reason: a}]}}
 recovery.confirmDead.reason: {needs: [approve], to: b, from: *dead}
 recovery.deadAfter: {needs: [approve], to: 1s, from: {recovery: {mode: Automatic}}}
-recovery.deleteLostClaims: {needs: [approve], to: true}
-recovery.despiteDryRun: {needs: [approve], to: true}
 recovery.mode: {needs: [approve], to: Automatic}
 recovery.replaceLostNodes: {needs: [approve], to: true, from: {recovery: {replaceLostNodes: false}}}
 recovery.skipRepair: {needs: [approve], to: true}
-recovery.replaceMinority: {needs: [approve], to: true}
 recovery.skipSnapshot: {needs: [approve], to: true}
 recovery.toRelease: {needs: [approve], to: "2026.1"}
 rollout.accept: {needs: [approve], to: [crash@run], from: *rollout}
@@ -75,3 +70,10 @@ rollout.requireClients:
   from: {clusterRef: {dialect: ScyllaDB}, rollout: {enabled: true, requireClients: true}}
 rollout.snapshotOnlySystem: {needs: [approve], to: true, from: *rollout}
 rollout.watchSeconds: {needs: [approve], to: 14, from: *rollout}
+
+# These are deprecated. They give power to an approval from release 0.5.
+recovery.addNodes: {needs: [approve], to: true}
+recovery.carryOut: {needs: [approve], to: true}
+recovery.deleteLostClaims: {needs: [approve], to: true}
+recovery.despiteDryRun: {needs: [approve], to: true}
+recovery.replaceMinority: {needs: [approve], to: true}

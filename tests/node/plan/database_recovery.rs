@@ -9,7 +9,7 @@ use group0_operator::testing::{
         blocker::Blocker,
         crd::{ConfirmedDead, Group0UpgradeSpec, Phase},
         journal::{Action, DatabaseRecovery, DatabaseTask, Journal, MaintenanceTask, Write},
-        observe::{GroupId, HostId, Part, PodName},
+        observe::{Claim, Fence, GroupId, Home, HostId, Part, PodName},
         plan::Plan,
     },
 };
@@ -32,7 +32,6 @@ fn now() -> Timestamp {
 
 fn spec() -> Group0UpgradeSpec {
     let mut spec = scylla_spec();
-    spec.recovery.carry_out = true;
     let dead = |host: &str| ConfirmedDead { host_id: host.into(), reason: "its disk broke".into() };
     spec.recovery.confirm_dead = LOST.map(dead).into();
     spec
@@ -141,13 +140,54 @@ fn a_person_orders_and_approves_the_recovery() {
     assert!(lines.iter().any(|line| line.contains("UPDATE system.scylla_local")), "{lines:#?}");
 
     let mut advice = spec();
-    advice.recovery.carry_out = false;
+    advice.recovery.carry_out = Some(false);
     assert!(matches!(decided(&advice).report.blockers[0], Blocker::RecoveryByHand { .. }));
 
     let mut undeclared = spec();
     undeclared.recovery.confirm_dead.pop();
     let refused = decided(&undeclared);
     assert!(matches!(refused.report.blockers[0], Blocker::RecoveryRefused { .. }), "{refused:?}");
+}
+
+/// Returns the first reconcile of this spec, in pods that each have a PVC.
+fn with_claims(spec: &Group0UpgradeSpec) -> Plan {
+    let mut observed = lost("r0-majority-lost");
+    for pod in observed.nodes.keys() {
+        let claims = vec![Claim { name: format!("data-{pod}"), uid: pod.name.clone() }];
+        let home = Home { claims, fence: Some(Fence::Policy), ..Home::default() };
+        observed.reach.hosting.homes.insert(pod.clone(), home);
+    }
+
+    plan(spec, &observed, &journal(), now())
+}
+
+#[test]
+fn lost_pods_are_fenced_and_get_new_nodes_unless_the_cluster_shrinks() {
+    let mut shrinking = spec();
+    shrinking.recovery.replace_lost_nodes = false;
+    let mut refusing = spec();
+    refusing.recovery.add_nodes = Some(false);
+
+    for (spec, adds_nodes) in [(spec(), true), (shrinking, false), (refusing, false)] {
+        let report = with_claims(&spec).report.database_recovery.unwrap();
+        let fenced: Vec<_> = report.due.iter().map(|due| due.pod.as_str()).collect();
+
+        assert_eq!(fenced, ["db-1", "db-2"]);
+        assert_eq!(report.lines.concat().contains("Its PVC data-db-1 is deleted"), adds_nodes);
+    }
+}
+
+#[test]
+fn a_plan_that_release_0_5_has_approved_begins_and_adds_no_nodes() {
+    const HASH: &str = "69590579fc3e16fa0a39e5bcaf2d0b9ecd7dd5d60b902dab28faac414ad1becf";
+    let mut spec = spec();
+    spec.recovery.approved_plan_hash = Some(HASH.into());
+    assert_eq!(with_claims(&spec).journal.database_recovery, None);
+
+    spec.recovery.carry_out = Some(true);
+    let begun = with_claims(&spec).journal.database_recovery.unwrap();
+    assert_eq!(begun.plan_hash, HASH);
+    assert_eq!(json!(begun.completion)["pods"], json!({}));
 }
 
 #[test]
@@ -169,7 +209,7 @@ fn the_audit_refuses_a_recovery_beside_a_majority() {
 #[test]
 fn a_user_sees_each_step_of_the_recovery() {
     let (mut by_hand, mut undeclared, (approved, begun)) = (spec(), spec(), begun());
-    by_hand.recovery.carry_out = false;
+    by_hand.recovery.carry_out = Some(false);
     undeclared.recovery.confirm_dead.pop();
     let before =
         [("by hand", by_hand), ("one host is not declared", undeclared), ("not approved", spec())];

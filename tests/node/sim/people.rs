@@ -332,7 +332,7 @@ impl People {
             status.silent.iter().filter(|host| host.gone.is_empty() && is_known(&host.host_id));
         let declare = |host: &UnresponsiveHostStatus| ConfirmedDead {
             host_id: host.host_id.clone(),
-            reason: "it has burnt down".into(),
+            reason: format!("it has burnt down at {:?}", host.since),
         };
         spec.recovery.confirm_dead = unproven.map(declare).collect();
     }

@@ -103,11 +103,20 @@ def recovery_names_the_next_user(box: Sandbox) -> None:
     expect(run_once(world, 1, "--dry-run", "--to", "2026.1")[1], "data-owner")
 
 
+def expect_dry_run(world: World) -> None:
+    def written() -> tuple[int, dict[str, str]]:
+        metadata = world.box.call("GET", "group0upgrades/db")["metadata"]
+        return metadata["generation"], metadata.get("annotations", {})
+
+    before = written()
+    code, screen = run_once(world, RUNS_MAX, "--dry-run")
+    assert code == 0 and written() == before, screen
+    expect(screen, "declared lost", "has changed nothing")
+
+
 def recovery_with_each_sync(box: Sandbox) -> None:
     world = without_majority(box)
-    code, screen = run_once(world, RUNS_MAX, "--dry-run")
-    assert code == 0, screen
-    expect(screen, "declared lost", "has changed no node")
+    expect_dry_run(world)
     progress = "50 of 100 percent of the vnodes are copied to db-0"
 
     def hold_the_replacement() -> None:
@@ -185,6 +194,8 @@ def recovery_without_an_operator(box: Sandbox) -> None:
         for node in database.nodes[:2]:
             node.runs, node.is_lost = False, True
 
+    expect_dry_run(world)
+    assert "journal" not in box.call("GET", "group0upgrades/db").get("status", {})
     epochs = []
 
     def start_operator() -> None:

@@ -133,7 +133,7 @@ class Members:
                 return "start another node"
 
             self.player.referee.excused.add(self.player.referee.pods[self.damaged].uid)
-            if "db-parallel.yaml" in self.stage.recover("--lost", lost[1], "--accept", "living-majority", "--yes"):
+            if "db-parallel.yaml" in self.stage.recover("--lost", lost[1], "--yes"):
                 self.player.set_policy("Parallel")
             return "replace the node"
         return None

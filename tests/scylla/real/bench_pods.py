@@ -59,7 +59,7 @@ def by_script(story: Story, loss: Loss) -> None:
 
 
 def by_operator(story: Story, loss: Loss) -> None:
-    story.edit(carryOut=True, deleteLostClaims=True, confirmDead=[{"hostID": host, "reason": "killed"} for host in loss.lost])
+    story.edit(confirmDead=[{"hostID": host, "reason": "killed"} for host in loss.lost])
     until("the plan", lambda: story.status().get("blockedBy") == "AwaitingApproval")
 
     story.edit(approvedPlanHash=story.status()["recovery"]["planHash"])

@@ -15,7 +15,7 @@ def story(user: User, program: str, rebuilds: bool) -> None:
     first.cql("CREATE TABLE shop.rows (id int PRIMARY KEY)")
     write(first, "shop.rows", range(ROWS), "ALL")
     loss = lose(user, program, ["shop.rows"], nodes[2:])
-    arguments = ["--lost", ",".join(loss.lost), "--journal", str(journal), *["--add-nodes"] * rebuilds]
+    arguments = ["--lost", ",".join(loss.lost), "--journal", str(journal), *["--shrink"] * (not rebuilds)]
     plan = user.run("recover", *arguments, "--dry-run")
     assert plan.returncode == 0 and "back to Raft" in plan.stdout and "Repair the data" in plan.stdout, plan
     assert ("ALTER" in plan.stdout) != rebuilds
@@ -55,7 +55,7 @@ def give_up_with_tablets(user: User, program: str) -> None:
     nodes = start(user, program, ["us", "us", "eu", "eu"])
     tables, voting = fill(user, dict.fromkeys(["shop", "ring"], "'us': 2, 'eu': 2")), voters(user)
     loss = lose(user, program, tables, max(nodes[:2], nodes[2:], key=lambda half: sum(it in voting for it in half)))
-    line = ["timeout", str(PATIENCE), *user.command("recover", "--lost", ",".join(loss.lost), "-o", "json")]
+    line = ["timeout", str(PATIENCE), *user.command("recover", "--lost", ",".join(loss.lost), "--shrink", "-o", "json")]
     statements: list[str] = []
     with subprocess.Popen(line, cwd=user.cluster.folder, stdout=subprocess.PIPE, stdin=subprocess.PIPE, text=True) as process:
         try:

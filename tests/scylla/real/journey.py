@@ -154,7 +154,7 @@ def journey(user, is_late=False):
 
 def recover(user, printed, exit_code=0):
     user.say(printed)
-    result = subprocess.run(shlex.split(printed), input="yes\n", cwd=user.cluster.folder, text=True, timeout=3600, check=False)
+    result = subprocess.run([*shlex.split(printed), "--shrink"], input="yes\n", cwd=user.cluster.folder, text=True, timeout=3600, check=False)
     assert result.returncode == exit_code
     give_up_replicas(user)
     assert run(user)[0] == 0

@@ -152,14 +152,14 @@ def jump(user: User) -> None:
         user.shell("nodetool clearsnapshot", node)
 
 
-def lose_and_replace(user: User, nodes: list[Node], *options: str) -> None:
+def lose_and_replace(user: User, nodes: list[Node]) -> None:
     assert user.programs.new
     loss = lose(user, user.programs.new, [], nodes)
     for node in nodes:
         shutil.rmtree(node.folder / "data")
 
     agent = Agent(user, loss)
-    cost = measured(user, "recover", "--yes", "--lost", ",".join(loss.lost), *agent.options(), *options)
+    cost = measured(user, "recover", "--yes", "--lost", ",".join(loss.lost), *agent.options())
     agent.shutdown()
 
     assert any(re.search(r"\d+ of \d+ .*; .* left$", line) for line in cost.lines), "no step has shown its expected end"
@@ -178,7 +178,7 @@ def story(user: User) -> None:
     assert after.mebibytes <= 1.2 * before.mebibytes, "the memory grows with the data"
 
     jump(user)
-    lose_and_replace(user, user.cluster.nodes[1:2], "--accept", "living-majority")
+    lose_and_replace(user, user.cluster.nodes[1:2])
     lose_and_replace(user, user.cluster.nodes[2:])
 
     newest = user.cluster.nodes[-1]

@@ -67,12 +67,12 @@ def replace_by_runbook(user, loss):
 def remove_by_script(user, loss):
     journal = user.cluster.folder / "group0-recovery.json"
     before = journal.read_text()
-    refusal = user.run("recover", "--journal", str(journal), "--yes", "--lost", *loss.lost)
+    refusal = user.run("recover", "--journal", str(journal), "--yes")
     user.say(refusal.stdout)
     assert refusal.returncode == 1 and journal.read_text() == before
 
-    advice = re.search(r"--lost \S+ --accept \S+", refusal.stdout)[0]
-    result = user.run("recover", "--journal", str(journal), "--yes", *advice.split())
+    advice = re.search(r"--lost [-0-9a-f,]+", refusal.stdout)[0]
+    result = user.run("recover", "--journal", str(journal), "--yes", "--shrink", *advice.split())
     user.say(result.stdout + result.stderr)
     assert result.returncode == 0
     assert json.loads(journal.read_text())["status"]["journal"]["databaseRecovery"]["lost"] == list(loss.lost)

@@ -133,7 +133,7 @@ class Story:
         claims, lost = dict(kubelet.claims), kubelet.notice(loss)
         starter = threading.Thread(target=kubelet.run, daemon=True)
         starter.start()
-        self.edit(carryOut=True, confirmDead=[{"hostID": host, "reason": "killed"} for host in loss.lost])
+        self.edit(deleteLostClaims=False, confirmDead=[{"hostID": host, "reason": "killed"} for host in loss.lost])
         until("the plan", lambda: self.status().get("blockedBy") == "AwaitingApproval")
         shown = self.status()["recovery"]
         (user.cluster.folder / "plan.txt").write_text("\n".join(shown["plan"]))
@@ -154,10 +154,10 @@ class Story:
             if status.get("blockedBy") == "RecoveryNeedsCommand":
                 due, = status["recovery"]["due"]
                 user.say(f"person: {due['command']}")
-                assert kubelet.claims == claims, "the operator deletes no claim unasked"
+                assert kubelet.claims == claims, "the operator deletes no PVC against the spec"
                 subprocess.run([TOOLS / "kubectl", *due["command"].split()[1:]], env=self.api.environment, check=True)
                 until("the operator to continue", lambda: self.status().get("blockedBy") != "RecoveryNeedsCommand")
-                self.edit(deleteLostClaims=True)
+                self.edit(deleteLostClaims=None)
             return journal if status["recovery"]["step"] == "Done" else None
 
         journal = until("the recovery", is_done, 1800)

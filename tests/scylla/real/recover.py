@@ -191,7 +191,7 @@ def on_gossip(user: User) -> None:
     first = cluster.nodes[0]
     loss = lose(user, old, [], cluster.nodes[2:])
     started, journal = starts(loss), str(cluster.folder / "journal.json")
-    result = user.run("recover", "--lost", ",".join(loss.lost), "--journal", journal, "--yes")
+    result = user.run("recover", "--lost", ",".join(loss.lost), "--journal", journal, "--yes", "--shrink")
     assert result.returncode == 2 and "QUORUM fail in shop" in " ".join(result.stdout.split()), result.stdout + result.stderr
     user.say(f"recovered with {starts(loss) - started} restarts")
     first.cql("ALTER KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 2}")

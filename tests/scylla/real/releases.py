@@ -56,7 +56,10 @@ def journals(former: Former, folder: Path) -> None:
     """Records both recoveries, and the move between them."""
     cluster, old = former.cluster, former.programs.old
     cluster.found(old, ["dc1"] * 4, ON_GOSSIP)
-    former.keep_steps(folder, "recover-on-gossip", former.recovery(lose(former, old, [], cluster.nodes[2:])))
+
+    # Release 0.5 shrinks without being asked.
+    shrink = ["--shrink"] if "--shrink" in former.run("recover", "--help").stdout else []
+    former.keep_steps(folder, "recover-on-gossip", [*former.recovery(lose(former, old, [], cluster.nodes[2:])), *shrink])
     cluster.nodes[0].cql("ALTER KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 2}")
     del cluster.nodes[2:]
     cluster.allow_the_move(old)

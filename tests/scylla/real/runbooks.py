@@ -56,5 +56,5 @@ def follow(user):
     run(plan)
 
     # No node is added, so a keyspace has more replicas than nodes.
-    assert "NOT complete" in run(recover, 2)
+    assert "NOT complete" in run(f"{recover} --shrink", 2)
     assert re.findall(r"(?m)^problem (\w+)", run(verify, 1)) == ["TooFewNodes"]

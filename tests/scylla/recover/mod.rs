@@ -60,6 +60,11 @@ fn a_run_without_journal_and_ssh_names_the_loss_and_the_repair() {
 }
 
 #[test]
-fn a_script_replaces_a_lost_minority_only_with_its_consent() {
+fn a_lost_minority_is_replaced_unless_the_user_shrinks() {
     tell("minority");
+}
+
+#[test]
+fn a_user_without_machines_can_still_shrink_after_the_approval() {
+    tell("late_shrink");
 }

@@ -145,7 +145,7 @@ def newer():
     code, events = run([*RECOVER, "--dry-run", "--accept", "newer-release"])
     assert code == 0 and "can never return" in str(events[-1]) and not any(Path().iterdir()), code
     assert run(RECOVER)[0] == 2 and not cluster.writes
-    is_whole(*run([*RECOVER, "--allow-newer-release", "--skip-repair"]))
+    is_whole(*run([*RECOVER, "--accept", "newer-release", "--skip-repair"]))
 
 
 def minority():
@@ -155,20 +155,28 @@ def minority():
     cluster.open_ports()
     line = [",".join(cluster.hosts[3:]) if cluster.hosts[2] in it else it for it in RECOVER]
 
-    for options in [], ["--dry-run"]:
-        code, events = run([*line, *options])
-        assert code == 1 and "--accept living-majority" in str(events) and not cluster.writes, code
+    # Scripts for release 0.5 pass these options.
+    for options in [], ["--add-nodes", "--accept", "living-majority"]:
+        code, events = run([*line, *options, "--dry-run"])
+        assert code == 0 and "no other node restarts" in str(events) and "is removed" not in str(events) and not cluster.writes, code
 
-    consent = ["--accept", "living-majority", "--remove-host", cluster.hosts[4]]
-    code, events = run([*line, *consent, "--dry-run"])
-    assert code == 0 and "no other node restarts" in str(events) and not cluster.writes, code
+    code, events = run([*line, "--shrink", "--dry-run"])
+    assert code == 0 and "is removed" in str(events) and not cluster.writes, code
 
-    # The approval in the journal needs no second consent.
-    assert run([*line, *consent], lambda write: write[1] == "replace")[0] == -9
+    # The choice in the journal needs no option again.
+    assert run([*line, "--remove-host", cluster.hosts[4]], lambda write: write[1] == "replace")[0] == -9
     code, events = run(line)
     assert code == 0 and len(cluster.members()) == 4 and "Restore shop.b" in str(events[-1]), code
     assert {it[1] for it in cluster.writes} == {"exclude_node", "replace", "remove_node", "repair"}
-    assert count("replace").total() == 1 and run([*line, *consent])[0] == 1
+    assert count("replace").total() == 1 and run(line)[0] == 1
+
+
+def late_shrink():
+    assert run([*RECOVER, "--skip-repair"], lambda write: write[1] == "exclude_node")[0] == -9
+
+    code, events = run([*RECOVER, "--skip-repair", "--shrink"])
+    is_whole(code, events, nodes=4)
+    assert "is removed" in str(events), "the changed plan is shown"
 
 
 globals()[STORY](*ARGUMENTS)

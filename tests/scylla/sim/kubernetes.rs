@@ -58,6 +58,11 @@ impl Kubernetes {
         &mut self.object.spec
     }
 
+    pub fn plans_for_minority(&self) -> bool {
+        let recovery = self.object.status.as_ref().and_then(|status| status.recovery.as_ref());
+        recovery.is_some_and(|recovery| recovery.keeps_group)
+    }
+
     /// A person approves the recovery plan that the status shows, if it waits for that.
     pub fn approve_recovery(&mut self) {
         let waits =

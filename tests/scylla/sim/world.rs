@@ -179,8 +179,9 @@ impl<S: Story> World<S> {
 
     /// A person declares the lost hosts.
     pub fn declare(&mut self) {
+        let reason = format!("burnt at {}", self.now);
         let dead =
-            |host: &Uuid| ConfirmedDead { host_id: host.to_string(), reason: "burnt".into() };
+            |host: &Uuid| ConfirmedDead { host_id: host.to_string(), reason: reason.clone() };
         self.api.edit().recovery.confirm_dead = self.lost.iter().map(dead).collect();
     }
 }

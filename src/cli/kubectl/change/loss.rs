@@ -5,7 +5,7 @@ use crate::model::crd::{
     ConfirmedDead, Dialect, Group0Upgrade, NodeStatus, Phase, UnresponsiveHostStatus,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use serde_json::json;
+use serde_json::{Value, json};
 use std::time::Duration;
 
 /// The most declarations, as in the CRD.
@@ -24,7 +24,7 @@ pub(super) fn confirm_dead(
         return Err(not_lost(upgrade, host));
     };
     let (id, name) = (&lost.host_id, name_of(lost));
-    if spec.confirm_dead.iter().any(|dead| dead.host_id == *id) {
+    if is_declared(upgrade.object, id) {
         return Err(ChangeRefusal::Already(format!("{name} is declared lost already")));
     }
     let Some(since) = lost.since.as_ref().map(|since| since.0) else {
@@ -39,8 +39,14 @@ pub(super) fn confirm_dead(
              the entries of hosts that a recovery has already removed, then repeat the command"
         )));
     }
-    let declared = ConfirmedDead { host_id: id.clone(), reason: reason.into() };
-    let declared: Vec<_> = spec.confirm_dead.iter().cloned().chain([declared]).collect();
+    let declared = with_declared(upgrade.object, [lost], reason);
+    let mut recovery = json!({"confirmDead": declared});
+
+    // The approval for the last outage of this host could fit the next plan.
+    if spec.confirm_dead.iter().any(|dead| dead.host_id == *id) {
+        recovery["approvedPlanHash"] = Value::Null;
+    }
+
     let after = SignedDuration::try_from(Duration::from(spec.dead_after)).unwrap_or_default();
     let counts_at = since.saturating_add(after).unwrap_or(Timestamp::MAX);
     if counts_at > now && is_restarting(upgrade, &lost.pod_name) {
@@ -65,6 +71,7 @@ pub(super) fn confirm_dead(
         shown: Vec::new(),
         follows: vec![
             counts,
+            "If the host answers again, this declaration ends.".into(),
             "After the operator has removed it, this host can never return, even with its data."
                 .into(),
             format!(
@@ -72,9 +79,45 @@ pub(super) fn confirm_dead(
                 command(upgrade.object, "status")
             ),
         ],
-        patches: vec![json!({"recovery": {"confirmDead": declared}})],
+        patches: vec![json!({"recovery": recovery})],
         asks: false,
     })
+}
+
+/// Whether `confirmDead` names this host, and the host has not returned since.
+pub(in crate::cli::kubectl) fn is_declared(object: &Group0Upgrade, host_id: &str) -> bool {
+    let mut entries = object.spec.recovery.confirm_dead.iter();
+    entries.any(|entry| entry.host_id == host_id && !has_ended(object, entry))
+}
+
+fn has_ended(object: &Group0Upgrade, entry: &ConfirmedDead) -> bool {
+    let journal = object.status.as_ref().and_then(|status| status.journal.as_ref());
+    journal.is_some_and(|journal| journal.has_outlived(entry))
+}
+
+/// Returns `confirmDead` with a new declaration of each of these hosts.
+pub(in crate::cli::kubectl) fn with_declared<'a>(
+    object: &Group0Upgrade,
+    hosts: impl IntoIterator<Item = &'a UnresponsiveHostStatus>,
+    reason: &str,
+) -> Vec<ConfirmedDead> {
+    let mut entries = object.spec.recovery.confirm_dead.clone();
+
+    for host in hosts {
+        let mut entry = ConfirmedDead { host_id: host.host_id.clone(), reason: reason.into() };
+
+        // Only another reason makes a new declaration.
+        if has_ended(object, &entry)
+            && let Some(since) = &host.since
+        {
+            entry.reason = format!("{reason} (down since {:.0})", since.0);
+        }
+
+        entries.retain(|former| former.host_id != entry.host_id);
+        entries.push(entry);
+    }
+
+    entries
 }
 
 /// Removes the host from `recovery.confirmDead`.
@@ -105,6 +148,7 @@ pub(super) fn confirm_alive(upgrade: &Upgrade<'_>, host: &str) -> Result<Change,
 /// The hosts that people have declared lost, each with the reason, as lines of a plan.
 pub fn declarations(object: &Group0Upgrade) -> impl Iterator<Item = String> {
     let declared = object.spec.recovery.confirm_dead.iter();
+    let declared = declared.filter(|dead| !has_ended(object, dead));
     declared.map(|dead| format!("declared lost by a person: {} ({})", dead.host_id, dead.reason))
 }
 

@@ -19,6 +19,7 @@ use kube::ResourceExt as _;
 use serde_json::Value;
 
 pub use loss::declarations;
+pub(super) use loss::{is_declared, with_declared};
 
 /// The command of a person.
 #[derive(Clone, Debug, PartialEq, Eq)]

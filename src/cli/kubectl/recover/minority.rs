@@ -5,10 +5,9 @@ use super::{
     next::{self, Next},
 };
 use crate::{
-    cli::{kubectl::change::command, recover::args::LIVING_MAJORITY},
+    cli::kubectl::change::{command, is_declared},
     model::crd::{Group0Upgrade, Group0UpgradeStatus},
 };
-use serde_json::json;
 
 /// Returns `None` if there is nothing to replace. A pod is down during each restart, so only `named`
 /// ones are declared lost.
@@ -19,18 +18,22 @@ pub(super) fn next(object: &Group0Upgrade, named: &[String]) -> Option<Next> {
         return None;
     }
 
+    if object.spec.recovery.replace_minority == Some(false) {
+        return Some(Next::Refused(
+            "spec.recovery.replaceMinority is false, so lost nodes get no plan while group 0 has its \
+             majority. Remove that field"
+                .into(),
+        ));
+    }
+
     let hosts = names::hosts(named, status);
     if let Some(next) = next::declaration(object, status, &hosts, false) {
         return Some(next);
     }
-    if !object.spec.recovery.replace_minority {
-        let recovery = json!({"replaceMinority": true, "approvedPlanHash": null});
-        return Some(Next::Declare(json!({"recovery": recovery})));
-    }
 
     // An earlier declaration would become a part of the plan that `--yes` approves.
     let is_unnamed = |member: &&Down<'_>| {
-        object.spec.recovery.confirm_dead.iter().any(|dead| dead.host_id == *member.host)
+        is_declared(object, member.host)
             && !hosts.iter().any(|host| host.eq_ignore_ascii_case(member.host))
     };
     if let Some(Down { host, .. }) = down.iter().find(is_unnamed) {
@@ -52,7 +55,7 @@ pub(super) fn offer(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Str
         return String::new();
     }
 
-    let words = format!("recover --lost {} --accept {LIVING_MAJORITY}", names.join(","));
+    let words = format!("recover --lost {}", names.join(","));
     format!(
         " Start the nodes that are down. Only if their data is permanently lost, replace them:\n    {}",
         command(object, &words)
@@ -63,7 +66,7 @@ pub(super) fn offer(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Str
 mod tests {
     use super::*;
     use crate::model::crd::{NodeStatus, RecoveryStatus};
-    use serde_json::from_value;
+    use serde_json::{from_value, json};
 
     /// Host `a` answers in `db-0`. Host `b` is down, and was never seen in `db-1`.
     fn with_lost_host() -> Group0Upgrade {
@@ -96,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn a_script_without_the_consent_approves_no_plan_of_a_colleague() {
+    fn a_script_that_names_no_host_approves_no_plan_of_a_colleague() {
         let mut object = with_lost_host();
         let status = object.status.as_mut().unwrap();
         status.blocked_by = "AwaitingApproval".into();
@@ -106,6 +109,7 @@ mod tests {
             ..RecoveryStatus::default()
         });
 
-        assert_eq!(next::of(&object, &["b".into()], false), Next::NotNeeded);
+        assert_eq!(next::of(&object, &[]), Next::NotNeeded);
+        assert_eq!(next(&object, &[]), None);
     }
 }

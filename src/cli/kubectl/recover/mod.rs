@@ -3,6 +3,7 @@
 //! [`operator`] runs, the command has one of its own.
 
 mod declaration;
+mod dry_run;
 mod minority;
 mod names;
 mod next;
@@ -21,7 +22,7 @@ use super::{
 use crate::{
     cli::{
         recover::{
-            args::{UNDOCUMENTED, replaces_minority},
+            args::UNDOCUMENTED,
             dialogue::{self, Answer, Conclusion, Terms},
         },
         terminal::{self, text_width},
@@ -34,7 +35,7 @@ use crate::{
         outline::{Entry, Section},
         text::printable,
     },
-    platform::kubernetes::embedded::Embedded,
+    platform::kubernetes::{embedded::Embedded, preview::Preview},
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
@@ -72,8 +73,13 @@ pub(super) async fn run(cluster: &Cluster, arguments: &RecoverArguments) -> Resu
         has_followed: false,
         has_asked: false,
         embedded: None,
+        preview: None,
         lacks_permissions: false,
     };
+    if origin == Origin::InMemory {
+        return Box::pin(run.dry_run()).await;
+    }
+
     if origin == Origin::CreatedWithCrd {
         run.say("installed the CRD of Group0Upgrade, whose status keeps the journal");
     }
@@ -101,6 +107,11 @@ impl RecoverArguments {
     fn accepts(&self, risk: &str) -> bool {
         self.accept.iter().any(|accepted| accepted == risk)
     }
+
+    /// Returns `None` if the object decides.
+    fn wants_new_nodes(&self) -> Option<bool> {
+        (self.shrink || self.add_nodes).then_some(self.add_nodes)
+    }
 }
 
 struct Run<'a> {
@@ -117,18 +128,20 @@ struct Run<'a> {
     has_followed: bool,
     has_asked: bool,
     embedded: Option<Embedded>,
+    /// The operator of a dry run.
+    preview: Option<Preview>,
     /// Whether the user is known to lack permissions of the embedded operator.
     lacks_permissions: bool,
 }
 
 impl Run<'_> {
     async fn follow(&mut self) -> Result<u8, Error> {
-        let RecoverArguments { accept, yes, dry_run, lost, add_nodes, .. } = self.arguments;
-        let mut may_replace = replaces_minority(accept, !yes && !dry_run);
+        let lost = &self.arguments.lost;
+        let mut may_replace = true;
         let mut checked_at = Instant::now();
 
         loop {
-            if checked_at.elapsed() >= CHECK_EVERY {
+            if self.preview.is_none() && checked_at.elapsed() >= CHECK_EVERY {
                 self.ensure_operator(false).await?;
                 checked_at = Instant::now();
             }
@@ -137,7 +150,7 @@ impl Run<'_> {
             // After this recovery, the name of a lost pod means its new node.
             may_replace &= !self.object.status.as_ref().is_some_and(next::is_active);
 
-            let mut next = next::of(&self.object, lost, *add_nodes);
+            let mut next = next::of(&self.object, lost);
             if matches!(next, Next::Done | Next::NotNeeded)
                 && may_replace
                 && let Some(replacement) = minority::next(&self.object, lost)
@@ -145,6 +158,7 @@ impl Run<'_> {
                 next = replacement;
             }
 
+            let next = next::with_size(next, &self.object, self.arguments.wants_new_nodes());
             let next = next::with_release(next, &self.object, self.arguments.to);
             if self.arguments.dry_run
                 && let Some(code) = self.end_dry_run(&next).await?
@@ -156,7 +170,7 @@ impl Run<'_> {
             }
 
             tokio::time::sleep(READ_EVERY).await;
-            self.object = object::attend(self.cluster, &self.object).await?;
+            self.refresh().await?;
         }
     }
 
@@ -194,7 +208,6 @@ impl Run<'_> {
             }
 
             Next::Declare(patch) => self.declare(&patch).await?,
-            Next::AddNodes => self.add_nodes().await?,
             Next::Jump(target) => self.ask_for_release(target).await?,
             Next::Approve if self.has_asked => {
                 return Ok(
@@ -265,25 +278,17 @@ impl Run<'_> {
         Ok(None)
     }
 
-    /// Returns the exit code once a dry run has come to the question, or to any work after it.
-    async fn end_dry_run(&mut self, next: &Next) -> Result<Option<u8>, Error> {
-        let Some(status) = self.object.status.clone() else { return Ok(None) };
-
-        if status.journal.is_some_and(|journal| journal.active_database_recovery().is_some()) {
-            terminal::write(&terminal::plan(
-                &status.recovery.unwrap_or_default().plan,
-                "",
-                text_width(),
-            ));
-            return Ok(self.end("This recovery has begun. Continue it without --dry-run.", 0));
+    /// Brings the status up to date.
+    async fn refresh(&mut self) -> Result<(), Error> {
+        match &mut self.preview {
+            Some(preview) => preview
+                .reconcile(&mut self.object)
+                .await
+                .map_err(|failure| Error::failure(failure.to_string()))?,
+            None => self.object = object::attend(self.cluster, &self.object).await?,
         }
 
-        match next {
-            Next::Leave(due) => {
-                self.ask(&format!(" The real run first waits for this:{}", self.listed(due))).await
-            }
-            _ => Ok(None),
-        }
+        Ok(())
     }
 
     /// Shows the plan, and approves it if the user does. `remark` follows the end of a dry run.
@@ -300,13 +305,13 @@ impl Run<'_> {
         Ok(match (answer, question.change) {
             (Answer::Approved, Some(change)) => {
                 // The hash is the precondition: it approves no other plan.
-                self.edit(&json!({"recovery": {"approvedPlanHash": change.subject, "deleteLostClaims": true}})).await?;
+                self.edit(&json!({"recovery": {"approvedPlanHash": change.subject}})).await?;
                 self.advanced_at = Instant::now();
                 self.has_asked = true;
                 None
             }
             (Answer::Shown, _) => {
-                self.end(&format!("This dry run has changed no node.{remark}"), 0)
+                self.end(&format!("This dry run has changed nothing.{remark}"), 0)
             }
             (Answer::Refused(why), _) if terms.is_dry_run => self.end(&format!("{why}."), REFUSED),
             (Answer::Refused(why), _) => {

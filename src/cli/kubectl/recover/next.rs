@@ -2,16 +2,14 @@
 
 use super::names;
 use crate::{
-    cli::kubectl::change::lacks_quorum,
+    cli::kubectl::change::{is_declared, lacks_quorum, with_declared},
     dialect::scylla::recovery::steps::StepKind,
     model::blocker::BlockerKind as Kind,
-    model::crd::{
-        ConfirmedDead, DueCommand, Group0Upgrade, Group0UpgradeStatus, Phase,
-        UnresponsiveHostStatus,
-    },
+    model::consent::Consent,
+    model::crd::{DueCommand, Group0Upgrade, Group0UpgradeStatus, Phase, UnresponsiveHostStatus},
     model::request::Target,
 };
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 #[derive(Debug, PartialEq)]
 pub(super) enum Next {
@@ -19,8 +17,6 @@ pub(super) enum Next {
     Unseen,
     /// Changes `spec`, so that the operator makes a plan. No node is changed before the approval.
     Declare(Value),
-    /// Asks for a plan with new nodes.
-    AddNodes,
     /// Asks for a plan in which the survivors rejoin with this release.
     Jump(Target),
     Approve,
@@ -37,20 +33,39 @@ pub(super) enum Next {
     NotNeeded,
 }
 
+impl Next {
+    /// Whether the operator has seen all declarations, and a recovery is needed.
+    const fn is_planned(&self) -> bool {
+        !matches!(self, Self::Unseen | Self::Declare(_) | Self::Done | Self::NotNeeded)
+    }
+}
+
+/// Asks for a plan with or without new nodes once the loss is declared, unless the spec says the same.
+pub(super) fn with_size(next: Next, object: &Group0Upgrade, adds_nodes: Option<bool>) -> Next {
+    let spec = &object.spec.recovery;
+    let is_new = |wanted: &bool| *wanted != Consent::WholePlan.powers(spec).adds_nodes;
+
+    match adds_nodes.filter(is_new) {
+        Some(wanted) if next.is_planned() && !spec.confirm_dead.is_empty() => {
+            Next::Declare(json!({"recovery": {"replaceLostNodes": wanted, "addNodes": null}}))
+        }
+        _ => next,
+    }
+}
+
 /// Asks for the release of `--to` once the loss is declared, unless the spec names it.
 pub(super) fn with_release(next: Next, object: &Group0Upgrade, wanted: Option<Target>) -> Next {
     let spec = &object.spec.recovery;
     let is_new = |target: &Target| spec.to_release != Some(target.to_string());
-    let is_open = !matches!(next, Next::Unseen | Next::Declare(_) | Next::Done | Next::NotNeeded);
 
     match wanted.filter(is_new) {
-        Some(target) if is_open && !spec.confirm_dead.is_empty() => Next::Jump(target),
+        Some(target) if next.is_planned() && !spec.confirm_dead.is_empty() => Next::Jump(target),
         _ => next,
     }
 }
 
 /// `named` has the pods and hosts of `--lost`.
-pub(super) fn of(object: &Group0Upgrade, named: &[String], adds_nodes: bool) -> Next {
+pub(super) fn of(object: &Group0Upgrade, named: &[String]) -> Next {
     let seen = object
         .status
         .as_ref()
@@ -82,9 +97,6 @@ pub(super) fn of(object: &Group0Upgrade, named: &[String], adds_nodes: bool) -> 
     let named = if is_active { named } else { &names::hosts(named, status) };
     if let Some(next) = declaration(object, status, named, is_active) {
         return next;
-    }
-    if adds_nodes && !is_active && !object.spec.recovery.add_nodes {
-        return Next::AddNodes;
     }
 
     after_declaration(status)
@@ -146,28 +158,41 @@ pub(super) fn declaration(
         )));
     }
 
+    // A host that has returned during a recovery may be declared again without its name.
     let spec = &object.spec.recovery;
     let is_lost = |host: &&UnresponsiveHostStatus| {
-        (named.is_empty() && !is_active) || named.iter().any(|name| means(name, host))
+        let is_listed = spec.confirm_dead.iter().any(|dead| dead.host_id == host.host_id);
+        let is_meant =
+            if is_active { is_listed && is_of_recovery(status, host) } else { named.is_empty() };
+        is_meant || named.iter().any(|name| means(name, host))
     };
-    let new = down()
-        .filter(is_lost)
-        .filter(|host| spec.confirm_dead.iter().all(|dead| dead.host_id != host.host_id));
-    let new = new.map(|host| ConfirmedDead {
-        host_id: host.host_id.clone(),
-        reason: "kubectl group0 recover".into(),
-    });
+    let new: Vec<_> =
+        down().filter(is_lost).filter(|host| !is_declared(object, &host.host_id)).collect();
 
-    let all: Vec<_> = spec.confirm_dead.iter().cloned().chain(new).collect();
-    if all.len() > spec.confirm_dead.len()
-        || (!is_active && (object.spec.only_watches() || !spec.carry_out))
-    {
-        // A former approval could fit the new plan.
-        let recovery = json!({"despiteDryRun": true, "carryOut": true, "confirmDead": all, "approvedPlanHash": null});
-        return Some(Next::Declare(json!({"recovery": recovery})));
+    // Release 0.5 has stored `false` in these fields without being asked.
+    let journal = status.journal.as_deref().cloned().unwrap_or_default();
+    let powers = spec.present_powers(&journal);
+    let mut recovery = Map::new();
+    if !powers.carries_out && (!is_active || !new.is_empty()) {
+        recovery.insert("carryOut".into(), true.into());
+    }
+    if object.spec.dry_run && !powers.acts_in_dry_run {
+        recovery.insert("despiteDryRun".into(), true.into());
+    }
+    if new.is_empty() && recovery.is_empty() {
+        return None;
     }
 
-    object.spec.only_watches().then(|| Next::Declare(json!({"recovery": {"despiteDryRun": true}})))
+    // A former approval could fit the new plan.
+    let entries = with_declared(object, new, "kubectl group0 recover");
+    recovery.insert("confirmDead".into(), json!(entries));
+    recovery.insert("approvedPlanHash".into(), Value::Null);
+    Some(Next::Declare(json!({"recovery": recovery})))
+}
+
+fn is_of_recovery(status: &Group0UpgradeStatus, host: &UnresponsiveHostStatus) -> bool {
+    let active = status.journal.as_ref().and_then(|journal| journal.active_database_recovery());
+    active.is_some_and(|active| active.lost.iter().any(|lost| lost.to_string() == host.host_id))
 }
 
 #[cfg(test)]
@@ -175,13 +200,13 @@ mod tests {
     use super::*;
     use crate::model::{
         crd::{DueKind, RecoveryStatus},
-        journal::Journal,
+        journal::{Declaration, DeclarationState, Journal},
     };
     use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
 
     /// Returns a recovery under way, in which host `a` in `db-0` is silent.
     fn under_way() -> Group0Upgrade {
-        let recovery = json!({"planHash": "", "group": uuid::Uuid::nil(), "lost": [], "beganAt": Timestamp::UNIX_EPOCH});
+        let recovery = json!({"planHash": "v2-", "group": uuid::Uuid::nil(), "lost": [], "beganAt": Timestamp::UNIX_EPOCH});
         let journal = Journal {
             database_recovery: serde_json::from_value(recovery).unwrap(),
             ..Journal::default()
@@ -199,9 +224,31 @@ mod tests {
 
     #[test]
     fn a_repeated_command_does_not_take_the_new_node_of_a_lost_pod_for_lost() {
-        assert_eq!(of(&under_way(), &[], false), Next::Follow);
-        assert_eq!(of(&under_way(), &["db-0".into()], false), Next::Follow);
-        assert!(matches!(of(&under_way(), &["a".into()], false), Next::Declare(_)));
+        assert_eq!(of(&under_way(), &[]), Next::Follow);
+        assert_eq!(of(&under_way(), &["db-0".into()]), Next::Follow);
+        assert!(matches!(of(&under_way(), &["a".into()]), Next::Declare(_)));
+    }
+
+    #[test]
+    fn a_host_whose_declaration_has_ended_gets_a_new_reason_and_needs_a_new_approval() {
+        let host = uuid::Uuid::max().to_string();
+        let entry = json!({"hostID": host, "reason": "kubectl group0 recover"});
+        let mut object = under_way();
+        object.spec.recovery.confirm_dead = vec![serde_json::from_value(entry).unwrap()];
+        let status = object.status.as_mut().unwrap();
+        status.silent[0].host_id.clone_from(&host);
+        let named = [host];
+        assert_eq!(of(&object, &named), Next::Follow);
+
+        let ended =
+            Declaration::new(&object.spec.recovery.confirm_dead[0], DeclarationState::Ended);
+        object.status.as_mut().unwrap().journal.as_mut().unwrap().declarations.extend(ended);
+        let reason = "kubectl group0 recover (down since 1970-01-01T00:00:00Z)";
+        let entries = json!([{"hostID": named[0], "reason": reason}]);
+        assert_eq!(
+            of(&object, &named),
+            Next::Declare(json!({"recovery": {"confirmDead": entries, "approvedPlanHash": null}}))
+        );
     }
 
     #[test]
@@ -215,6 +262,6 @@ mod tests {
         let status = object.status.as_mut().unwrap();
         status.blocked_by = "RecoveryNeedsCommand".into();
         status.recovery = Some(RecoveryStatus { due: due.clone(), ..RecoveryStatus::default() });
-        assert_eq!(of(&object, &[], false), Next::Leave(due));
+        assert_eq!(of(&object, &[]), Next::Leave(due));
     }
 }

@@ -1,6 +1,6 @@
 //! Finds the `Group0Upgrade` of the cluster, or creates it.
 
-use super::setup;
+use super::{dry_run, setup};
 use crate::{
     cli::kubectl::{args::RecoverArguments, place::Cluster, write},
     dialect::scylla::container,
@@ -31,9 +31,12 @@ pub(super) enum Origin {
     Created,
     /// The cluster has never had an operator.
     CreatedWithCrd,
+    /// It belongs to a dry run.
+    InMemory,
 }
 
-/// Returns the object, with the login and the certificates of the arguments.
+/// Returns the object, with the login and the certificates of the arguments. A dry run gets a copy, or
+/// an object that exists only in memory.
 pub(super) async fn find(
     cluster: &Cluster,
     arguments: &RecoverArguments,
@@ -46,39 +49,16 @@ pub(super) async fn find(
         },
         None => cluster.only_if_known().await?,
     };
-    let mut reference = access(arguments);
-    let object = if let Some(object) = found {
+
+    let mut object = if let Some(object) = found {
         object
     } else {
-        let sets = Api::<StatefulSet>::namespaced(cluster.client.clone(), &cluster.namespace);
-        let sets = sets.list(&ListParams::default()).await.map_err(failed)?.items;
-        let (name, (container, racks)) = choose(&sets, arguments, &cluster.namespace)?;
-        let origin = if setup::install_crd(cluster).await? {
-            Origin::CreatedWithCrd
-        } else {
-            Origin::Created
-        };
-
-        let all = cluster.upgrades().list(&ListParams::default()).await.map_err(failed)?;
-        let Some(object) = all.into_iter().find(|object| {
-            object.spec.cluster_ref.stateful_sets.iter().any(|set| racks.contains(set))
-        }) else {
-            reference["dialect"] = json!(Dialect::ScyllaDb);
-            (reference["container"], reference["statefulSets"]) = (json!(container), json!(racks));
-            // This object serves a recovery, so it must begin no rollout afterwards.
-            let spec = json!({"clusterRef": reference, "rollout": {"enabled": false}});
-            let spec =
-                serde_json::from_value(spec).map_err(|error| Error::mistake(error.to_string()))?;
-            let created = cluster
-                .upgrades()
-                .create(
-                    &PostParams { field_manager: Some(PERSON.into()), ..PostParams::default() },
-                    &Group0Upgrade::new(&name, spec),
-                )
-                .await;
-            return Ok((created.map_err(failed)?, origin));
-        };
-        object
+        let new = describe(cluster, arguments).await?;
+        match with_same_racks(cluster, &new).await? {
+            Some(object) => object,
+            None if arguments.dry_run => return Ok((new, Origin::InMemory)),
+            None => return create(cluster, &new).await,
+        }
     };
 
     if object.spec.cluster_ref.dialect != Dialect::ScyllaDb {
@@ -88,12 +68,59 @@ pub(super) async fn find(
         )));
     }
 
-    Ok((
-        write::patch(cluster, &object, None, &json!({"clusterRef": reference}))
-            .await
-            .map_err(failed)?,
-        Origin::Found,
-    ))
+    let patch = json!({"clusterRef": access(arguments)});
+    if arguments.dry_run {
+        dry_run::edit(&mut object, &patch)?;
+        return Ok((object, Origin::InMemory));
+    }
+
+    Ok((write::patch(cluster, &object, None, &patch).await.map_err(failed)?, Origin::Found))
+}
+
+/// Returns a new object for the StatefulSets that the arguments mean.
+async fn describe(cluster: &Cluster, arguments: &RecoverArguments) -> Result<Group0Upgrade, Error> {
+    let sets = Api::<StatefulSet>::namespaced(cluster.client.clone(), &cluster.namespace);
+    let sets = sets.list(&ListParams::default()).await.map_err(|error| cluster.failure(&error))?;
+    let (name, (container, racks)) = choose(&sets.items, arguments, &cluster.namespace)?;
+
+    let mut reference = access(arguments);
+    reference["dialect"] = json!(Dialect::ScyllaDb);
+    reference["container"] = json!(container);
+    reference["statefulSets"] = json!(racks);
+
+    // This object serves a recovery, so it must begin no rollout afterwards.
+    let spec = json!({"clusterRef": reference, "rollout": {"enabled": false}});
+    let spec = serde_json::from_value(spec).map_err(|error| Error::mistake(error.to_string()))?;
+
+    let mut object = Group0Upgrade::new(&name, spec);
+    object.metadata.namespace = Some(cluster.namespace.clone());
+    object.metadata.generation = Some(1);
+    Ok(object)
+}
+
+/// Returns the stored object that has one of the StatefulSets of this one.
+async fn with_same_racks(
+    cluster: &Cluster,
+    new: &Group0Upgrade,
+) -> Result<Option<Group0Upgrade>, Error> {
+    let stored = match cluster.upgrades().list(&ListParams::default()).await {
+        Err(kube::Error::Api(status)) if status.code == 404 => return Ok(None),
+        list => list.map_err(|error| cluster.failure(&error))?,
+    };
+
+    let racks = &new.spec.cluster_ref.stateful_sets;
+    Ok(stored
+        .into_iter()
+        .find(|object| object.spec.cluster_ref.stateful_sets.iter().any(|set| racks.contains(set))))
+}
+
+async fn create(cluster: &Cluster, new: &Group0Upgrade) -> Result<(Group0Upgrade, Origin), Error> {
+    let origin =
+        if setup::install_crd(cluster).await? { Origin::CreatedWithCrd } else { Origin::Created };
+
+    let parameters = PostParams { field_manager: Some(PERSON.into()), ..PostParams::default() };
+    let created = cluster.upgrades().create(&parameters, new).await;
+    Ok((created.map_err(|error| cluster.failure(&error))?, origin))
 }
 
 /// Reads the object again, and tells the operator that this command still runs.

@@ -73,12 +73,18 @@ impl Dialogue for Question<'_> {
 
 impl Question<'_> {
     async fn consequences(&self) -> Result<Vec<String>, String> {
+        let recovery = self.object.status.as_ref().and_then(|status| status.recovery.as_ref());
+        let spec = &self.object.spec.recovery;
+        let deletion = if recovery.is_some_and(|it| !spec.powers(&it.plan_hash).deletes_claims) {
+            "You delete the PVCs that the plan names, because spec.recovery.deleteLostClaims is not true."
+        } else {
+            "The operator deletes the PVCs that the plan names, with their data."
+        };
+
         let mut sentences = vec![
             "You vouch that the lost nodes are off or isolated, and stay so.".to_owned(),
-            "The operator deletes the PVCs that the plan names, with their data.".into(),
+            deletion.into(),
         ];
-
-        let recovery = self.object.status.as_ref().and_then(|status| status.recovery.as_ref());
         let restarts = !recovery.is_some_and(|recovery| recovery.keeps_group);
         if restarts {
             sentences.extend([

@@ -32,6 +32,17 @@ const IN_NAMESPACE: [(&str, &str, &[&str]); 9] = [
 const IN_CLUSTER: [(&str, &str, &[&str]); 2] =
     [("", "nodes", &["list", "watch"]), ("", "persistentvolumes", &["list", "watch"])];
 
+/// Those of a dry run. It does without Nodes and PersistentVolumes, which only refine its fences.
+const TO_READ: [(&str, &str, &[&str]); 7] = [
+    ("apps", "statefulsets", &["list", "watch"]),
+    ("apps", "controllerrevisions", &["list", "watch"]),
+    ("", "pods", &["list", "watch"]),
+    ("", "pods/portforward", &["get", "create"]),
+    ("", "persistentvolumeclaims", &["list", "watch"]),
+    ("", "services", &["list"]),
+    ("networking.k8s.io", "networkpolicies", &["list"]),
+];
+
 /// Installs the CRD if the cluster lacks it. Returns whether it did.
 pub(super) async fn install_crd(cluster: &Cluster) -> Result<bool, Error> {
     let is_missing = async || {
@@ -72,15 +83,26 @@ pub(super) async fn install_crd(cluster: &Cluster) -> Result<bool, Error> {
 
 /// A permission must not be found missing after the point of no return.
 pub(super) async fn missing_permissions(cluster: &Cluster) -> Vec<String> {
-    let mut reviews = Vec::new();
+    let mut missing = missing_of(cluster, Some(&cluster.namespace), &IN_NAMESPACE).await;
+    missing.extend(missing_of(cluster, None, &IN_CLUSTER).await);
+    missing
+}
 
-    for (namespace, rules) in [(Some(&cluster.namespace), &IN_NAMESPACE[..]), (None, &IN_CLUSTER)] {
-        for (group, resource, verbs) in rules {
-            reviews.extend(verbs.iter().map(move |verb| async move {
-                let is_missing = is_forbidden(cluster, namespace, group, resource, verb).await;
-                is_missing.then(|| format!("{verb} {resource}"))
-            }));
-        }
+pub(super) async fn missing_to_read(cluster: &Cluster) -> Vec<String> {
+    missing_of(cluster, Some(&cluster.namespace), &TO_READ).await
+}
+
+async fn missing_of(
+    cluster: &Cluster,
+    namespace: Option<&String>,
+    rules: &[(&str, &str, &[&str])],
+) -> Vec<String> {
+    let mut reviews = Vec::new();
+    for (group, resource, verbs) in rules {
+        reviews.extend(verbs.iter().map(move |verb| async move {
+            let is_missing = is_forbidden(cluster, namespace, group, resource, verb).await;
+            is_missing.then(|| format!("{verb} {resource}"))
+        }));
     }
 
     join_all(reviews).await.into_iter().flatten().collect()

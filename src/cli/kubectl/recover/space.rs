@@ -4,7 +4,7 @@ use crate::{
     cli::{
         check::args::Lost,
         connection::source::Purpose,
-        kubectl::{check::source, place::Cluster},
+        kubectl::{change::is_declared, check::source, place::Cluster},
         recover::{
             situation,
             space::{of_removals, unchecked},
@@ -29,14 +29,15 @@ pub(super) async fn check(
     };
 
     let spec = &object.spec.recovery;
-    let lost = Lost(spec.declared_dead().map(|host| host.0).collect());
+    let declared = spec.declared_dead().filter(|host| is_declared(object, &host.to_string()));
+    let lost = Lost(declared.map(|host| host.0).collect());
     let mut why = "no pod answers".to_owned();
 
     for database in &mut databases {
         // The operator has judged the pods, and knows more about them.
         let mut situation = situation::of(database, Some(&lost));
         situation.obstacles.clear();
-        situation.wishes.replaces_minority = spec.replace_minority;
+        situation.wishes.replaces_minority = true;
         situation.wishes.release = spec.to_release.as_ref().and_then(|text| text.parse().ok());
 
         match situation.plan() {

@@ -387,7 +387,7 @@ impl Audit<'_> {
         let record =
             self.plan.journal.unresponsive.get(&host).filter(|record| record.since.is_some());
         let is_declared =
-            || self.spec.recovery.confirm_dead.iter().any(|dead| dead.host_id == host.to_string());
+            || self.plan.journal.declared_lost(&self.spec.recovery).any(|lost| lost == host);
         record.is_some_and(|record| record.evidence.is_some() || is_declared())
     }
 }

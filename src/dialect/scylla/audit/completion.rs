@@ -48,7 +48,7 @@ pub(super) fn is_harmless(
     let is_member = |pod| members.nodes.contains_key(pod);
     match task {
         DatabaseTask::AddNode { claims } => {
-            spec.recovery.delete_lost_claims
+            spec.recovery.present_powers(journal).deletes_claims
                 && work.pods.get(&node.name) == Some(claims)
                 && !is_member(node)
                 && observed

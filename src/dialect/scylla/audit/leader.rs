@@ -123,7 +123,8 @@ pub(super) fn is_harmless(
         }
         (DatabaseTask::Replace { host, claims }, None) => {
             is_doomed(host, true).is_some_and(|fate| {
-                let may_delete = claims.is_empty() || spec.recovery.delete_lost_claims;
+                let may_delete =
+                    claims.is_empty() || spec.recovery.powers(&recovery.plan_hash).deletes_claims;
                 fate.node == node.name
                     && (claims.is_empty() || fate.claims == *claims)
                     && may_delete

@@ -43,7 +43,9 @@ pub(super) fn is_harmless(
         DatabaseTask::Replace { host, claims } => {
             let fate = replaced_here.find(|(lost, _)| *lost == host);
             let is_approved = fate.is_some_and(|(_, fate)| {
-                claims.is_empty() || (fate.claims == *claims && spec.recovery.delete_lost_claims)
+                claims.is_empty()
+                    || (fate.claims == *claims
+                        && spec.recovery.powers(&recovery.plan_hash).deletes_claims)
             });
             is_approved && !answers
         }

@@ -10,7 +10,7 @@ use crate::{
     },
     model::{
         crd::{Dialect, Group0UpgradeSpec, RecoveryMode},
-        journal::{Action, DatabaseTask, RecoveryPhase, RecoveryState, Write},
+        journal::{Action, DatabaseTask, Journal, RecoveryPhase, RecoveryState, Write},
         observe::{NodeFacts as _, Part, PodName},
         plan::Plan,
     },
@@ -40,7 +40,7 @@ pub(in crate::dialect::scylla) fn audit(
         return vec!["to recover the cluster without a recovery in the journal".into()];
     };
     let observed = &*without_strangers(observed, &plan.journal.own_hosts);
-    let audit = Audit { spec, observed, recovery };
+    let audit = Audit { spec, observed, journal: &plan.journal, recovery };
     if recovery.phase() == RecoveryPhase::Completing {
         let is_harmless =
             super::completion::is_harmless(spec, observed, &plan.journal, (node, task));
@@ -77,6 +77,7 @@ pub(in crate::dialect::scylla) fn audit(
 struct Audit<'a> {
     spec: &'a Group0UpgradeSpec,
     observed: &'a Observation,
+    journal: &'a Journal,
     recovery: &'a RecoveryState,
 }
 
@@ -103,7 +104,12 @@ impl Audit<'_> {
     }
 
     fn approved(&self) -> Option<String> {
-        let is_approved = self.spec.recovery.carry_out
+        let is_approved = self.spec.recovery.powers(&self.recovery.plan_hash).carries_out
+            && !self
+                .recovery
+                .lost
+                .iter()
+                .any(|host| self.journal.has_returned(&self.spec.recovery, *host))
             && self.spec.recovery.mode != RecoveryMode::Disabled
             && self.spec.recovery.approved_plan_hash.as_ref() == Some(&self.recovery.plan_hash);
         (!is_approved && !self.recovery.is_irreversible())

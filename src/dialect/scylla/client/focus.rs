@@ -57,7 +57,9 @@ impl Focus {
     pub fn update<'a>(&self, object: &Group0Upgrade, nodes: impl Iterator<Item = &'a ScyllaNode>) {
         let journal = object.status.as_ref().and_then(|status| status.journal.as_deref());
         let active = journal.and_then(|journal| journal.active_database_recovery());
-        let lost: Vec<_> = object.spec.recovery.declared_dead().collect();
+        let spec = &object.spec.recovery;
+        let has_returned = |host: &_| journal.is_some_and(|it| it.has_returned(spec, *host));
+        let lost: Vec<_> = spec.declared_dead().filter(|host| !has_returned(host)).collect();
         *self.lost.lock().unwrap_or_else(PoisonError::into_inner) =
             lost.iter().map(|host| host.0).collect();
         let leader = active.and_then(|it| it.led.as_ref()).map(|led| led.leader);

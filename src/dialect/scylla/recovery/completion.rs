@@ -47,7 +47,7 @@ pub(super) fn of(situation: &Situation<'_>, survivors: &[Survivor<'_>]) -> Optio
         if situation.policy.keeps_places {
             work.pods = vacant_pods(situation, survivors);
         } else if work.nodes.is_empty() {
-            work.nodes = nodes(survivors);
+            work.nodes = wanted_nodes(situation, survivors);
         }
     }
 
@@ -78,6 +78,25 @@ pub(super) fn nodes(survivors: &[Survivor<'_>]) -> BTreeMap<String, usize> {
     counts
 }
 
+/// Counts the members of each data centre without the hosts that are only removed. Empty if no host is replaced.
+fn wanted_nodes(situation: &Situation<'_>, survivors: &[Survivor<'_>]) -> BTreeMap<String, usize> {
+    let to_replace = &situation.wishes.to_replace;
+    if to_replace.is_empty() {
+        return BTreeMap::new();
+    }
+
+    let members = survivors::members(survivors);
+    let mut counts = nodes(survivors);
+    for removed in situation.lost.difference(to_replace).filter_map(|host| members.get(host)) {
+        if let Some(count) = removed.data_center.as_ref().and_then(|place| counts.get_mut(place)) {
+            *count -= 1;
+        }
+    }
+
+    counts.retain(|_, count| *count > 0);
+    counts
+}
+
 /// A plan exists only if each member is a survivor or lost. If more pods are left than lost hosts, some never belonged
 /// to this cluster, and only those count that are known to have had a lost host.
 fn vacant_pods(
@@ -103,8 +122,8 @@ pub(super) fn offer(situation: &Situation<'_>) -> Option<String> {
     }
 
     Some(format!(
-        "This plan gives the lost nodes up. For one that ends with new nodes, do not approve it: \
-         run `recover` with --add-nodes{}.",
+        "This plan gives the lost nodes up. For one that ends with new nodes, do not approve it, \
+         and {}.",
         situation.policy.wording.add_nodes
     ))
 }

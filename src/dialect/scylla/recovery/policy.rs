@@ -27,7 +27,7 @@ pub(crate) struct Policy {
 pub(crate) struct Wording {
     /// Follows the note on isolation.
     pub isolation: &'static str,
-    /// Follows the option `--add-nodes`.
+    /// Takes back the wish to shrink the cluster.
     pub add_nodes: &'static str,
     /// Lets a stopped recovery go on.
     pub resume: &'static str,
@@ -45,7 +45,7 @@ impl Policy {
         shows_progress_apart: true,
         wording: Wording {
             isolation: "",
-            add_nodes: "",
+            add_nodes: "run `recover` without --shrink",
             resume: "run this command again",
             jump: |target| format!("run `recover` with --to {target} and --install"),
         },
@@ -63,7 +63,7 @@ impl Policy {
             isolation: " If you isolate a pod with a NetworkPolicy, check that no other policy allows \
                         traffic to or from that pod. A NetworkPolicy cannot block traffic that another \
                         policy allows. It has no effect on a pod with hostNetwork: switch its machine off.",
-            add_nodes: ", or set spec.recovery.addNodes",
+            add_nodes: "leave out --shrink, spec.recovery.replaceLostNodes and addNodes",
             resume: "edit a reason in spec.recovery.confirmDead",
             jump: |target| {
                 format!(

@@ -457,7 +457,7 @@ impl SafetyChecks<'_> {
 
         format!(
             " Start the nodes that are down. If their data is permanently lost, `recover` replaces \
-             or removes them with: --lost {hosts} --accept living-majority"
+             or removes them with: --lost {hosts}"
         )
     }
 

@@ -14,6 +14,7 @@ use crate::{
         survey::Survey,
     },
     model::{
+        consent::Consent,
         journal::RecoveryState,
         observe::{Claim, Configuration},
     },
@@ -45,6 +46,8 @@ pub(crate) struct Situation<'a> {
     /// Whether a person vouches that the lost hosts are down, in case no survivor gives its view.
     pub is_assumed_down: bool,
     pub wishes: Wishes,
+    /// The meaning of an approval of the plan.
+    pub consent: Consent,
 
     /// Reasons outside of the database that forbid a plan.
     pub obstacles: Vec<Refusal>,
@@ -113,6 +116,7 @@ impl<'a> Situation<'a> {
             none_lost: false,
             is_assumed_down: false,
             wishes: Wishes::default(),
+            consent: Consent::WholePlan,
             obstacles: Vec::new(),
             claims: BTreeMap::new(),
             pods: BTreeMap::new(),

@@ -87,7 +87,7 @@ pub(crate) fn whole(
 /// Returns the plan with the commands that are still to run, for `recover` and `status.recovery.plan`.
 pub(crate) fn open(plan: &RecoveryPlan, remarks: &[Section], commands: &Commands) -> Vec<Section> {
     // A fence that is due ends with the claims. The plain one would keep the new node out.
-    let is_fenced = plan.completion.as_ref().is_some_and(|work| !work.pods.is_empty());
+    let is_fenced = plan.completion.is_some();
 
     whole(plan, remarks, |order| {
         if order.done {

@@ -29,7 +29,7 @@ pub(in crate::dialect::scylla) fn without_effect(
         recovery:
             Recovery {
                 dead_after,
-                replace_lost_nodes,
+                replace_lost_nodes: _,
                 mode: _,
                 confirm_dead: _,
                 approved_plan_hash: _,
@@ -71,7 +71,6 @@ pub(in crate::dialect::scylla) fn without_effect(
         ("overrides", !overrides.is_empty()),
         ("backup", backup.enabled && *backup != usual.backup),
         ("recovery.deadAfter", *dead_after != usual.recovery.dead_after),
-        ("recovery.replaceLostNodes", !replace_lost_nodes),
     ];
     fields.into_iter().filter_map(|(path, is_set)| is_set.then_some(path)).collect()
 }

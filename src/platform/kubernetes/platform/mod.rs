@@ -116,6 +116,27 @@ impl KubernetesPlatform {
         self.scylla.reaches_pod_ips = false;
     }
 
+    /// Makes this the object of the next observation, and returns it as the engine must see it.
+    pub(super) fn serve(&mut self, object: Option<Group0Upgrade>) -> Option<Stored> {
+        // An object that is being deleted stays until its finalizers are removed. The operator does
+        // nothing more for it.
+        self.object = object.filter(is_not_being_deleted);
+
+        // A rollout or a move must not depend on a terminal. A write of the status ignores the spec.
+        if self.is_embedded
+            && let Some(object) = &mut self.object
+            && !object.spec.dry_run
+        {
+            object.spec.dry_run = true;
+            object.spec.recovery.despite_dry_run = Some(true);
+        }
+
+        self.object.clone().map(|object| {
+            let version = object.metadata.resource_version.clone().unwrap_or_default();
+            Stored { object, version }
+        })
+    }
+
     /// Waits until everything has been read once, as far as possible.
     pub async fn begin(&self) {
         self.reader.caches.read().await;
@@ -263,23 +284,7 @@ impl Platform for KubernetesPlatform {
     async fn read(&mut self) -> Result<Option<Stored>, Failure> {
         let object =
             self.upgrades().get_opt(&self.name).await.map_err(|error| requests::failure(&error))?;
-        // An object that is being deleted stays until its finalizers are removed. The operator does
-        // nothing more for it.
-        self.object = object.filter(is_not_being_deleted);
-
-        // A rollout or a move must not depend on a terminal. A write of the status ignores the spec.
-        if self.is_embedded
-            && let Some(object) = &mut self.object
-            && !object.spec.dry_run
-        {
-            object.spec.dry_run = true;
-            object.spec.recovery.despite_dry_run = true;
-        }
-
-        Ok(self.object.clone().map(|object| {
-            let version = object.metadata.resource_version.clone().unwrap_or_default();
-            Stored { object, version }
-        }))
+        Ok(self.serve(object))
     }
 
     /// With an older CRD, the API server would drop fields without an error. So a dry run first

@@ -55,11 +55,8 @@ impl Recorded for Group0Upgrade {
             (!tables.is_empty()).then(|| format!("Rows of {} are lost.", listed(&tables))),
         ];
         let spec = &self.spec.recovery;
-        let options = [
-            (spec.add_nodes, "--add-nodes"),
-            (spec.skip_repair, "--skip-repair"),
-            (spec.skip_snapshot, "--accept no-snapshot"),
-        ];
+        let options =
+            [(spec.skip_repair, "--skip-repair"), (spec.skip_snapshot, "--accept no-snapshot")];
         let restarted = begun.last.as_ref().and_then(|it| journal.nodes.get(&it.node)?.host);
         vec![OpenRun {
             command: Some(RunCommand::Recover),

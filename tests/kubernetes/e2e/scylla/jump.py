@@ -50,7 +50,7 @@ def recover(database, image):
             say(f"person: {command}")
             with tempfile.TemporaryDirectory() as folder:
                 subprocess.run(["bash", "-c", command], cwd=folder, check=True)
-    assert code == 0 and "does NOT document" in words and "deleteLostClaims" in words
+    assert code == 0 and "does NOT document" in words and "toRelease" in words
 
     usual.verify(database)
     database.kubectl("delete", "pod", *database.pods)

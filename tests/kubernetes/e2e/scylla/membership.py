@@ -111,7 +111,7 @@ def lose_in_rollout(database):
 
         database.lost = [pod]
         code, screen = outages.recover(database)
-        assert code == 0 and "--accept living-majority" in screen, "a script without the consent changes nothing"
+        assert code == 0 and f"--lost {pod}" in screen, "a script that names no pod changes nothing"
 
         assert replace(database, pod) == 0
         settled(database, 3)

@@ -80,7 +80,7 @@ def move(database):
 def recover(database):
     outages.lose_machines(database)
     # One node is too few for a QUORUM of three replicas.
-    code, text = outages.recover(database)
+    code, text = outages.recover(database, "--shrink")
     assert code == 1 and "NOT complete" in " ".join(text.split())
     left = "\n".join(database.get("g0u/db")["status"]["recovery"]["plan"])
     with database.client() as client:

@@ -93,7 +93,13 @@ def recover_alone(database):
     """No operator has ever known this cluster, because `usual` creates no Group0Upgrade."""
     run("helm", "uninstall", "group0-operator", "-n", "group0-system", "--wait")
     run("kubectl", "delete", "crd", "group0upgrades.group0.dev")
-    recover(database)
+    outages.lose_machines(database)
+
+    outages.recover(database, "--dry-run")
+    assert subprocess.run(["kubectl", "get", "crd", "group0upgrades.group0.dev"], check=False).returncode, "a dry run installs no CRD"
+
+    obey(database)
+    verify(database)
 
 
 def recover_emptied(database):
@@ -114,7 +120,7 @@ def recover_emptied(database):
 
 def obey(database):
     for _ in range(RUNS_MAX):
-        code, text = outages.recover(database, "--add-nodes")
+        code, text = outages.recover(database)
         if code == 0:
             return text
         assert code == 3 and outages.printed(text)

@@ -63,8 +63,7 @@ impl Story for Advice {
         while world.reconcile().is_none() {}
         (0..PODS).filter(|it| *it != survivor).for_each(|it| world.lose(it, -60 * SECOND));
         world.declare();
-        let wish = &mut world.api.edit().recovery;
-        (wish.carry_out, wish.add_nodes, wish.delete_lost_claims) = (true, true, deleter == 0);
+        world.api.edit().recovery.delete_lost_claims = (deleter == 1).then_some(false);
         while world.now < 3_600 * SECOND
             && world.cluster.harm.is_empty()
             && world.api.recovery().is_none_or(|it| it.ended_at.is_none())

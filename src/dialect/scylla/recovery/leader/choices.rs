@@ -80,11 +80,10 @@ impl LeaderRecovery<'_> {
             return None;
         }
 
-        // A host that was to be removed can still be replaced, and a data centre can still be given up.
+        // A host that was to be removed can still be replaced. The reverse ends with the first replacement.
         let is_given_up = |host: &HostId| {
             !situation.policy.keeps_places
                 && !begun.has_begun_replacements()
-                && give_up::lost_place(self.survivors, &situation.lost, host.0).is_some()
                 && self.choices(owners).fates.get(host).is_some_and(|fate| !fate.is_replaced)
         };
         let is_changed = |(host, fate): (&HostId, &Fate)| {

@@ -5,11 +5,15 @@ use super::{
     due, ending, hash, minority,
     outcome::Outcome,
     report::Report,
+    situation,
     steps::{self, has_founded},
 };
 use crate::{
     dialect::scylla::{
-        cluster::{facts::Migration, jump::Target, release::Behavior, way::is_left_to_person},
+        cluster::{
+            facts::Migration, jump::Target, release::Behavior, survey::Survey,
+            way::is_left_to_person,
+        },
         node::PlanInput,
         observation,
         recovery::{
@@ -21,6 +25,7 @@ use crate::{
     },
     model::{
         blocker::{Approval, Blocker},
+        consent::Consent,
         crd::{DueCommand, Phase, RecoveryMode},
         finding::RefusalCode,
         journal::{Fate, Journal, Mark, Milestone, RecoveryState},
@@ -52,6 +57,12 @@ const STOPPED: &str = "The recovery is stopped, but its finished steps are not u
                        as the first open step says, before any survivor restarts.";
 const NOT_ORDERED: &str =
     "alternatively, set spec.recovery.carryOut to true to let the operator carry out the plan";
+const MINORITY_NOT_ORDERED: &str = "The operator does not carry this plan out, because \
+                                    spec.recovery.carryOut is false. Set it to true, or follow \
+                                    status.recovery.plan by hand.";
+const IN_DRY_RUN: &str = "An approval carries this plan out, although spec.dryRun is set.";
+const NO_SHRINKING: &str = "This procedure cannot shrink a cluster in pods, so it replaces each lost \
+                            pod. Decommission the nodes that you do not need afterwards.";
 
 /// Says whether a plan may be followed now, and by whom.
 enum Standing<'a> {
@@ -62,6 +73,10 @@ enum Standing<'a> {
     OnlyByHand(&'static str),
     /// A person must follow it, as long as this reason holds.
     ByHand(&'static str),
+    /// `spec.recovery.carryOut` leaves it to a person.
+    NotOrdered,
+    /// These hosts have been alive since they were declared lost.
+    Returned(Vec<HostId>),
     /// Facts are missing that the approval would cover.
     Unread,
     Unapproved,
@@ -85,6 +100,38 @@ struct Proposal<'a> {
     hash: String,
 }
 
+/// Returns the meaning of an approval, before a recovery has begun. An approval from release 0.5 holds only
+/// if that release would act on it now. Otherwise the plan needs a new one.
+pub(super) fn consent(input: &PlanInput<'_>, survey: &Survey, lost: &BTreeSet<HostId>) -> Consent {
+    let spec = &input.spec.recovery;
+    let Some(approved) = &spec.approved_plan_hash else { return Consent::WholePlan };
+
+    let powers = Consent::ByField.powers(spec);
+    let is_inert = !powers.carries_out || (input.spec.dry_run && !powers.acts_in_dry_run);
+    if Consent::of(approved) == Consent::WholePlan || is_inert {
+        return Consent::WholePlan;
+    }
+
+    let former = situation::of(input, survey, lost, None, Consent::ByField);
+    match former.plan() {
+        Ok(plan) if Proposal::new(input, &former, &plan).hash == *approved => Consent::ByField,
+        _ => Consent::WholePlan,
+    }
+}
+
+/// Explains why the entries of these hosts in `confirmDead` count no longer.
+pub(super) fn after_return(hosts: &[HostId]) -> Option<Blocker> {
+    let why = "The host has been alive since it was declared lost, which has ended that declaration. \
+               Start it if it is down. Only if it is permanently lost now, run `kubectl group0 \
+               recover`, or give it a new reason in spec.recovery.confirmDead.";
+
+    (!hosts.is_empty()).then(|| Blocker::RecoveryRefused {
+        code: RefusalCode::NotDeclaredLost,
+        nodes: hosts.iter().map(HostId::to_string).collect(),
+        why: why.into(),
+    })
+}
+
 pub(super) fn follow(
     input: &PlanInput<'_>,
     situation: &Situation<'_>,
@@ -95,6 +142,7 @@ pub(super) fn follow(
         .into_iter()
         .chain(jump::warning(situation))
         .chain(minority::warning(input, plan))
+        .chain(proposal.overruled_fields())
         .collect();
     let mut report = proposal.report(&remarks);
     let leave = |blocker, report| {
@@ -118,6 +166,15 @@ pub(super) fn follow(
             return leave(Blocker::RecoveryRefused { code, nodes: Vec::new(), why }, report);
         }
         Standing::ByHand(why) => return leave(Blocker::RecoveryByHand { why }, report),
+        Standing::NotOrdered if plan.keeps_group() => {
+            let (code, why) = (RefusalCode::WriteRefused, MINORITY_NOT_ORDERED.into());
+            return leave(Blocker::RecoveryRefused { code, nodes: Vec::new(), why }, report);
+        }
+        Standing::NotOrdered => return leave(Blocker::RecoveryByHand { why: NOT_ORDERED }, report),
+        Standing::Returned(hosts) => {
+            report.hash = None;
+            input.wait(Phase::Recovering, Vec::from_iter(after_return(&hosts)))
+        }
         Standing::Unread => {
             report.hash = None;
             let step =
@@ -154,7 +211,7 @@ impl<'a> Proposal<'a> {
         let frozen = active.filter(|state| has_plan(state) && situation.has_begun_with_leader());
         let hash = match (frozen, group) {
             (Some(state), _) => state.plan_hash.clone(),
-            (None, Some(group)) => hash::of(group, &lost, plan, jump),
+            (None, Some(group)) => hash::of(group, &lost, plan, jump, situation.consent),
             (None, None) => String::new(),
         };
 
@@ -189,8 +246,16 @@ impl<'a> Proposal<'a> {
         }
 
         let must_finish = is_past_no_return && self.begun().is_some();
-        if !spec.carry_out && !must_finish {
-            return Standing::ByHand(NOT_ORDERED);
+        if !self.situation.wishes.is_carried_out && !must_finish {
+            return Standing::NotOrdered;
+        }
+        if let Some(state) = self.active
+            && !is_past_no_return
+        {
+            let returned = Context { input: self.input, state }.returned_hosts();
+            if !returned.is_empty() {
+                return Standing::Returned(returned);
+            }
         }
         if self.lacks_facts() {
             return Standing::Unread;
@@ -201,6 +266,31 @@ impl<'a> Proposal<'a> {
         } else {
             Standing::Unapproved
         }
+    }
+
+    /// Names the fields of the spec that seem to forbid a part of the plan, but do not.
+    fn overruled_fields(&self) -> Vec<Section> {
+        let Self { input, situation, plan, .. } = *self;
+        let powers = situation.consent.powers(&input.spec.recovery);
+        let mut remarks = Vec::new();
+
+        // The plugin's own operator always has both fields.
+        if input.spec.dry_run
+            && powers.acts_in_dry_run
+            && input.spec.recovery.despite_dry_run.is_none()
+        {
+            remarks.push(Section::text(IN_DRY_RUN));
+        }
+
+        let mut fates = plan.led.iter().flat_map(|led| led.fates.values());
+        if !input.spec.recovery.replace_lost_nodes
+            && situation.policy.keeps_places
+            && fates.any(|fate| fate.is_replaced)
+        {
+            remarks.push(Section::text(NO_SHRINKING));
+        }
+
+        remarks
     }
 
     fn only_by_hand(&self) -> Option<&'static str> {
@@ -288,9 +378,15 @@ impl<'a> Proposal<'a> {
         report.hash = Some(self.hash.clone());
         report.keeps_group = plan.keeps_group();
         if active.is_none() {
-            let added = plan.completion.iter().flat_map(|work| work.pods.keys());
-            report.due =
-                due::fences(input, fates().map(|fate| &fate.node).chain(added).map(String::as_str));
+            let mut pods: Vec<_> = fates().map(|fate| fate.node.clone()).collect();
+
+            // A pod that gets no new node would serve its old data if it returned.
+            if let Some(work) = &plan.completion {
+                pods.extend(work.pods.keys().cloned());
+                pods.extend(self.situation.names_of_the_lost());
+            }
+
+            report.due = due::fences(input, pods.iter().map(String::as_str));
             report.due.retain(|fence| !minority::is_needless(input, plan, fence));
         }
 

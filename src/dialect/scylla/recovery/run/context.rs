@@ -8,6 +8,7 @@ use crate::{
         recovery::{jump, policy::Policy},
     },
     model::{
+        consent::Powers,
         journal::RecoveryState,
         observe::{HostId, Hosting, NodeFacts as _, PodName},
     },
@@ -26,6 +27,17 @@ impl<'a> Context<'a> {
 
     pub const fn policy(self) -> &'static Policy {
         Policy::of(self.hosting())
+    }
+
+    pub fn powers(self) -> Powers {
+        self.input.spec.recovery.powers(&self.state.plan_hash)
+    }
+
+    /// Returns the lost hosts of this recovery that have been alive since they were declared lost.
+    pub fn returned_hosts(self) -> Vec<HostId> {
+        let Self { input, state } = self;
+        let has_returned = |host: &HostId| input.journal.has_returned(&input.spec.recovery, *host);
+        state.lost.iter().copied().filter(has_returned).collect()
     }
 
     pub fn placement(self) -> Option<&'a Placement> {

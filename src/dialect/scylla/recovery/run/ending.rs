@@ -68,7 +68,7 @@ pub(super) fn complete(input: &PlanInput<'_>, situation: &Situation<'_>) -> Outc
     let context = Context { input, state };
 
     let spec = &input.spec.recovery;
-    let goes_on = spec.carry_out
+    let goes_on = context.powers().carries_out
         && spec.mode != RecoveryMode::Disabled
         && state.lost.len() == situation.lost.len();
 

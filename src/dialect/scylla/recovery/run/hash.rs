@@ -8,13 +8,14 @@ use crate::{
         recovery::RecoveryPlan,
     },
     model::{
+        consent::Consent,
         journal::{Exposure, TableLoss, approval_hash},
         observe::{GroupId, HostId},
     },
 };
 use std::collections::BTreeSet;
 
-/// Returns SHA-256, in hexadecimal. It covers the former group 0 and the lost hosts. With a leader it
+/// Returns the mark of the consent, and SHA-256 in hexadecimal. It covers the former group 0 and the lost hosts. With a leader it
 /// also covers that leader, the fate and the claims of each lost host, the loss, and the release of a
 /// jump. Without one it covers the new nodes, if any are wanted. It stays the same while the plan is
 /// carried out.
@@ -23,6 +24,7 @@ pub(super) fn of(
     lost: &BTreeSet<HostId>,
     plan: &RecoveryPlan,
     jump: Option<Target>,
+    consent: Consent,
 ) -> String {
     let lost: Vec<_> = lost.iter().map(ToString::to_string).collect();
 
@@ -40,7 +42,8 @@ pub(super) fn of(
     };
     let release = jump.map(|target| format!(" to {target}")).unwrap_or_default();
 
-    approval_hash(&format!("group {} without {}{choices}{release}", group.0, lost.join(" ")))
+    let text = format!("group {} without {}{choices}{release}", group.0, lost.join(" "));
+    consent.plan_hash(&approval_hash(&text))
 }
 
 /// Release 0.2 knew neither views nor the loss of `audit`.

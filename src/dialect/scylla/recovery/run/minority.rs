@@ -33,7 +33,7 @@ pub(super) fn obstacles(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec
     refusals.extend(of_order(input, situation));
 
     // A person who only wants the plan writes the file by other means.
-    if !input.spec.recovery.carry_out {
+    if !situation.wishes.is_carried_out {
         return refusals;
     }
 

@@ -1,5 +1,5 @@
-//! Carries a recovery out, for the operator and for `recover` on machines. Without
-//! `spec.recovery.carryOut` and a person's approval, it only shows the plan.
+//! Carries a recovery out, for the operator and for `recover` on machines. Without a person's
+//! approval, it only shows the plan.
 //!
 //! Each reconcile refreshes the [`RecoveryState`], finds its [`stage`], and takes the first open one of
 //! its [`steps`]. The [`approval`] says whether a plan may be followed. A [`supervisor`] knows what
@@ -40,6 +40,7 @@ use crate::{
     },
     model::{
         blocker::Blocker,
+        consent::Consent,
         finding::RefusalCode,
         journal::{Contradiction, Journal, RecoveryState},
         observe::HostId,
@@ -57,14 +58,14 @@ pub(in crate::dialect::scylla) fn decide(whole: &PlanInput<'_>) -> Outcome {
         ..*whole
     };
     let stored = input.journal.recovery_state();
-    let declared: BTreeSet<_> = input.spec.recovery.declared_dead().collect();
+    let declared = declared_hosts(input);
 
     // The survey still shows which silent pods run a stranger.
     if let Some(ended) = stored.as_ref().filter(|state| has_settled(state, &declared)) {
         let survey = answers::survey(whole);
         return ending::end(
             input,
-            &situation::of(input, &survey, &declared, None),
+            &situation::of(input, &survey, &declared, None, Consent::of(&ended.plan_hash)),
             Some(ended.clone()),
         );
     }
@@ -87,13 +88,28 @@ pub(in crate::dialect::scylla) fn decide(whole: &PlanInput<'_>) -> Outcome {
     }
 
     let survey = answers::survey(whole);
-    let mut situation = situation::of(&input.with(&journal), &survey, &lost, active);
+    let consent = match &active {
+        Some(state) => Consent::of(&state.plan_hash),
+        None => approval::consent(&input.with(&journal), &survey, &lost),
+    };
+    let mut situation = situation::of(&input.with(&journal), &survey, &lost, active, consent);
     if let Some(state) = safeguard::with_dropped(input, &situation) {
         journal.store_recovery(state.clone());
         situation.begun = Some(state);
     }
 
     proceed(&input.with(&journal), &situation)
+}
+
+/// A recovery keeps a host that has returned, because the journal must outlast its finished steps. It
+/// takes no further step until a person declares that host again.
+fn declared_hosts(input: &PlanInput<'_>) -> BTreeSet<HostId> {
+    let mut hosts: BTreeSet<_> = input.journal.declared_lost(&input.spec.recovery).collect();
+    if let Some(state) = &input.journal.active_recovery_state() {
+        hosts.extend(Context { input, state }.returned_hosts());
+    }
+
+    hosts
 }
 
 /// Whether this recovery has ended, and covers every host that is still declared lost.
@@ -225,7 +241,14 @@ fn refused(
         nodes,
         why: message,
     };
-    let blockers = objections.into_iter().map(blocker).collect();
+    let lacks_declaration =
+        objections.iter().any(|objection| objection.code == RefusalCode::NotDeclaredLost);
+    let mut blockers: Vec<_> = objections.into_iter().map(blocker).collect();
+    if lacks_declaration {
+        let spec = &input.spec.recovery;
+        let returned = spec.declared_dead().filter(|host| input.journal.has_returned(spec, *host));
+        blockers.extend(approval::after_return(&Vec::from_iter(returned)));
+    }
 
     match active {
         Some(_) => Outcome::waiting(input, blockers),

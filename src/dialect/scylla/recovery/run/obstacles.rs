@@ -48,6 +48,7 @@ pub(super) fn of(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec<Refusa
     );
     refusals.extend(of_impediments(
         input,
+        situation,
         restarts.is_led,
         names().find(|name| restarts.survives(name)),
     ));
@@ -182,14 +183,19 @@ impl<'a> Restarts<'a> {
 }
 
 /// Refuses for the reasons that `health` names while the cluster is whole.
-fn of_impediments(input: &PlanInput<'_>, is_led: bool, survivor: Option<&PodName>) -> Vec<Refusal> {
+fn of_impediments(
+    input: &PlanInput<'_>,
+    situation: &Situation<'_>,
+    is_led: bool,
+    survivor: Option<&PodName>,
+) -> Vec<Refusal> {
     let sets = input.observed.sets.iter().filter_map(Part::known);
     let mut refusals = refusal::replaced(
         sets.filter_map(|set| Some((set.name.clone(), set.replaces_nodes.clone()?))),
     );
 
     // A person who only wants the plan writes the file by other means.
-    let writes = input.spec.recovery.carry_out;
+    let writes = situation.wishes.is_carried_out;
     for (impediment, mut pods) in impediments::of(&answers::pods(input), is_led) {
         let code = match impediment {
             Impediment::UnknownServer(_) => RefusalCode::UnknownState,

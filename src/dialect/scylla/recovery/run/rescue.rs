@@ -86,9 +86,11 @@ pub(super) fn plan(context: Context<'_>, declared: &BTreeSet<Uuid>, mut waiting:
 }
 
 /// Whether the approval still holds, and no lost host answers.
-fn may_act(Context { input, state }: Context<'_>, declared: &BTreeSet<Uuid>) -> bool {
+fn may_act(context: Context<'_>, declared: &BTreeSet<Uuid>) -> bool {
+    let Context { input, state } = context;
     let spec = &input.spec.recovery;
-    let is_approved = spec.carry_out
+    let is_approved = context.powers().carries_out
+        && context.returned_hosts().is_empty()
         && spec.mode != RecoveryMode::Disabled
         && spec.approved_plan_hash.as_ref() == Some(&state.plan_hash);
 

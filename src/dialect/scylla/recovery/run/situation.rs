@@ -9,6 +9,7 @@ use crate::{
         recovery::{Situation, policy::Policy, situation::Wishes, survivors::Details},
     },
     model::{
+        consent::Consent,
         journal::RecoveryState,
         observe::{Configuration, HostId},
     },
@@ -24,6 +25,7 @@ pub(super) fn of<'a>(
     survey: &'a Survey,
     lost: &BTreeSet<HostId>,
     begun: Option<RecoveryState>,
+    consent: Consent,
 ) -> Situation<'a> {
     let hosting = &input.observed.reach.hosting;
     let homes = || hosting.homes.values();
@@ -37,7 +39,8 @@ pub(super) fn of<'a>(
     });
     let mut situation = Situation {
         begun,
-        wishes: wishes(input),
+        wishes: wishes(input, consent),
+        consent,
         is_assumed_down: homes().any(|home| home.is_assumed_down),
         has_impatient_probes: homes().any(|home| home.has_impatient_probe),
         pods: hosting
@@ -65,19 +68,20 @@ pub(super) fn of<'a>(
     situation
 }
 
-fn wishes(input: &PlanInput<'_>) -> Wishes {
+fn wishes(input: &PlanInput<'_>, consent: Consent) -> Wishes {
     let spec = &input.spec.recovery;
+    let powers = consent.powers(spec);
     let to_replace =
         input.observed.reach.hosting.homes.values().filter(|home| home.wants_replacement);
 
     Wishes {
-        is_carried_out: spec.carry_out,
+        is_carried_out: powers.carries_out,
         release: spec.to_release.as_ref().and_then(|text| text.parse().ok()),
         to_replace: to_replace.filter_map(|home| Some(home.host?.0)).collect(),
-        adds_nodes: spec.add_nodes,
+        adds_nodes: powers.adds_nodes,
         skips_repair: spec.skip_repair,
         skips_snapshots: spec.skip_snapshot,
-        replaces_minority: spec.replace_minority,
+        replaces_minority: powers.replaces_minority,
     }
 }
 

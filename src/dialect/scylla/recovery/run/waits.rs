@@ -19,7 +19,7 @@ pub(super) const NO_POD: &str =
 pub(super) const ON_A_DEAD_MACHINE: &str = "a lost pod ends only with its Node. Switch that machine off \
                                  permanently, and run the command in status.recovery.due";
 pub(super) const BY_A_PERSON: &str = "a lost pod needs an empty disk. Run the command in \
-                           status.recovery.due, or set spec.recovery.deleteLostClaims";
+                           status.recovery.due, or set spec.recovery.deleteLostClaims to true";
 
 /// The recovery goes on by itself once this is done.
 pub(super) fn running(step: impl Into<String>) -> Wait {

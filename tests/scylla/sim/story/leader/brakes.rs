@@ -62,9 +62,13 @@ fn an_observer_that_is_cut_off_from_living_nodes_splits_nothing() {
         for mut world in worlds() {
             world.cluster.hides_rest = hides_rest;
             world.revive_unseen();
-            let outcome = world.go_on();
+            let (tasks, reason) = world.go_on();
             assert!(world.cluster.founded.is_none(), "the cluster is split");
-            assert_eq!(outcome, (0, "RecoveryRefused".into()));
+
+            // The survivors see the nodes up, which ends their declarations.
+            let has_begun = world.api.recovery().is_some();
+            assert_eq!(reason, if has_begun { "RecoveryRefused" } else { "ClusterNotReady" });
+            assert_eq!(tasks, 0);
         }
     }
 }

@@ -39,8 +39,7 @@ fn survivors_in_pods_rejoin_with_the_image_of_the_template() {
     for seed in 0..12 {
         let mut world = with_jump(seed);
         world.story.has_stale_peers = seed % 2 == 0;
-        let spec = world.api.edit();
-        (spec.dry_run, spec.recovery.despite_dry_run) = (seed % 3 == 0, true);
+        world.api.edit().dry_run = seed % 3 == 0;
         world.follow_recovery(|cluster| !cluster.harm.is_empty());
 
         assert_eq!(world.cluster.harm, [""; 0], "seed {seed}");

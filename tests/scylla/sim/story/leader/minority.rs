@@ -17,7 +17,6 @@ fn whole(family: Family, nodes: usize) -> impl Iterator<Item = World<Leader>> {
         world.cluster.family = family;
         world.follow_recovery(|_| false);
         world.story.tablets.clone_from(&world.cluster.tablets);
-        world.api.edit().recovery.replace_minority = true;
         world
     })
 }
@@ -81,7 +80,7 @@ fn a_lost_minority_is_replaced_and_no_survivor_restarts() {
 }
 
 #[test]
-fn no_minority_is_replaced_unasked_alive_unchecked_or_under_scylla_operator() {
+fn no_minority_is_replaced_against_the_spec_alive_unchecked_or_under_scylla_operator() {
     let mut world = whole(Family::V2026_1, 3).next().unwrap();
     let refuses = |world: &mut World<Leader>, words: &str| {
         let message = world.follow(5, |_| false);
@@ -101,7 +100,7 @@ fn no_minority_is_replaced_unasked_alive_unchecked_or_under_scylla_operator() {
     refuses(&mut world, "service/db-1 scylla/replace=");
 
     world.story.is_managed = false;
-    world.api.edit().recovery.replace_minority = false;
+    world.api.edit().recovery.replace_minority = Some(false);
     world.follow(5, |_| false);
     assert!(world.has_ended() && world.file().is_empty());
 }
@@ -110,7 +109,7 @@ fn no_minority_is_replaced_unasked_alive_unchecked_or_under_scylla_operator() {
 fn a_minority_that_grows_into_a_majority_gets_the_plan_with_a_new_group() {
     let mut world = whole(Family::V2026_1, 3).next().unwrap();
     let pods = world.survivors().count();
-    world.api.edit().recovery.delete_lost_claims = false;
+    world.api.edit().recovery.delete_lost_claims = Some(false);
     world.lose_pods([0]);
     world.follow(20, |world| !world.file().is_empty());
     assert!(!world.has_ended());

@@ -3,6 +3,7 @@
 
 mod answers;
 mod brakes;
+mod consent;
 mod jumps;
 mod minority;
 mod refills;
@@ -105,6 +106,8 @@ pub enum Happening {
 pub struct Leader {
     /// The replicas of each tablet before the loss.
     tablets: Vec<Vec<Uuid>>,
+    /// Whether a person approves each plan.
+    approves: bool,
     /// Whether a firewall keeps the observer from the nodes that are declared lost.
     is_cut_off: bool,
     /// Whether scylla-operator manages the pods.
@@ -153,6 +156,7 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
     let mut world = World::new(
         Leader {
             tablets: cluster.tablets.clone(),
+            approves: true,
             is_cut_off: false,
             job_pods: Vec::new(),
             deleted: None,
@@ -175,8 +179,6 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
         missing,
     );
     world.api.is_ordered = world.story.is_managed;
-    let recovery = &mut world.api.edit().recovery;
-    (recovery.carry_out, recovery.delete_lost_claims) = (true, true);
     let (dead, survivors) = world.lose_all_but(survive);
     world.declare();
     for _ in 0..world.dice.within(0..4) {
@@ -248,7 +250,10 @@ impl Story for Leader {
                 }
             }
             Happening::Return(of) if world.is_lost(of) => world.cluster.start(of, 0, now),
-            Happening::SwitchOff(of) if world.is_lost(of) => world.cluster.stop(of, false, now),
+            Happening::SwitchOff(of) if world.is_lost(of) => {
+                world.cluster.stop(of, false, now);
+                world.declare();
+            }
             Happening::Deliver(of, statement) if world.cluster.hosts[of].is_normal(now) => {
                 let stored = group(world, of);
                 world.arm([(Trap::LateDelete, stored.is_some_and(|it| it != FORMER))]);
@@ -267,7 +272,9 @@ impl Story for Leader {
 
     /// A person approves each plan that the status shows, once the fence stands.
     fn read(world: &mut World<Self>) -> Stored {
-        if world.story.fence.is_none() {
+        // A node that returns brings the majority back, but the person is about to switch it off.
+        let is_outdated = world.api.plans_for_minority() && world.is_lost_alive();
+        if world.story.approves && world.story.fence.is_none() && !is_outdated {
             world.api.approve_recovery();
         }
         world.api.read()

@@ -85,7 +85,7 @@ pub enum Happening {
     Lose(usize),
     /// A lost node starts again. The flag says whether the other nodes can reach it.
     Return(usize, bool),
-    /// A person switches a returned node off.
+    /// A person switches a returned node off, and declares it lost again.
     SwitchOff(usize),
     /// Somebody changes the pod template, or undoes the change.
     Template(bool),
@@ -156,6 +156,7 @@ impl Story for Recovery {
             Happening::SwitchOff(of) => {
                 world.cluster.stop(of, false, now);
                 world.story.alive_since.remove(&of);
+                world.declare();
             }
             Happening::Template(is_new) => world.story.has_new_template = is_new,
             Happening::Declare => world.declare(),
@@ -183,7 +184,10 @@ impl Story for Recovery {
                 world.cluster.restart(of, true, 10 * SECOND, world.now);
             }
         }
-        world.api.approve_recovery();
+        // Another story replaces minorities.
+        if !world.api.plans_for_minority() {
+            world.api.approve_recovery();
+        }
         world.api.read()
     }
 

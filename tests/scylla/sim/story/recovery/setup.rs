@@ -20,7 +20,6 @@ pub fn world(seed: u64, missing: Option<Missing>) -> World<Recovery> {
     let answers = vec![(0, Err("it has not answered yet".into())); nodes];
     let cluster = Cluster::new(nodes, Family::V6, dice.coin());
     let mut world = World::new(Recovery { answers, ..Recovery::default() }, cluster, dice, missing);
-    world.api.edit().recovery.carry_out = true;
     let (lost, survivors) = world.lose_all_but(survivors);
     let is_lost = world.needs_recovery();
     let dice = &mut world.dice;

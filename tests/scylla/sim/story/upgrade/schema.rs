@@ -99,7 +99,7 @@ fn a_node_that_is_lost_in_the_move_is_named_and_recovered_from() {
         expect(&mut world, "upgrade --yes", 1, &option);
         let journal = world.story.journal.take();
         world.story.killed_after = kills;
-        world.complete(&format!("recover --yes {option}"), is_final);
+        world.complete(&format!("recover --yes --shrink {option}"), is_final);
         (world.story.journal, world.cluster.hosts[lost].has_pod) = (journal, false);
         world.complete("upgrade --yes", is_final);
         assert_eq!(world.cluster.harm, [""; 0]);

@@ -310,7 +310,7 @@ impl Cluster<'_> {
             )));
         }
 
-        if input.spec.recovery.delete_lost_claims {
+        if self.context.powers().deletes_claims {
             return pacing::paced(
                 self.context,
                 pod,
@@ -342,7 +342,7 @@ impl Cluster<'_> {
 
         running(format!(
             "{lack}Start one new node there: with an empty disk, without replace_node_first_boot, and \
-             with the seeds {seeds}. To do without it, run this command without --add-nodes"
+             with the seeds {seeds}. To do without it, run this command with --shrink"
         ))
     }
 }

@@ -87,15 +87,13 @@ impl Supervisor for Pods {
     }
 
     fn to_undo(&self, input: &PlanInput<'_>) -> Vec<Section> {
-        of_stateful_sets(input).into_iter().map(Section::text).chain(of_consents(input)).collect()
+        of_stateful_sets(input).into_iter().map(Section::text).chain(of_choices(input)).collect()
     }
 }
 
 /// Returns the approved claims of a lost pod, unless they are gone. Fails if a person must act first.
-pub(super) fn claims_to_delete(
-    Context { input, state }: Context<'_>,
-    pod: &PodName,
-) -> Result<Vec<Claim>, Wait> {
+pub(super) fn claims_to_delete(context: Context<'_>, pod: &PodName) -> Result<Vec<Claim>, Wait> {
+    let Context { input, state } = context;
     let home = due::fenced_home(input, pod)?;
     let mut fates = state.led.iter().flat_map(|led| led.fates.values());
 
@@ -111,7 +109,7 @@ pub(super) fn claims_to_delete(
         return Ok(Vec::new());
     };
 
-    if input.spec.recovery.delete_lost_claims {
+    if context.powers().deletes_claims {
         return Ok(fate.claims.clone());
     }
 
@@ -149,25 +147,22 @@ fn of_stateful_sets(input: &PlanInput<'_>) -> Vec<String> {
     tasks
 }
 
-fn of_consents(input: &PlanInput<'_>) -> Option<Section> {
+fn of_choices(input: &PlanInput<'_>) -> Option<Section> {
     let spec = &input.spec.recovery;
     let name = observation::commands(input).0.upgrade?;
-    if !spec.delete_lost_claims
-        && !spec.skip_snapshot
-        && !spec.replace_minority
-        && spec.to_release.is_none()
-    {
+    if spec.replace_lost_nodes && !spec.skip_snapshot && spec.to_release.is_none() {
         return None;
     }
 
-    let patch = r#"{"spec":{"recovery":{"deleteLostClaims":null,"replaceMinority":null,"skipSnapshot":null,"toRelease":null}}}"#;
+    let patch =
+        r#"{"spec":{"recovery":{"replaceLostNodes":null,"skipSnapshot":null,"toRelease":null}}}"#;
     let command = format!(
         "kubectl patch -n {} g0u/{} --field-manager {PERSON} --type merge -p '{patch}'",
         due::namespace(input),
         shell_word(&name)
     );
     Some(Section::new(
-        "Withdraw the consents that would also hold for the next recovery:",
+        "Withdraw the choices that would also hold for the next recovery:",
         [Entry::Command(command)],
     ))
 }

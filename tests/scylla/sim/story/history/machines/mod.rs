@@ -270,7 +270,7 @@ impl World<Team> {
         // This command has a journal of its own.
         let journal = self.story.terminal.journal.take();
         let host = self.cluster.hosts[of].id;
-        self.run_command(&format!("recover --lost {host} --add-nodes --accept living-majority"));
+        self.run_command(&format!("recover --lost {host}"));
         self.story.terminal.journal = journal;
         true
     }

@@ -326,8 +326,6 @@ impl World<Team> {
         self.note(format!("person: recover --lost db-{of}"));
         let recovery = &mut self.api.edit().recovery;
         recovery.confirm_dead.push(ConfirmedDead { host_id, reason: "its disk is lost".into() });
-        (recovery.carry_out, recovery.delete_lost_claims, recovery.replace_minority) =
-            (true, true, true);
         true
     }
 

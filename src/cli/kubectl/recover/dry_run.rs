@@ -1,0 +1,56 @@
+//! Runs `recover` up to its question on a copy of the object. Nothing reaches the API server but readings,
+//! and the requests that it only validates.
+
+use super::{Next, Run, next, setup::missing_to_read};
+use crate::{
+    cli::terminal::{self, text_width},
+    model::{crd::Group0Upgrade, error::Error, text::listed},
+    platform::kubernetes::preview::Preview,
+};
+use serde_json::{Value, json};
+
+impl Run<'_> {
+    /// Returns the exit code.
+    pub(super) async fn dry_run(&mut self) -> Result<u8, Error> {
+        if let Some(status) = self.object.status.as_ref().filter(|status| next::is_active(status)) {
+            let plan = status.recovery.clone().unwrap_or_default().plan;
+            terminal::write(&terminal::plan(&plan, "", text_width()));
+            self.say("This recovery has begun. Continue it without --dry-run.");
+            return Ok(0);
+        }
+
+        let missing = missing_to_read(self.cluster).await;
+        if !missing.is_empty() {
+            return Err(Error::failure(format!(
+                "a dry run reads the cluster itself, and you lack the permissions to {}. Ask for \
+                 them, or run this command without --dry-run and --yes: it then asks before it \
+                 changes a node",
+                listed(&missing)
+            )));
+        }
+
+        // A stored approval must not begin the recovery, not even in the copy.
+        self.object.spec.recovery.approved_plan_hash = None;
+
+        let config = self.cluster.choice.config().await.map_err(Error::failure)?;
+        self.preview = Some(Preview::start(config, &self.object).await.map_err(Error::failure)?);
+        self.refresh().await?;
+        self.follow().await
+    }
+
+    /// Returns the exit code once the plan only waits for the fences.
+    pub(super) async fn end_dry_run(&mut self, next: &Next) -> Result<Option<u8>, Error> {
+        let Next::Leave(due) = next else { return Ok(None) };
+        self.ask(&format!(" The real run first waits for this:{}", self.listed(due))).await
+    }
+}
+
+/// Merges these fields into the spec, as the API server would.
+pub(super) fn edit(object: &mut Group0Upgrade, spec: &Value) -> Result<(), Error> {
+    let mut merged = json!(object.spec);
+    json_patch::merge(&mut merged, spec);
+
+    object.spec = serde_json::from_value(merged).map_err(|why| Error::mistake(why.to_string()))?;
+    *object.metadata.generation.get_or_insert_default() += 1;
+    Ok(())
+}
