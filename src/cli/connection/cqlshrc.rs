@@ -95,7 +95,7 @@ fn login(cqlshrc: &Ini, credentials: &Path) -> Result<Option<Login>, Error> {
                 Some(if escaped.contains(&key) { value.replace("%%", "%") } else { value })
             })
         };
-        Some(Login { user: get("username")?, password: get("password")? })
+        Some(Login { user: get("username")?, password: get("password")?, is_only_for_pods: false })
     };
     match (credentials.metadata(), merged(&Ini::new())) {
         // cqlsh skips credentials that other users can read. Here they are the last resort.
@@ -161,7 +161,7 @@ mod tests {
             let [first, second] = ["cqlshrc", "credentials"].map(|name| folder.path().join(name));
             fs::write(&first, cqlshrc).and_then(|()| fs::write(&second, credentials)).unwrap();
             fs::set_permissions(&second, fs::Permissions::from_mode(mode)).unwrap();
-            let Login { user, password } = Cqlshrc::read(&first).unwrap().login.unwrap();
+            let Login { user, password, .. } = Cqlshrc::read(&first).unwrap().login.unwrap();
             assert_eq!(format!("{user} {password}"), expected, "{cqlshrc} with {credentials}");
         }
     }

@@ -50,7 +50,9 @@ impl Settings {
         let file = cqlshrc.map(Cqlshrc::read).transpose()?.unwrap_or_default();
         let password = arguments.password_file.as_deref().map(read_secret).transpose()?;
         let login = arguments.user.clone().zip(password);
-        let login = login.map(|(user, password)| Login { user, password }).or(file.login);
+        let login = login
+            .map(|(user, password)| Login { user, password, is_only_for_pods: false })
+            .or(file.login);
         let ssl = ssl(arguments, file.tls);
         let tls = ssl.as_ref().map(|ssl| tls(arguments, ssl)).transpose()?;
         let cql_port = file.port.filter(|_| arguments.cql_port == CQL_PORT);

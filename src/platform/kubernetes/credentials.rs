@@ -48,7 +48,7 @@ pub fn login(data: &Data) -> Result<Login, String> {
             },
         )
     };
-    Ok(Login { user: part("username")?, password: part("password")? })
+    Ok(Login { user: part("username")?, password: part("password")?, is_only_for_pods: false })
 }
 
 /// Builds the TLS settings from a Secret: the CA from `ca.crt`, and an optional client certificate

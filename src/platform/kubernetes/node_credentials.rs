@@ -27,7 +27,7 @@ pub(crate) async fn find(
 
     let data = credentials::read(&Api::namespaced(client.clone(), namespace), secret).await;
     let data = data.map_err(|why| format!("the nodes ask for a password, but {why}"))?;
-    credentials::login(&data).map(Some)
+    Ok(Some(Login { is_only_for_pods: true, ..credentials::login(&data)? }))
 }
 
 fn common_secret<'a>(sets: &'a [StatefulSet], names: Option<&[String]>) -> Option<&'a str> {

@@ -111,6 +111,10 @@ def a_new_release_asks_for_a_password_that_the_plugin_finds(release, pods):
     release.box.plane.run("kubectl", "create", "-n", release.box.name, "-f", str(ROOT / "examples/tour.yaml"))
     assert is_read()
 
+    # The address of a member without a pod may belong to anybody, who gets no password.
+    release.box.call("PATCH", "statefulsets/db", {"spec": {"replicas": 2}})
+    assert re.search(r"asks\s+for\s+a\s+login", release.plugin("health").stdout)
+
     for options in [], ["--reuse-values"], ["--reset-values"]:
         release.upgrade(*options)
         assert release.credentials() == credentials and release.policy() and release.asks_for_password()

@@ -137,11 +137,13 @@ impl Access {
 
     async fn open_cql(&self, route: &Route) -> Result<Connection, ReadFailure> {
         let port = route.cql_port().unwrap_or(self.cql_port);
+        let is_forwarded = matches!(route, Route::Pod { .. });
+        let login = self.login.as_ref().filter(|login| is_forwarded || !login.is_only_for_pods);
         let log_in = async |mut stream: Stream| {
             if let Some(tls) = &self.tls {
                 stream = tls.handshake(stream, &route.names(self.limit).await, self.limit).await?;
             }
-            Connection::open(stream, self.login.as_ref(), self.limit).await
+            Connection::open(stream, login, self.limit).await
         };
         let attempt = async || {
             let link = self.connect_cql(route, port).await;
@@ -157,7 +159,6 @@ impl Access {
             }
         };
         // A port-forward accepts a connection even if nothing listens in the pod.
-        let is_forwarded = matches!(route, Route::Pod { .. });
         let opened = match attempt().await {
             // A node that stops closes its connections, too. Only one that runs does so twice.
             Err(CqlFailure::Broken(_)) if !is_forwarded => attempt().await,

@@ -62,6 +62,9 @@ pub struct Login {
     pub user: String,
     /// Its password.
     pub password: String,
+    /// Whether only pods get it, through their port-forwards. This holds for a password that the user
+    /// has not named: the address of a member without a pod may belong to anybody by now.
+    pub is_only_for_pods: bool,
 }
 
 /// A connection that is ready for statements.
@@ -139,7 +142,7 @@ impl Connection {
     }
 
     async fn log_in(mut self, login: Option<&Login>) -> Result<Self, CqlFailure> {
-        let Login { user, password } = login.ok_or_else(|| {
+        let Login { user, password, .. } = login.ok_or_else(|| {
             CqlFailure::Login(
                 "the server asks for a login: give --user and --password-file to group0-operator. \
                  The operator and kubectl group0 take spec.clusterRef.scylla.credentialsSecretRef \

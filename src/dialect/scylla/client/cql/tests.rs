@@ -86,8 +86,11 @@ async fn a_login_that_is_missing_or_wrong_is_named() {
     };
     let why = |opened: Result<Connection, CqlFailure>| opened.err().unwrap().to_string();
     assert!(why(open(None).await).starts_with("the server asks for a login: give --user"));
-    let [wrong, right] =
-        ["other", "secret"].map(|it| Login { user: "ops".into(), password: it.into() });
+    let [wrong, right] = ["other", "secret"].map(|it| Login {
+        user: "ops".into(),
+        password: it.into(),
+        is_only_for_pods: false,
+    });
     let refused = "the login of 'ops' was refused: Username and/or password are incorrect";
     assert!(why(open(Some(&wrong)).await).starts_with(refused));
     let refused = open(Some(&right)).await.unwrap().select("SELECT").await;
