@@ -193,7 +193,8 @@ def the_operator_logs_in_to_nodes_that_imitate_scylladb(release, pods):
         pods.start(name)
 
     cluster = {"dialect": "ScyllaDB", "statefulSets": ["db"], "scylla": {"credentialsSecretRef": "db-credentials"}}
-    box.call("POST", "group0upgrades", {"apiVersion": "group0.dev/v1alpha1", "kind": "Group0Upgrade", "metadata": {"name": "db"}, "spec": {"clusterRef": cluster}})
+    spec = {"clusterRef": cluster, "rollout": {"enabled": False}}
+    box.call("POST", "group0upgrades", {"apiVersion": "group0.dev/v1alpha1", "kind": "Group0Upgrade", "metadata": {"name": "db"}, "spec": spec})
     box.spawn([box.plane.program, "run", "--namespace", box.name, "--http-address", f"{box.net}.252:8080"], box.log, POD_NAMESPACE=box.name, POD_NAME="operator")
 
     def status_with(reason):
