@@ -7,7 +7,7 @@ use super::{
         release::Release,
     },
     settings::{
-        edited_bytes,
+        edited_bytes, has_same_digits,
         values::{self, keys, parsed, unquoted},
         written,
     },
@@ -53,9 +53,14 @@ impl Configuration {
         }
     }
 
-    /// Whether the key has this value. `None` demands that it is absent.
+    /// Whether the key has this value. `None` demands that it is absent. Quotes and the spelling of a boolean
+    /// make no difference, but that of a number does.
     pub(crate) fn has(&self, key: &str, value: Option<&str>) -> bool {
-        values::get(&self.keys, key).map(unquoted) == value.map(|it| unquoted(&parsed(it)))
+        let present = values::get(&self.keys, key).map(unquoted);
+        let Some(value) = value else { return present.is_none() };
+
+        present == Some(unquoted(&parsed(value)))
+            && has_same_digits(&String::from_utf8_lossy(&self.bytes), key, value)
     }
 
     pub(crate) fn has_all(&self, settings: &Settings) -> bool {
@@ -110,12 +115,36 @@ impl Configuration {
         if !self.is_writable {
             return Err(format!("{} cannot be written", self.place));
         }
-        settings
-            .iter()
-            .try_fold(self.bytes.clone(), |text, (key, value)| {
-                edited_bytes(&text, key, value.as_deref())
-            })
-            .map_err(|why| format!("{} cannot be changed: {why}", self.place))
+        let mut bytes = self.bytes.clone();
+        for (key, value) in settings {
+            // A rollback restores only values that differed, so an equal one must keep its spelling.
+            if Self::new(String::new(), bytes.clone()).has(key, value.as_deref()) {
+                continue;
+            }
+            bytes = edited_bytes(&bytes, key, value.as_deref())
+                .map_err(|why| format!("{} cannot be changed: {why}", self.place))?;
+        }
+
+        Ok(bytes)
+    }
+
+    /// Fails if these settings replace a value that no journal can store.
+    pub(crate) fn check_undoing(&self, settings: &Settings) -> Result<(), String> {
+        if str::from_utf8(&self.bytes).is_ok() {
+            return Ok(());
+        }
+
+        for (key, value) in self.undoing(settings) {
+            if value.is_some_and(|value| value.contains(char::REPLACEMENT_CHARACTER)) {
+                return Err(format!(
+                    "{} cannot be changed: the value of {key} is not UTF-8, so no rollback could \
+                     restore it; change that key by hand",
+                    self.place
+                ));
+            }
+        }
+
+        Ok(())
     }
 }
 
@@ -235,6 +264,46 @@ mod tests {
                 text.escape_ascii()
             );
         }
+    }
+
+    fn settings(all: &[(&str, &str)]) -> Settings {
+        all.iter().map(|(key, value)| ((*key).into(), Some((*value).into()))).collect()
+    }
+
+    #[test]
+    fn numbers_differ_by_their_digits_and_booleans_by_their_meaning() {
+        let text = "a: 1e3\nb: Yes\nm:\n  p: 12345678901234567890123\n";
+        let file = Configuration::new(String::new(), text.into());
+
+        assert!(file.has_all(&settings(&[
+            ("a", "'1e3'"),
+            ("b", "true"),
+            ("m.p", "12345678901234567890123")
+        ])));
+        assert!(!file.has("a", Some("1000.0")));
+        assert!(!file.has("m", Some("{p: 12345678901234567890124}")));
+    }
+
+    #[test]
+    fn a_rollback_restores_the_bytes_of_changed_and_of_equal_values() {
+        let text = "a:   1e3 # why\nb: Yes\nm: {p: '007', q: 1.10}\n";
+        let file = Configuration::new(String::new(), text.into());
+        let change = settings(&[("a", "1000.0"), ("b", "true"), ("m.p", "x"), ("m.r", "1")]);
+
+        let changed = Configuration::new(String::new(), file.changed(&change).unwrap());
+        assert!(changed.has_all(&change));
+        assert_eq!(changed.changed(&file.undoing(&change)).unwrap(), text.as_bytes());
+    }
+
+    #[test]
+    fn a_value_that_is_not_utf_8_is_not_replaced() {
+        let file = Configuration::new("scylla.yaml".into(), b"a: J\xFCrgen\nb: 1\n".into());
+
+        assert!(
+            file.check_undoing(&settings(&[("a", "x")])).unwrap_err().contains("a is not UTF-8")
+        );
+        assert_eq!(file.check_undoing(&settings(&[("b", "2")])), Ok(()));
+        assert_eq!(file.changed(&settings(&[("b", "2")])).unwrap(), b"a: J\xFCrgen\nb: 2\n");
     }
 
     #[test]

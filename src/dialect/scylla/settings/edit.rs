@@ -1,9 +1,16 @@
 //! Changes the lines of one key, and leaves all others as they are.
 
-use super::values::{self, Keys};
+use super::{
+    braces,
+    tree::{self, Node},
+    values::{self, Keys},
+};
 use serde_json::Value;
 
 const NOT_PLAIN: &str = "it is not plain YAML with one key a line; write it in that form";
+
+/// A file with more equal keys in one map is refused.
+const REPEATS_MAX: usize = 16;
 
 fn is_content(line: &str) -> bool {
     !matches!(line.trim().chars().next(), None | Some('#'))
@@ -44,6 +51,7 @@ fn split_comment(line: &str) -> (&str, &str) {
 }
 
 /// The lines of one key.
+#[derive(Clone, Copy)]
 struct Entry<'a> {
     name: &'a str,
     /// The first line, the part of the value in it, and its comment with its end.
@@ -120,20 +128,27 @@ impl Edit<'_> {
     }
 
     fn entry(&self, lines: &str, key: &str, wanted: &Value) -> String {
-        let (Entry { name, first, inline, tail, rest }, indent) =
-            (Entry::read(lines), margin(lines));
-        let is_block = inline.is_empty()
-            && !entries(rest).1.first().is_some_and(|it| it.trim_start().starts_with('{'));
+        let entry = Entry::read(lines);
+        let Entry { name, first, inline, tail, rest } = entry;
+        let indent = margin(lines);
+
+        let value = self.value.unwrap_or_default();
         let value = match key.split_once('.').zip(wanted.as_object()) {
-            Some(((_, inner), wanted)) if is_block => {
+            // A map in lines may have an anchor or a tag on the line of its key.
+            Some(((_, inner), wanted)) if inline.is_empty() || entry.has_lines() => {
                 let mut first = first.to_owned();
                 self.end_line(&mut first);
                 return first + &self.block(rest, inner, wanted, &format!("{indent}  "));
             }
-            Some(_) => wanted.to_string(),
-            None => self.value.unwrap_or_default().to_owned(),
+            Some(((_, inner), _)) => braces::nested(inner, value).unwrap_or_default(),
+            None => value.to_owned(),
         };
-        format!("{indent}{name}: {value}{tail}{}", comments(rest, indent))
+
+        let label = match first.strip_suffix(tail).and_then(|code| code.strip_suffix(inline)) {
+            Some(label) if !inline.is_empty() => label.to_owned(),
+            _ => format!("{indent}{name}: "),
+        };
+        format!("{label}{value}{tail}{}", comments(rest, indent))
     }
 
     fn end_line(&self, text: &mut String) {
@@ -154,24 +169,64 @@ pub(crate) fn edited(text: &str, key: &str, value: Option<&str>) -> Result<Strin
         return Ok(text.into());
     }
     values::set(&mut wanted, key, value).ok_or("a key before a dot has no map as its value")?;
-    let edit = Edit { value, line_end: if body.contains("\r\n") { "\r\n" } else { "\n" } };
-    let result = text[..text.len() - body.len()].to_owned() + &edit.block(body, key, &wanted, "");
-    (values::keys(&result) == Ok(wanted)).then_some(result).ok_or(NOT_PLAIN)
+    let mut wanted_texts = tree::texts(body);
+    values::put(&mut wanted_texts, key, value.map(tree::texts_of_value)).ok_or(NOT_PLAIN)?;
+
+    // A map goes with its last key.
+    let mut maps = key.match_indices('.').map(|(at, _)| &key[..at]);
+    let key = maps.find(|map| values::get(&wanted, map).is_none()).unwrap_or(key);
+
+    let result = in_braces(body, key, value).unwrap_or_else(|| {
+        let edit = Edit { value, line_end: if body.contains("\r\n") { "\r\n" } else { "\n" } };
+        edit.block(body, key, &wanted, "")
+    });
+    if values::keys(&result) != Ok(wanted) || tree::texts(&result) != wanted_texts {
+        return Err(NOT_PLAIN);
+    }
+
+    Ok([&text[..text.len() - body.len()], &result].concat())
 }
 
-/// Returns the value of a key as one line of YAML. A value that has one line keeps its spelling.
+/// Repeats the edit until it has passed each alias, and each equal key. `None` if the key is not between braces.
+fn in_braces(body: &str, key: &str, value: Option<&str>) -> Option<String> {
+    let mut result = braces::edited(body, key, value)?;
+    for _ in 0..REPEATS_MAX {
+        match braces::edited(&result, key, value) {
+            Some(next) if next != result => result = next,
+            _ => break,
+        }
+    }
+
+    Some(result)
+}
+
+/// Returns the value of a key as one line of YAML. A value that has one line keeps its bytes, and each scalar of
+/// a longer one keeps its text.
 pub(crate) fn written(text: &str, key: &str) -> Option<String> {
-    let keys = values::keys(text).ok()?;
-    let value = values::get(&keys, key)?;
-    let found =
-        key.split('.').try_fold(("", text.trim_start_matches('\u{feff}')), |(_, block), name| {
-            let all = entries(block).1;
-            let entry = Entry::read(all[Entry::find(&all, name)?]);
-            Some((entry.inline, entry.rest))
-        });
-    Some(
-        found
-            .filter(|it| values::parsed(it.0) == *value)
-            .map_or_else(|| value.to_string(), |it| it.0.into()),
-    )
+    let body = text.trim_start_matches('\u{feff}');
+    let keys = values::keys(body).ok()?;
+    let parsed = values::get(&keys, key)?;
+
+    let root = Node::read(body)?;
+    let Some(entry) = root.find(key) else {
+        // It comes from a merge key, which ScyllaDB's parser does not follow.
+        return Some(parsed.to_string());
+    };
+
+    match body.get(tree::place_of_value(body, entry)) {
+        Some(source)
+            if !source.contains('\n') && tree::texts_of_value(source) == entry.1.texts() =>
+        {
+            Some(source.into())
+        }
+        _ => Some(entry.1.line()),
+    }
+}
+
+/// Whether the value of a key has the same numbers as this one, digit by digit. They may be passwords.
+pub(crate) fn has_same_digits(text: &str, key: &str, value: &str) -> bool {
+    let keys = tree::texts(text.trim_start_matches('\u{feff}'));
+    values::get(&keys, key).is_none_or(|present| {
+        values::with_booleans(present) == values::with_booleans(&tree::texts_of_value(value))
+    })
 }

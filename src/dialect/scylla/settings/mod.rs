@@ -1,12 +1,14 @@
 //! Reads and changes the text of a `scylla.yaml`. A library would write the file anew, without its comments. So
-//! [`edit`] changes lines, and the parser in [`values`] verifies each result.
+//! [`edit`] changes lines, and [`braces`] parts of a line. The parser verifies each result, as [`values`] and as a [`tree`] of texts.
 
+mod braces;
 mod edit;
 #[cfg(test)]
 mod property;
+mod tree;
 pub(crate) mod values;
 
-pub(crate) use edit::{edited, written};
+pub(crate) use edit::{edited, has_same_digits, written};
 
 use serde_json::Value;
 use std::{collections::BTreeSet, net::IpAddr};
@@ -131,12 +133,30 @@ mod tests {
                 "m: # tls\n    k: v\n    on: yes\nb: 1",
             ),
             ("m:\n  a: 007\nm:\n", "m.k", Some("v"), "m:\n  k: v\n  a: 007\n"),
-            ("m: {a: 007}\n", "m.k", Some("v"), "m: {\"a\":\"007\",\"k\":\"v\"}\n"),
+            ("m: {a: 007}\n", "m.k", Some("v"), "m: {k: v, a: 007}\n"),
+            ("m: { a: 1e3, k: 0x10 } # why\n", "m.k", None, "m: { a: 1e3 } # why\n"),
+            ("m: {k: 1, a: 1.10, k: 2}\n", "m.k", None, "m: {a: 1.10}\n"),
+            ("m: {k:, a: 1e3}\n", "m.k", Some("a,b"), "m: {k: \"a,b\", a: 1e3}\n"),
+            ("m: {n: {k: 1}, a: 1e3}\n", "m.n.k", None, "m: {a: 1e3}\n"),
+            ("m: &x\n  a: 1e3\n", "m.k", Some("v"), "m: &x\n  k: v\n  a: 1e3\n"),
+            ("x: &x\n  a: 1e3\nm: *x\n", "m.k", Some("v"), "x: &x\n  a: 1e3\nm: {k: v, a: 1e3}\n"),
+            ("m: ~\n", "m.n.k", Some("1e3"), "m: {n: {k: 1e3}}\n"),
+            ("\"k\" :   1\n", "k", Some("2"), "\"k\" :   2\n"),
             ("a: 1\nm:\n  k: v\n", "m.k", None, "a: 1\n"),
         ] {
             assert_eq!(edited(text, key, value).as_deref(), Ok(result));
         }
         assert_eq!(written("m:\n  k: 1.10 # why\n", "m.k").as_deref(), Some("1.10"));
+    }
+
+    #[test]
+    fn a_value_of_several_lines_keeps_each_text() {
+        let text = "m:\n  z: 1e3\n  a:\n  - 12345678901234567890123\n  - ldap://h?x # why\n  - 'it''s'\n  \
+                    b: !!str 0x10\n  c: |\n    two\n    lines\n  d:\n";
+        assert_eq!(
+            written(text, "m").unwrap(),
+            r#"{z: 1e3, a: [12345678901234567890123, "ldap://h?x", 'it''s'], b: !!str 0x10, c: "two\nlines\n", d: ~}"#
+        );
     }
 
     #[test]

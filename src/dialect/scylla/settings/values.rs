@@ -67,6 +67,17 @@ pub(crate) fn unquoted(value: &Value) -> Value {
     }
 }
 
+/// The same, but numbers stay text.
+pub(super) fn with_booleans(value: &Value) -> Value {
+    match value {
+        Value::Array(all) => all.iter().map(with_booleans).collect(),
+        Value::Object(all) => {
+            all.iter().map(|(key, it)| (key.clone(), with_booleans(it))).collect()
+        }
+        _ => unquoted(value).as_bool().map_or_else(|| value.clone(), Value::Bool),
+    }
+}
+
 /// Returns the part of a key that `system.config` knows.
 pub(crate) fn top(key: &str) -> &str {
     key.split_once('.').map_or(key, |it| it.0)
@@ -81,13 +92,18 @@ pub(crate) fn get<'a>(keys: &'a Keys, key: &str) -> Option<&'a Value> {
 
 /// Sets or removes a key. A map goes with its last key. Returns `None` if a part of the key is no map.
 pub(crate) fn set(keys: &mut Keys, key: &str, value: Option<&str>) -> Option<()> {
+    put(keys, key, value.map(parsed))
+}
+
+/// The same for a value that is parsed already.
+pub(super) fn put(keys: &mut Keys, key: &str, value: Option<Value>) -> Option<()> {
     let new = match key.split_once('.') {
         _ if value.is_none() && get(keys, key).is_none() => return Some(()),
-        None => value.map(parsed),
+        None => value,
         Some((name, rest)) => {
             let mut inner =
                 get(keys, name).map_or_else(|| Some(Keys::new()), |it| it.as_object().cloned())?;
-            set(&mut inner, rest, value)?;
+            put(&mut inner, rest, value)?;
             (!inner.is_empty()).then(|| inner.into())
         }
     };

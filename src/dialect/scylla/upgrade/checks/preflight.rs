@@ -231,6 +231,9 @@ impl Machine<'_> {
         {
             return Some(MachineFault::InvalidYaml { path: file.place.clone(), line });
         }
+        if let Err(error) = file.check_undoing(self.job.settings(self.host)) {
+            return Some(MachineFault::UneditableFile(error));
+        }
         if access.keeps_copy
             && !changes.is_empty()
             && let Err(error) = file.changed(self.job.settings(self.host))
