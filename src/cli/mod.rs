@@ -18,6 +18,8 @@ mod recover;
 pub mod roll;
 #[cfg(feature = "simulation")]
 pub mod simulation;
+#[cfg(test)]
+mod stored_names;
 pub mod terminal;
 mod upgrade;
 mod words;

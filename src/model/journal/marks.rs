@@ -193,11 +193,7 @@ mod tests {
     fn each_released_text_has_its_mark() {
         let id = "7393c766-360d-4d45-9554-c2800cdaba8e";
         let host = id.parse().unwrap();
-        let restart = Mark::KeyRestart {
-            pod: "db-0".into(),
-            change: KeyChange::ClearLeader,
-            uid: "u".into(),
-        };
+        let restart = |change| Mark::KeyRestart { pod: "db-0".into(), change, uid: "u".into() };
 
         for (stored, mark) in [
             (
@@ -205,7 +201,8 @@ mod tests {
                 Mark::setting("10.0.0.1", "recovery_leader", Some("a")),
             ),
             ("db-0 recovery_leader=".into(), Mark::setting("db-0", "recovery_leader", None)),
-            ("db-0 ClearLeader u".into(), restart),
+            ("db-0 NameLeader u".into(), restart(KeyChange::NameLeader)),
+            ("db-0 ClearLeader u".into(), restart(KeyChange::ClearLeader)),
             (format!("interrupted {id} 17"), Mark::InterruptedJoin { host, started: 17 }),
             (format!("majority with {id}"), Mark::InMajority(host)),
             (format!("replacement of {id}"), Mark::Replacement(host)),
