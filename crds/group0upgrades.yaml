@@ -887,9 +887,7 @@ spec:
                       description: A finding on the health of a cluster.
                       properties:
                         cause:
-                          description: >-
-                            Its exact cause, if the code has several. `explain` and `--allow` know this
-                            name, too.
+                          description: "Deprecated: only release 0.5.0 writes this field. Later releases have that name in `code`."
                           maxLength: 64
                           nullable: true
                           type: string

@@ -1,4 +1,4 @@
-//! The problems that a dialect finds in a cluster. Each has a code, which never changes.
+//! The problems that a dialect finds in a cluster. Each has a code, which the manual explains.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -99,7 +99,8 @@ codes! {
         OperationSlow,
         AbandonedRequest,
         NoRecovery,
-        BadConfiguration,
+        BadConfiguration, MissingFile, InvalidYaml, OtherClusterName, GossipKeyInFile, BadImage,
+        StartRefused, UpgradeRefused, StopHook, DataNotKept, OutdatedPod, FormerAddress,
         SharedMachine,
         SchemaMoving,
         TooFewNodes,
@@ -122,39 +123,16 @@ codes! {
     }
 }
 
-/// The exact cause of a finding whose code has several. `docs/scylladb/findings.md` explains each.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub(crate) enum Cause {
-    MissingFile,
-    InvalidYaml,
-    OtherClusterName,
-    GossipKeyInFile,
-    BadImage,
-    StartRefused,
-    UpgradeRefused,
-    StopHook,
-    DataNotKept,
-    OutdatedPod,
-    FormerAddress,
+impl fmt::Display for Code {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
 }
 
-impl Cause {
-    pub const ALL: [Self; 11] = [
-        Self::MissingFile,
-        Self::InvalidYaml,
-        Self::OtherClusterName,
-        Self::GossipKeyInFile,
-        Self::BadImage,
-        Self::StartRefused,
-        Self::UpgradeRefused,
-        Self::StopHook,
-        Self::DataNotKept,
-        Self::OutdatedPod,
-        Self::FormerAddress,
-    ];
-
-    /// Returns the released code under which it is reported.
-    pub const fn code(self) -> Code {
+impl Code {
+    /// Returns the code that also stands for this one in `--allow` and `--ignore`, or else this one.
+    /// `BadConfiguration` is only such a group: no finding has it.
+    pub(crate) const fn group(self) -> Self {
         match self {
             Self::MissingFile
             | Self::InvalidYaml
@@ -164,54 +142,24 @@ impl Cause {
             | Self::StartRefused
             | Self::UpgradeRefused
             | Self::StopHook
-            | Self::DataNotKept => Code::BadConfiguration,
-            Self::OutdatedPod => Code::RunHalted,
-            Self::FormerAddress => Code::MissingFeature,
+            | Self::DataNotKept => Self::BadConfiguration,
+            Self::OutdatedPod => Self::RunHalted,
+            Self::FormerAddress => Self::MissingFeature,
+            other => other,
         }
     }
-}
 
-/// A word by which a user names findings, as in `--allow`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum FindingName {
-    Code(Code),
-    Cause(Cause),
-}
-
-impl FindingName {
-    pub fn all() -> impl Iterator<Item = Self> {
-        Code::ALL.iter().copied().map(Self::Code).chain(Cause::ALL.map(Self::Cause))
+    /// Whether a user who names this code means a finding with that one.
+    pub(crate) fn covers(self, exact: Self) -> bool {
+        self == exact || self == exact.group()
     }
 
-    /// Whether this word means a finding with that exact name. A code stands for all its causes.
-    pub fn covers(self, exact: Self) -> bool {
-        self == exact
-            || matches!((self, exact), (Self::Code(code), Self::Cause(cause)) if cause.code() == code)
-    }
-
-    /// Whether `--allow` with this word permits a stop in spite of such a finding. No code permits the
+    /// Whether `--allow` with this code permits a stop in spite of such a finding. No group permits the
     /// loss of data.
-    pub fn allows(self, exact: Self) -> bool {
-        if exact == Self::Cause(Cause::DataNotKept) { self == exact } else { self.covers(exact) }
+    pub(crate) fn allows(self, exact: Self) -> bool {
+        if exact == Self::DataNotKept { self == exact } else { self.covers(exact) }
     }
-}
 
-impl From<Code> for FindingName {
-    fn from(code: Code) -> Self {
-        Self::Code(code)
-    }
-}
-
-impl fmt::Display for FindingName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Code(code) => f.write_str(code.name()),
-            Self::Cause(cause) => write!(f, "{cause:?}"),
-        }
-    }
-}
-
-impl Code {
     /// Whether a step of `upgrade` ends the finding.
     pub(crate) const fn is_ended_by_upgrade(self) -> bool {
         matches!(
@@ -234,15 +182,12 @@ impl Code {
 }
 
 #[test]
-fn a_cause_allows_no_other_and_a_code_all_but_the_loss_of_data() {
-    for cause in Cause::ALL {
-        let exact = FindingName::Cause(cause);
-        let allowing: Vec<_> = FindingName::all().filter(|word| word.allows(exact)).collect();
+fn a_code_allows_no_other_and_a_group_all_but_the_loss_of_data() {
+    let allowing =
+        |exact| Vec::from_iter(Code::ALL.iter().copied().filter(|word| word.allows(exact)));
 
-        if cause == Cause::DataNotKept {
-            assert_eq!(allowing, [exact]);
-        } else {
-            assert_eq!(allowing, [cause.code().into(), exact]);
-        }
-    }
+    assert_eq!(allowing(Code::StopHook), [Code::BadConfiguration, Code::StopHook]);
+    assert_eq!(allowing(Code::FormerAddress), [Code::MissingFeature, Code::FormerAddress]);
+    assert_eq!(allowing(Code::MissingFeature), [Code::MissingFeature]);
+    assert_eq!(allowing(Code::DataNotKept), [Code::DataNotKept]);
 }

@@ -1,6 +1,6 @@
 //! The request of a run: from the options of `roll` or `upgrade`, or from the spec of a `Group0Upgrade`.
 
-use super::{coverage::Capability, finding::FindingName};
+use super::{coverage::Capability, finding::Code};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,7 +21,7 @@ pub(crate) struct Request {
     /// The keyspaces that may become unavailable.
     pub ignored: Vec<String>,
     /// The findings that the restarts are meant to cure.
-    pub allowed: Vec<FindingName>,
+    pub allowed: Vec<Code>,
     pub is_parallel: bool,
     pub pause: Option<SignedDuration>,
     pub return_within: SignedDuration,

@@ -7,7 +7,7 @@ use crate::{
     },
     dialect::scylla::gate::answer::Consistency,
     model::{
-        finding::{FindingName, Severity},
+        finding::{Code, Severity},
         text::meant,
     },
 };
@@ -42,9 +42,9 @@ pub(crate) struct HealthOptions {
     /// The least severity that gives exit code 1.
     #[arg(long, value_name = "SEVERITY", default_value = "problem", value_parser = severities())]
     pub fail_on: Severity,
-    /// Findings with these codes or causes are shown, but do not count. Can be given several times.
+    /// Findings with these codes are shown, but do not count. Can be given several times.
     #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code)]
-    pub ignore: Vec<FindingName>,
+    pub ignore: Vec<Code>,
     /// An operation that stands still for this time is a problem.
     #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = time)]
     pub stuck_after: Duration,
@@ -82,9 +82,9 @@ pub(crate) struct Stop {
     /// All nodes of this data centre.
     #[arg(long, alias = "datacenter", value_name = "NAME")]
     pub data_center: Option<String>,
-    /// The code or the cause of a finding of these nodes whose remedy is this very restart. Voters and replicas still count.
+    /// The code of a finding of these nodes whose remedy is this very restart. Voters and replicas still count.
     #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code)]
-    pub allow: Vec<FindingName>,
+    pub allow: Vec<Code>,
     #[command(flatten)]
     pub options: GateOptions,
 }
@@ -144,9 +144,10 @@ fn levels() -> impl TypedValueParser<Value = Consistency> {
     })
 }
 
-pub(crate) fn code(text: &str) -> Result<FindingName, String> {
-    let known = FindingName::all().find(|name| name.to_string().eq_ignore_ascii_case(text.trim()));
-    let names = FindingName::all().map(|name| name.to_string());
+pub(crate) fn code(text: &str) -> Result<Code, String> {
+    let known =
+        Code::ALL.iter().copied().find(|name| name.to_string().eq_ignore_ascii_case(text.trim()));
+    let names = Code::ALL.iter().copied().map(|name| name.to_string());
 
     known.ok_or_else(|| format!("no finding has this code.{}", meant(text, names)))
 }

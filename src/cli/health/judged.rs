@@ -9,14 +9,14 @@ use crate::{
         health::{Health, Status, assess},
         procedure::commands::Commands,
     },
-    model::finding::{Code, FindingName},
+    model::finding::Code,
 };
 
 pub(super) struct Judged<'a> {
     pub cluster: &'a Cluster,
     pub health: Health,
     commands: Commands,
-    ignored: &'a [FindingName],
+    ignored: &'a [Code],
 }
 
 impl<'a> Judged<'a> {
@@ -27,7 +27,7 @@ impl<'a> Judged<'a> {
         let counted = health
             .findings
             .iter()
-            .filter(|it| !options.ignore.iter().any(|word| word.covers(it.name())));
+            .filter(|it| !options.ignore.iter().any(|word| word.covers(it.code)));
         if Status::of(counted) == Status::Unhealthy {
             health.findings.retain(|it| it.code != Code::NotCovered);
         }
@@ -35,7 +35,7 @@ impl<'a> Judged<'a> {
     }
 
     pub fn ignores(&self, finding: &ExplainedFinding) -> bool {
-        self.ignored.iter().any(|word| word.covers(finding.name()))
+        self.ignored.iter().any(|word| word.covers(finding.code))
     }
 
     /// Returns the findings that are not ignored.

@@ -73,7 +73,7 @@ pub(super) fn text(judged: &Judged<'_>, is_on_machines: bool, layout: Layout) ->
         .chain(&others)
         .find(|it| it.severity > Severity::Note && !judged.ignores(it))
     {
-        let _ = writeln!(text, "\nMore: group0-operator explain {}", first.name());
+        let _ = writeln!(text, "\nMore: group0-operator explain {}", first.code);
     }
     text
 }
@@ -176,7 +176,7 @@ fn finding(
     };
     let (lead, indent) = if follows { ("  so: ", "      ") } else { ("", "  ") };
     let severity = if judged.ignores(finding) { "ignored" } else { finding.severity.name() };
-    let title = format!("{severity} {}", finding.title());
+    let title = format!("{severity} {}", finding.code);
     let members = &judged.health.members;
     let is_all =
         members.len() > REPEATS_MAX && members.iter().all(|it| finding.nodes.contains(&it.node));

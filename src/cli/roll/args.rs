@@ -9,7 +9,7 @@ use crate::{
     },
     model::{
         error::Error,
-        finding::FindingName,
+        finding::Code,
         request::{BeforeLast, Changes, Origin, Request, Risk, Settings},
     },
     platform::machines::host::hooks::Hooks,
@@ -46,9 +46,9 @@ pub struct RollArguments {
     /// Removes a key from scylla.yaml. Can be given several times.
     #[arg(long, value_name = "KEY", value_parser = key, conflicts_with_all = OF_THE_JOURNAL)]
     pub(super) unset: Vec<String>,
-    /// The code or the cause of a finding of these nodes whose remedy is this very restart. Voters and replicas still count.
+    /// The code of a finding of these nodes whose remedy is this very restart. Voters and replicas still count.
     #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code)]
-    pub(super) allow: Vec<FindingName>,
+    pub(super) allow: Vec<Code>,
     #[command(flatten)]
     pub(super) options: Options,
 }

@@ -154,7 +154,7 @@ impl Health {
             let about = if it.nodes.is_empty() { String::new() } else { listed(&it.nodes) + ": " };
             HealthFinding {
                 code: it.code.name().into(),
-                cause: it.cause.map(|_| it.name().to_string()),
+                cause: None,
                 severity: it.severity.name().into(),
                 hosts: it.hosts.iter().take(HOSTS_MAX).map(ToString::to_string).collect(),
                 message: shortened(&printable(&(about + &it.text())), MESSAGE_CHARS_MAX),

@@ -9,7 +9,12 @@ use crate::model::{
 };
 
 fn has(health: &HealthStatus, code: Code) -> bool {
-    health.findings.iter().any(|it| it.code == code.name())
+    health.findings.iter().any(|it| is_covered(&it.code, code))
+}
+
+/// Whether this is the name of that code, or of one in its group.
+fn is_covered(name: &str, code: Code) -> bool {
+    Code::ALL.iter().any(|exact| exact.name() == name && code.covers(*exact))
 }
 
 fn has_problem(health: &HealthStatus) -> bool {
@@ -37,7 +42,7 @@ pub(super) fn is_broken(plan: &Plan, cluster: &ClusterReport) -> bool {
     let lacks_sets = cluster.nodes.is_empty()
         && plan.report.blockers.iter().any(|it| matches!(it, Blocker::SetUnknown { .. }));
     let is_left_alone = only_watches(plan)
-        || plan.report.blockers.iter().any(|it| it.reason() == Code::BadConfiguration.name());
+        || plan.report.blockers.iter().any(|it| is_covered(it.reason(), Code::BadConfiguration));
     lacks_sets
         || plan.report.phase == Phase::Failed
         || (is_left_alone && has(health, Code::BadConfiguration))

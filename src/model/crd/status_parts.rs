@@ -570,7 +570,7 @@ pub struct HealthFinding {
     /// Its code, which `kubectl group0 explain` explains.
     #[schemars(length(max = 64))]
     pub code: String,
-    /// Its exact cause, if the code has several. `explain` and `--allow` know this name, too.
+    /// Deprecated: only release 0.5.0 writes this field. Later releases have that name in `code`.
     #[schemars(length(max = 64))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cause: Option<String>,

@@ -203,8 +203,8 @@ def deleted_claim_keeps_its_pod(box: Sandbox) -> None:
     world = watched(box)
     box.call("DELETE", "persistentvolumeclaims/data-db-1")
     expect_no(world, "db-1", "DataNotKept.*data-db-1 is being deleted")
-    expect(world.plugin("health"), "risk BadConfiguration (DataNotKept) db-1")
-    world.until("the cause in the status", lambda it: "DataNotKept" in [finding.get("cause") for finding in it["health"].get("findings", [])])
+    expect(world.plugin("health"), "risk DataNotKept db-1")
+    world.until("the code in the status", lambda it: "DataNotKept" in [finding["code"] for finding in it["health"].get("findings", [])])
 
     for other in "BadConfiguration", "StopHook":
         assert "--allow" not in world.plugin("ok-to-stop", "db-1", "--allow", other, code=1)

@@ -71,7 +71,7 @@ def manual_gives_the_pods_back(box):
     assert len(world.kubelet.starts) == 3
     run_block(world, "leave.md", "RollingUpdate")
     time.sleep(5)
-    assert len(world.kubelet.starts) == 3 and "RunHalted" not in world.plugin("health")
+    assert len(world.kubelet.starts) == 3 and "OutdatedPod" not in world.plugin("health")
 
     # Kubernetes rolls the pods again, without any object of ours.
     box.call("DELETE", "group0upgrades/db")

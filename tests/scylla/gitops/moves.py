@@ -59,9 +59,9 @@ def move_with_flux_suspended(box: Sandbox) -> None:
 def return_of_the_key(world: World) -> None:
     world.git.sync("the resumption")
     assert GOSSIP_KEY in world.file(), "the printed command has not resumed Flux"
-    stalled = world.until("BadConfiguration", lambda it: "BadConfiguration" in findings(it) and condition(it, "Stalled") == "True")
+    stalled = world.until("GossipKeyInFile", lambda it: "GossipKeyInFile" in findings(it) and condition(it, "Stalled") == "True")
     world.expect_verdicts(stalled, "Failed", "Degraded")
-    expect(world.plugin("health"), "risk BadConfiguration", GOSSIP_KEY)
+    expect(world.plugin("health"), "risk GossipKeyInFile", GOSSIP_KEY)
     for command in ["check"], ["ok-to-stop", "db-1"]:
         expect(world.plugin(*command, code=1), GOSSIP_KEY)
     status, message = world.release.evict("db-1")

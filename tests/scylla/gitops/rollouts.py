@@ -172,7 +172,7 @@ def rollout_without_an_operator(box):
     expect(world.plugin("status"), f"another pod template, and {TIMEOUT_KEY} in scylla.yaml", "POD RELEASE READY STEP", f"{RELEASE} yes")
 
     box.call("DELETE", "group0upgrades/db")
-    expect(world.plugin("health"), "RunHalted", "has OnDelete, and no Group0Upgrade rolls its changes out")
+    expect(world.plugin("health"), "OutdatedPod", "has OnDelete, and no Group0Upgrade rolls its changes out")
 
     # The template is the former one again, so only system.config shows the difference.
     commit(world, container={}, settings="")

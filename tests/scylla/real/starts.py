@@ -97,7 +97,7 @@ def without_data_center(user):
     leaving.rest("POST", "/storage_service/decommission")
     leaving.switch_off()
 
-    assert "names dc2, which has no node" in user.check()["codes"]["BadConfiguration"]
+    assert "names dc2, which has no node" in user.check()["codes"]["UpgradeRefused"]
     expect_refusal(user, node, old, {"rf_rack_valid_keyspaces": True})
     assert not refusal(node, old, {})
 

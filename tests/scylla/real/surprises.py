@@ -126,7 +126,7 @@ def index(user):
     survivor.cql("TRUNCATE shop.rows", "ALL")
     write(survivor, "shop.rows", range(ROWS, ROWS + 20), "ALL")
 
-    assert "BadConfiguration" in user.check()["codes"]
+    assert "UpgradeRefused" in user.check()["codes"]
     assert user.run("upgrade", *upgrade.to_new(user), "--dry-run").returncode
 
     def end(node):

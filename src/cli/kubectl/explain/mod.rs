@@ -350,7 +350,7 @@ mod tests {
     #[test]
     fn a_user_on_machines_gets_no_kubectl() {
         let names: Vec<_> =
-            crate::model::finding::FindingName::all().map(|name| name.to_string()).collect();
+            crate::model::finding::Code::ALL.iter().copied().map(|name| name.to_string()).collect();
         assert!(topics().is_superset(&names.iter().cloned().collect()));
 
         for topic in names.iter().map(|name| Some(name.as_str())).chain([None, Some("qwzx")]) {

@@ -66,9 +66,9 @@ mod tests {
 
     #[test]
     fn the_manual_has_each_code_and_no_other() {
-        use crate::model::finding::{FindingName, RefusalCode};
+        use crate::model::finding::{Code, RefusalCode};
 
-        let findings: Vec<_> = FindingName::all().map(|name| name.to_string()).collect();
+        let findings: Vec<_> = Code::ALL.iter().copied().map(|name| name.to_string()).collect();
         let refusals = RefusalCode::ALL.iter().map(|code| code.name().to_owned()).collect();
 
         for (mut variants, path) in

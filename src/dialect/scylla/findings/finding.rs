@@ -4,7 +4,7 @@ use super::table::{Ban, policy};
 use crate::{
     dialect::scylla::cluster::members::Member,
     model::{
-        finding::{Cause, Code, FindingName, Severity},
+        finding::{Code, Severity},
         text::listed,
     },
 };
@@ -17,8 +17,6 @@ use uuid::Uuid;
 #[serde(rename_all = "camelCase")]
 pub(crate) struct ExplainedFinding {
     pub code: Code,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub cause: Option<Cause>,
     pub severity: Severity,
     /// The hosts at fault.
     pub hosts: Vec<Uuid>,
@@ -98,7 +96,6 @@ impl ExplainedFinding {
     pub(super) fn new(code: Code, message: impl Into<String>) -> Self {
         Self {
             code,
-            cause: None,
             severity: policy(code).severity,
             hosts: Vec::new(),
             nodes: Vec::new(),
@@ -112,21 +109,8 @@ impl ExplainedFinding {
         }
     }
 
-    pub(super) fn of_cause(cause: Cause, nodes: Vec<String>, message: impl Into<String>) -> Self {
-        Self { cause: Some(cause), nodes, ..Self::new(cause.code(), message) }
-    }
-
-    /// Returns its most exact name.
-    pub fn name(&self) -> FindingName {
-        self.cause.map_or(FindingName::Code(self.code), FindingName::Cause)
-    }
-
-    /// Returns its code, and its cause if it has one.
-    pub fn title(&self) -> String {
-        match self.cause {
-            Some(_) => format!("{} ({})", self.code.name(), self.name()),
-            None => self.code.name().into(),
-        }
+    pub(super) fn of_nodes(code: Code, nodes: Vec<String>, message: impl Into<String>) -> Self {
+        Self { nodes, ..Self::new(code, message) }
     }
 
     pub(super) fn graded(self, grade: Grade) -> Self {
@@ -180,7 +164,7 @@ impl ExplainedFinding {
 
     /// Returns its text after its code and its nodes.
     pub fn described(&self) -> String {
-        let title = format!("{} {}", self.title(), listed(&self.nodes));
+        let title = format!("{} {}", self.code, listed(&self.nodes));
         format!("{}: {}", title.trim_end(), self.text())
     }
 

@@ -4,7 +4,7 @@ use super::{
     Cluster,
     finding::{ExplainedFinding, Remedy},
 };
-use crate::model::{finding::Cause, text::listed};
+use crate::model::{finding::Code, text::listed};
 use std::{collections::BTreeSet, net::IpAddr};
 
 impl Cluster<'_> {
@@ -22,7 +22,7 @@ impl Cluster<'_> {
              address. The schema cannot move to Raft while gossip lists such an address.",
             listed(&names)
         );
-        let finding = ExplainedFinding::of_cause(Cause::FormerAddress, Vec::new(), message);
+        let finding = ExplainedFinding::new(Code::FormerAddress, message);
 
         // A node that misses the removal would spread the address again.
         if self.members.iter().any(|member| member.failure.is_some()) {
@@ -68,7 +68,7 @@ mod tests {
         survey.vitals.insert(host, Vitals { former_addresses, ..Vitals::default() });
 
         let findings = of(&View::of(&survey).unwrap(), STUCK_AFTER);
-        findings.into_iter().find(|it| it.cause == Some(Cause::FormerAddress))
+        findings.into_iter().find(|it| it.code == Code::FormerAddress)
     }
 
     #[test]

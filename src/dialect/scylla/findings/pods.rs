@@ -17,7 +17,7 @@ use crate::{
         way::is_left_to_person,
     },
     model::{
-        finding::{Cause, Code},
+        finding::Code,
         text::{counted, listed},
     },
 };
@@ -123,7 +123,7 @@ impl Cluster<'_> {
                 "The pod is outdated, and gets its change unchecked whenever it is deleted. The \
                  StatefulSet {set} has OnDelete, and {why}."
             );
-            ExplainedFinding::of_cause(Cause::OutdatedPod, pods, message).remedy(remedy)
+            ExplainedFinding::of_nodes(Code::OutdatedPod, pods, message).remedy(remedy)
         };
         by_cause.into_iter().map(finding).collect()
     }
@@ -139,7 +139,7 @@ impl Cluster<'_> {
         let remedy = "Correct the image in the StatefulSet and its source. A pod that runs needs no restart.";
         let finding = |((why, may_allow), pods)| {
             let cure = if may_allow { Cure::Stop } else { Cure::Other };
-            ExplainedFinding::of_cause(Cause::BadImage, pods, why).remedy(remedy).cured_by(cure)
+            ExplainedFinding::of_nodes(Code::BadImage, pods, why).remedy(remedy).cured_by(cure)
         };
         by_fault.into_iter().map(finding).collect()
     }
@@ -174,19 +174,19 @@ impl Cluster<'_> {
             GossipKey::Topology => (file.forces_gossip, "Remove the key"),
         };
         let (mut grade, mut cure) = (Grade::Certain, Cure::Other);
-        let (cause, fault, remedy) = if file.is_missing {
-            (Cause::MissingFile, "is missing".into(), "Restore it")
+        let (code, fault, remedy) = if file.is_missing {
+            (Code::MissingFile, "is missing".into(), "Restore it")
         } else if let Some(line) = file.invalid_line {
             // The server's parser accepts more than ours, so the user may vouch for the file.
             cure = Cure::Stop;
-            (Cause::InvalidYaml, format!("is no valid YAML at line {line}"), "Correct it")
+            (Code::InvalidYaml, format!("is no valid YAML at line {line}"), "Correct it")
         } else if let Some(name) =
             file.cluster_name.as_ref().filter(|it| **it != self.reference.cluster)
         {
             // A script in the image may override the file.
             cure = Cure::Stop;
             (
-                Cause::OtherClusterName,
+                Code::OtherClusterName,
                 format!(
                     "has the cluster_name {name}, and the nodes have stored {}",
                     self.reference.cluster
@@ -200,7 +200,7 @@ impl Cluster<'_> {
             pods.retain(|it| is_fatal || without.contains(it));
             grade = Grade::certain_if(is_fatal);
             (
-                Cause::GossipKeyInFile,
+                Code::GossipKeyInFile,
                 format!("has {}, although the nodes run without that", key.setting()),
                 correction,
             )
@@ -219,7 +219,7 @@ impl Cluster<'_> {
         let message = format!("scylla.yaml in {} {fault}. {effect}.", file.place);
         let remedy = format!("{remedy} {source}. A pod that runs needs no restart.");
         (!pods.is_empty()).then(|| {
-            ExplainedFinding::of_cause(cause, pods, message)
+            ExplainedFinding::of_nodes(code, pods, message)
                 .remedy(remedy)
                 .graded(grade)
                 .cured_by(cure)

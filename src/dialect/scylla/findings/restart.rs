@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::cluster::{start::Violation, storage},
-    model::finding::Cause,
+    model::finding::Code,
 };
 use std::collections::BTreeMap;
 
@@ -26,7 +26,7 @@ impl Cluster<'_> {
         // A script may change the options on their way to the server, so `--allow` passes these.
         let finding = |(violation, nodes): (Violation, _)| {
             let message = format!("The node would not start again: {}.", violation.cause);
-            let finding = ExplainedFinding::of_cause(Cause::StartRefused, nodes, message);
+            let finding = ExplainedFinding::of_nodes(Code::StartRefused, nodes, message);
             finding.remedy(self.remedy(&violation)).cured_by(Cure::Stop)
         };
         nodes.into_iter().take(VIOLATIONS_MAX).map(finding).collect()
@@ -46,7 +46,7 @@ impl Cluster<'_> {
 
         let finding = |((target, violation), nodes): ((String, Violation), _)| {
             let message = format!("The node would not start with {target}: {}.", violation.cause);
-            let finding = ExplainedFinding::of_cause(Cause::UpgradeRefused, nodes, message);
+            let finding = ExplainedFinding::of_nodes(Code::UpgradeRefused, nodes, message);
             finding.remedy(self.remedy(&violation)).graded(Grade::Suspected)
         };
         nodes.into_iter().take(VIOLATIONS_MAX).map(finding).collect()
@@ -71,7 +71,7 @@ impl Cluster<'_> {
         // The user may have kept the volume by other means, so its own name in `--allow` passes this.
         let finding = |(fault, pods): (storage::Fault, _)| {
             let message = format!("A stop of the pod would lose its node. {}", fault.cause);
-            ExplainedFinding::of_cause(Cause::DataNotKept, pods, message)
+            ExplainedFinding::of_nodes(Code::DataNotKept, pods, message)
                 .remedy(fault.remedy)
                 .cured_by(Cure::Stop)
         };

@@ -70,6 +70,10 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::LeftOutOfTopology                           => (Problem, Both,             Own,     Own,     Yes,     Some(R::WouldNotStart)),
         C::NoGroup0                                    => (Problem, Both,             Own,     Yes,     Yes,     None),
         C::BadConfiguration                            => (Risk,    Both,             Own,     No,      Yes,     None),
+        C::MissingFile | C::InvalidYaml | C::BadImage  => (Risk,    Both,             Own,     No,      Yes,     None),
+        C::OtherClusterName | C::GossipKeyInFile       => (Risk,    Both,             Own,     No,      Yes,     None),
+        C::StartRefused | C::UpgradeRefused            => (Risk,    Both,             Own,     No,      Yes,     None),
+        C::StopHook | C::DataNotKept                   => (Risk,    Both,             Own,     No,      Yes,     None),
         // Group 0 does not work, or is not one.
         C::QuorumLost                                  => (Problem, Both,             Living,  Yes,     Yes,     None),
         C::InRecovery                                  => (Problem, Both,             Yes,     Yes,     Yes,     None),
@@ -81,7 +85,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::TooFewAuthNodes | C::TooFewDistributedNodes => (Problem, Both,             No,      No,      Yes,     None),
         C::SchemaNotOnRaft | C::TopologyNotOnRaft      => (Note,    Both,             No,      No,      Yes,     None),
         C::AuthNotOnRaft | C::ViewsNotOnRaft           => (Note,    Both,             No,      No,      Yes,     None),
-        C::MissingFeature                              => (Note,    Both,             No,      No,      Yes,     None),
+        C::MissingFeature | C::FormerAddress           => (Note,    Both,             No,      No,      Yes,     None),
         C::NotNormal                                   => (Note,    Check,            No,      No,      Yes,     None),
         C::MixedReleases                               => (Note,    Both,             No,      Yes,     Yes,     Some(R::MixedReleases)),
         // Operations. The gate objects to the operation itself, with or without a finding.
@@ -95,7 +99,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         // Remarks.
         C::VotersInOneDataCenter | C::VotersInOneRack  => (Risk,    Health,           No,      No,      No,      None),
         C::SharedMachine | C::RecoveryObstacle         => (Risk,    Health,           No,      No,      No,      None),
-        C::RunHalted                                   => (Risk,    Both,             No,      No,      No,      None),
+        C::RunHalted | C::OutdatedPod                  => (Risk,    Both,             No,      No,      No,      None),
         C::RunOpen                                     => (Note,    Both,             No,      No,      No,      None),
         C::NotCovered                                  => (Note,    Health,           No,      No,      No,      None),
         C::SnapshotKept                                => (Note,    Health,           No,      No,      No,      None),

@@ -32,7 +32,7 @@ pub(crate) fn checked(view: &View<'_>, stuck_after: SignedDuration) -> Vec<Expla
             findings: &all,
             levels: &Consistency::USUAL,
             ignored: &[],
-            allowed: &[finding.name()],
+            allowed: &[finding.code],
         };
         gate.advise(finding.clone())
     };
@@ -85,8 +85,9 @@ impl Gate<'_> {
         finding.operations.retain(|operation| {
             let member = stopped(self.view, operation).and_then(|host| self.view.member(host));
             let mut others = self.forbidding(|it| it.stop, member.as_slice()).into_iter();
-            let other =
-                others.find(|it| policy(it.code).stop == Ban::Own && it.code != finding.code);
+            let other = others.find(|it| {
+                policy(it.code).stop == Ban::Own && it.code.group() != finding.code.group()
+            });
             fatal.extend(other.map(|it| it.code.name()));
             other.is_none()
         });
@@ -103,7 +104,7 @@ impl Gate<'_> {
             notes.insert(0, "The remedy works only once group 0 has its majority again.".into());
             finding.operations.clear();
         }
-        let (mut stops, mut told, code) = (0, BTreeSet::new(), finding.name());
+        let (mut stops, mut told, code) = (0, BTreeSet::new(), finding.code);
         finding.operations.retain(|operation| match (operation, stopped(self.view, operation)) {
             ((node, _), Some(host)) => {
                 let is_dead = self.view.member(host).is_some_and(|it| it.state.is_dead());

@@ -1,6 +1,6 @@
 //! The terms of a question to the gate, and of its answer.
 
-use crate::model::{finding::FindingName, quorum::Quorum};
+use crate::model::{finding::Code, quorum::Quorum};
 use serde::Serialize;
 
 pub(crate) use crate::model::request::Consistency;
@@ -66,7 +66,7 @@ pub(crate) enum GateRemedy {
     /// Demand a lower consistency level, or ignore a keyspace. This ends the last sentence of the cause.
     LowerNeeds,
     /// Vouch that the stop cures this finding.
-    Allow(FindingName),
+    Allow(Code),
 }
 
 /// The place where a person reads an objection.

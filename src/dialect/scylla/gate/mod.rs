@@ -23,7 +23,7 @@ use super::{
     },
 };
 use crate::model::{
-    finding::{Cause, Code, FindingName},
+    finding::Code,
     observe::{FileSource, Layout},
     text::{counted, listed},
 };
@@ -39,7 +39,7 @@ pub(crate) struct Gate<'a> {
     /// The keyspaces that may become unavailable.
     pub ignored: &'a [String],
     /// The findings that the stop is meant to cure.
-    pub allowed: &'a [FindingName],
+    pub allowed: &'a [Code],
 }
 
 fn names(members: &[&Member]) -> String {
@@ -134,7 +134,7 @@ impl Gate<'_> {
             .iter()
             .copied()
             .filter(|it| it.cure == Cure::Interrupt)
-            .max_by_key(|it| self.allows(it.name()));
+            .max_by_key(|it| self.allows(it.code));
         for message in self.operations(&mut ruling).into_iter().chain(moves) {
             self.unless_allowed(
                 Ground::Operation,
@@ -170,7 +170,7 @@ impl Gate<'_> {
             let layout =
                 self.view.survey.pods.get(&member.node).and_then(|pod| pod.layout.as_ref());
             if let Some(container) = layout.and_then(Layout::decommissioning_container)
-                && !self.allows(FindingName::Cause(Cause::StopHook))
+                && !self.allows(Code::StopHook)
             {
                 let message = format!(
                     "StopHook: In {}, a stop hook of the container {container} decommissions the node, which \
@@ -312,7 +312,7 @@ impl Gate<'_> {
         ruling
     }
 
-    fn allows(&self, finding: FindingName) -> bool {
+    fn allows(&self, finding: Code) -> bool {
         self.allowed.iter().any(|word| word.allows(finding))
     }
 
@@ -332,17 +332,17 @@ impl Gate<'_> {
         cured: Option<&ExplainedFinding>,
         ruling: &mut Ruling,
     ) {
-        match cured.map(ExplainedFinding::name) {
+        match cured.map(|finding| finding.code) {
             Some(name) if self.allows(name) => {
                 ruling.caveats.retain(|it| it.code != Gap::Allowed);
-                let codes: Vec<_> = self.allowed.iter().map(FindingName::to_string).collect();
+                let codes: Vec<_> = self.allowed.iter().map(Code::to_string).collect();
                 ruling.except(
                     Gap::Allowed,
                     format!("You vouch that this stop is the remedy for {}.", listed(&codes)),
                 );
             }
             // No message invites a stop that loses data. The manual has the steps before it.
-            Some(FindingName::Cause(Cause::DataNotKept)) | None => {
+            Some(Code::DataNotKept) | None => {
                 ruling.object_with(ground, message, remedies);
             }
             Some(name) => {

@@ -88,7 +88,7 @@ fn shown(survey: &Survey, finding: &ExplainedFinding) -> Option<Finding> {
     };
     let code = if let Shown::As(code) = policy.shown { code } else { finding.code };
     let mut message = finding.text();
-    if matches!(code, Code::RunOpen | Code::RunHalted) && finding.cause.is_none() {
+    if matches!(code, Code::RunOpen | Code::RunHalted) {
         message += " `health` prints the commands that go on.";
     }
 

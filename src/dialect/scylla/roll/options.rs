@@ -11,7 +11,7 @@ use crate::{
         gate::{Gate, answer::Consistency},
     },
     model::{
-        finding::{Code, FindingName},
+        finding::Code,
         request::{Goal, Request},
     },
 };
@@ -66,7 +66,7 @@ pub(crate) struct RollOptions {
     /// The keyspaces that may become unavailable.
     pub ignored: Vec<String>,
     /// The findings that the restarts are meant to cure.
-    pub allowed: Vec<FindingName>,
+    pub allowed: Vec<Code>,
     pub is_parallel: bool,
     /// Whether anything must be done to a node before its stop.
     pub prepares: bool,

@@ -246,7 +246,7 @@ impl<'a> Chooser<'a> {
     fn demand_readiness(&self, expected: &[Code], ruling: &mut Ruling) {
         for finding in self.findings.iter().filter(|finding| finding.forbids_upgrade()) {
             if !expected.contains(&finding.code)
-                && !self.options.allowed.iter().any(|word| word.allows(finding.name()))
+                && !self.options.allowed.iter().any(|word| word.allows(finding.code))
             {
                 ruling.object(Ground::Unhealthy, finding.described());
             }

@@ -66,7 +66,7 @@ def move(database):
         verdict(database, "Current")
         say(text := run(*database.plugin, "status"))
         obey(text)
-        assert "Flux" in database.status(lambda it: "BadConfiguration" in str(it.get("findings")))["message"]
+        assert "Flux" in database.status(lambda it: "GossipKeyInFile" in str(it.get("findings")))["message"]
         verdict(database, "Failed")
         for words, code in (["check"], 1), (["health"], 0), (["ok-to-stop", database.pods[1]], 1):
             said = subprocess.run([*database.plugin, *words], capture_output=True, text=True)

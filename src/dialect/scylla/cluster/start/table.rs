@@ -164,7 +164,7 @@ pub(super) static TABLE: &[Row] = &[
         refusal: "`scylla.yaml` is missing, or is no YAML",
         first: FIRST,
         last: LAST,
-        check: Check::Elsewhere("`BadConfiguration` in pods; each roll on machines"),
+        check: Check::Elsewhere("`MissingFile` and `InvalidYaml` in pods; each roll on machines"),
     },
     Row {
         refusal: "The release lacks a feature that the cluster has enabled",
@@ -178,13 +178,13 @@ pub(super) static TABLE: &[Row] = &[
         refusal: "`force_gossip_topology_changes` is on, after the cluster has run without it",
         first: (6, 0),
         last: (2026, 1),
-        check: Check::Elsewhere("`GossipForced` and `BadConfiguration`"),
+        check: Check::Elsewhere("`GossipForced` and `GossipKeyInFile`"),
     },
     Row {
         refusal: "`consistent_cluster_management` is off, after the cluster has enabled Raft",
         first: FIRST,
         last: (5, 4),
-        check: Check::Elsewhere("`BadConfiguration`, and each roll on machines"),
+        check: Check::Elsewhere("`GossipKeyInFile`, and each roll on machines"),
     },
     Row {
         refusal: "Schema, topology, roles or the state of views are not on Raft",

@@ -13,7 +13,6 @@ use crate::{
     },
     model::{
         coverage::Check,
-        finding::FindingName,
         journal::{Action, FailedAction, Job, MaintenanceTask, Roll, RunState},
         observe::{Configuration, Home, HostId, Hosting, Inspection, PodName},
         request::{Goal, Request, Risk},
@@ -169,7 +168,7 @@ impl<'a> Context<'a> {
 
         let mut options = RollOptions::of(self.request, goal);
         if self.early_install().map(Goal::Release) == Some(goal) {
-            options.allowed.extend(ON_GOSSIP.map(FindingName::Code));
+            options.allowed.extend(ON_GOSSIP);
         }
         Some(options)
     }

@@ -101,7 +101,7 @@ impl Mandate for ApprovedRun {
 
 fn correction_by_hand(context: Context<'_>) -> Wait {
     let mut findings = context.verdict.findings.iter();
-    if let Some(finding) = findings.find(|finding| finding.code == Code::BadConfiguration) {
+    if let Some(finding) = findings.find(|finding| finding.code.group() == Code::BadConfiguration) {
         return Wait::on(Blocker::ClusterNotReady { finding: finding.clone() });
     }
 

@@ -38,7 +38,7 @@ pub(crate) fn review(
     }
 
     let mut findings = context.verdict.findings.iter();
-    if let Some(finding) = findings.find(|finding| finding.code == Code::BadConfiguration) {
+    if let Some(finding) = findings.find(|finding| finding.code.group() == Code::BadConfiguration) {
         return Err(Wait::refused(CommitFault::BadConfiguration(finding.clone())));
     }
 
