@@ -80,7 +80,7 @@ pub(crate) struct Stop {
     #[arg(long, value_name = "NAME")]
     pub rack: Option<String>,
     /// All nodes of this data centre.
-    #[arg(long, alias = "datacenter", value_name = "NAME")]
+    #[arg(long, value_name = "NAME")]
     pub data_center: Option<String>,
     /// The code of a finding of these nodes whose remedy is this very restart. Voters and replicas still count.
     #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code)]

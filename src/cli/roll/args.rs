@@ -38,7 +38,7 @@ pub struct RollArguments {
     #[arg(long, value_name = "NAME", conflicts_with_all = OF_THE_JOURNAL)]
     pub(super) rack: Option<String>,
     /// Only the nodes of this data centre.
-    #[arg(long, alias = "datacenter", value_name = "NAME", conflicts_with_all = OF_THE_JOURNAL)]
+    #[arg(long, value_name = "NAME", conflicts_with_all = OF_THE_JOURNAL)]
     pub(super) data_center: Option<String>,
     /// Sets a key of scylla.yaml to one line of YAML. MAP.KEY names one key of a map. Can be given several times.
     #[arg(long, value_name = "KEY=VALUE", value_parser = setting, conflicts_with_all = OF_THE_JOURNAL)]

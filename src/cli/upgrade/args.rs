@@ -28,7 +28,7 @@ pub struct UpgradeArguments {
     #[arg(long, requires = "to", conflicts_with_all = OF_THE_JOURNAL)]
     postpone_move: bool,
     /// Restart only nodes of this data centre, and end the run before any other.
-    #[arg(long, alias = "datacenter", value_name = "NAME", conflicts_with = "rollback")]
+    #[arg(long, value_name = "NAME", conflicts_with = "rollback")]
     data_center: Option<String>,
     /// The tables of the snapshot that each node gets before the install.
     #[arg(long, value_name = "TABLES", default_value = "all", value_parser = ["all", "system"])]

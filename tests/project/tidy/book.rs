@@ -49,22 +49,6 @@ pub fn missing(path: &str, text: &str, label: &str, paths: &BTreeSet<String>) ->
         .collect()
 }
 
-/// Returns complaints about former names of pages that the book does not redirect.
-pub fn unredirected(moved: &str, book: &str) -> Vec<String> {
-    let redirects = moved.lines().filter_map(|row| {
-        let former = row.strip_prefix("| `")?.split_once('`')?.0;
-        let page = row.split_once("](")?.1.split_once(')')?.0.replace(".md", ".html");
-        Some(format!(
-            "\"/{former}.html\" = \"{}{page}\"",
-            "../".repeat(former.matches('/').count())
-        ))
-    });
-    redirects
-        .filter(|line| !book.contains(line))
-        .map(|line| format!("book.toml: add {line}"))
-        .collect()
-}
-
 #[test]
 fn a_page_outside_the_book_is_found() {
     let paths: BTreeSet<String> =
@@ -74,8 +58,6 @@ fn a_page_outside_the_book_is_found() {
     assert_eq!(leaving("docs/b/c.md", "[a](../a.md#x), [here](#y), [out](https://x.org)").len(), 0);
     assert_eq!(leaving("docs/b/c.md", "[readme](../../README.md)").len(), 1);
     assert_eq!(leaving("README.md", "[licence](LICENSE)").len(), 0, "this is no page of the book");
-    assert_eq!(unredirected("| `a/b` | [c](c.md#d) |", "\"/a/b.html\" = \"../c.html#d\"").len(), 0);
-    assert_eq!(unredirected("| `a/b` | [c](c.md#d) |", "").len(), 1);
     assert_eq!(missing("x.rs", "row().how_to(\"b/c\")", ".how_to(\"", &paths).len(), 0);
     assert_eq!(missing("x.yaml", "page: b/c\npage: b/d\n", "page: ", &paths).len(), 1);
 }

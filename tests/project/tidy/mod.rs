@@ -183,7 +183,6 @@ fn the_manual_is_one_book() {
             !paths.contains(&format!("docs/{}.md", page.split('#').next().unwrap_or(page)))
         })
         .map(|(line, page)| format!("{DASHBOARD}:{line}: the manual has no page {page}"));
-    tidy(&book::unredirected(sources.text("docs/moved.md"), include_str!("../../../book.toml")));
     tidy(&unlisted.into_iter().chain(leaving).chain(missing).chain(unlinked).collect::<Vec<_>>());
 }
 

@@ -99,8 +99,7 @@ fn explain_on(
     layout: Layout,
 ) -> Result<String, String> {
     let named = topics().into_iter().find(|name| name.eq_ignore_ascii_case(topic));
-    let section =
-        || Some(pages::moved(topic).unwrap_or(topic).to_owned()).filter(|it| page(it).is_some());
+    let section = || page(topic).map(|_| topic.to_owned());
     let of_command = [NAME, OPERATOR].into_iter().find_map(|it| pages::of_command(it, topic));
     let term = pages::of_term(topic)
         .map(|it| if dialect == Some(Dialect::Group0) { "node/concepts" } else { it });
@@ -344,7 +343,7 @@ mod tests {
             );
         }
         assert!(leads_astray(&explain_for("QuorumLost", Some(Dialect::Group0), LAYOUT).unwrap()));
-        assert!(explain_for("how-to/recover-by-hand", Some(Dialect::ScyllaDb), LAYOUT).is_err());
+        assert!(explain_for("node/recover-by-hand", Some(Dialect::ScyllaDb), LAYOUT).is_err());
     }
 
     #[test]

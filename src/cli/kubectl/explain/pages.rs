@@ -65,7 +65,6 @@ pages! {
     "README",
     "contributing/releasing",
     "contributing/testing",
-    "moved",
     "scylladb/concepts",
     "node/clients",
     "node/configuration",
@@ -78,15 +77,6 @@ pages! {
     "operator/install",
     "operator/metrics",
     "operator/upgrade",
-}
-
-/// The table of the former names of pages.
-const MOVED: &str = include_str!("../../../../docs/moved.md");
-
-/// Returns the present name of a page that a release has named otherwise.
-pub fn moved(former: &str) -> Option<&'static str> {
-    let row = MOVED.split_once(&format!("| `{former}` | ["))?.1;
-    Some(row.split_once(']')?.0)
 }
 
 /// Returns the section that explains a term to an administrator of ScyllaDB.
@@ -159,14 +149,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_former_name_of_a_runbook_leads_to_its_text() {
-        let names = MOVED
-            .split('`')
-            .filter(|it| it.starts_with("how-to/") || it.starts_with("troubleshooting/"));
-        for name in names {
-            assert!(moved(name).and_then(page).is_some(), "{name}");
-        }
-        let fence = moved("troubleshooting/fence").and_then(page).unwrap();
+    fn a_section_ends_before_the_next() {
+        let fence = page("node/recovery-steps#fence").unwrap();
         assert!(fence.starts_with("## Fence\n") && !fence.contains("## EnterRecovery"), "{fence}");
     }
 
