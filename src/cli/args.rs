@@ -7,7 +7,6 @@ use super::{
     help,
     kubectl::args::{ExplainArguments, Plugin},
     local::args::LocalCommand,
-    move_topology::args::MoveArguments,
     recover::args::RecoverArguments,
     roll::args::RollArguments,
     terminal::{WIDTH, text_width, wrapped},
@@ -18,13 +17,12 @@ use clap::{Args, Parser, Subcommand};
 use std::path::PathBuf;
 
 /// The headings of `--help`, each with its commands.
-const GROUPS: [(&str, &[&str]); 6] = [
+const GROUPS: [(&str, &[&str]); 5] = [
     ("See the health of group 0", &["health", "ok-to-stop", "ok-to-remove", "explain"]),
     ("Move to Raft, and to the next release", &["upgrade", "check", "roll"]),
-    ("Recover a lost majority", &["recover"]),
+    ("Recover a lost majority", &["recover", "recovery-plan"]),
     ("In Kubernetes", &["kubectl", "run", "crd"]),
     ("With group0-node", &["local"]),
-    ("Special cases", &["move-topology", "recovery-plan"]),
 ];
 
 /// Returns the layout of `--help`. clap has no headings for commands.
@@ -76,8 +74,6 @@ pub enum Command {
     Kubectl(Plugin),
     /// Perform a Group0Upgrade on node processes of this machine.
     Local(LocalCommand),
-    /// Only move the topology of a ScyllaDB cluster on machines to Raft. `upgrade` includes this.
-    MoveTopology(MoveArguments),
     /// Say whether a host may be removed from its cluster now. Changes nothing.
     OkToRemove(RemoveArguments),
     /// Say whether nodes may be stopped now. Changes nothing.

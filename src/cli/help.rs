@@ -7,7 +7,7 @@ use clap::{Arg, Command};
 type Entry = (&'static str, &'static str, &'static [&'static str]);
 
 #[rustfmt::skip]
-const OPERATOR: [Entry; 14] = [
+const OPERATOR: [Entry; 13] = [
     ("health", "scylladb/health", &["--hosts 10.0.0.1 --ssh", "--context prod --watch", "--context prod --save facts.json"]),
     ("ok-to-stop", "scylladb/health", &["10.0.0.2 --hosts 10.0.0.1 --ssh", "--rack r1 --context prod --wait 10m"]),
     ("ok-to-remove", "scylladb/health", &["10.0.0.3 --hosts 10.0.0.1 --ssh"]),
@@ -15,7 +15,6 @@ const OPERATOR: [Entry; 14] = [
     ("upgrade", "scylladb/upgrade", &["--hosts 10.0.0.1 --ssh --dry-run", "--context prod --to 2026.2 --install apt", "--context prod --rollback"]),
     ("check", "scylladb/upgrade", &["--hosts 10.0.0.1 --ssh", "--namespace scylla --credentials-secret login"]),
     ("roll", "scylladb/roll", &["--hosts 10.0.0.1 --ssh", "--context prod --set compaction_static_shares=100", "--context prod --rollback"]),
-    ("move-topology", "scylladb/upgrade-reference", &["--hosts 10.0.0.1 --ssh"]),
     ("recover", "scylladb/recover", &["--hosts 10.0.0.1 --ssh", "--context prod --lost HOST_ID,HOST_ID --dry-run"]),
     ("recovery-plan", "scylladb/recover-reference", &["--hosts 10.0.0.1 --ssh --lost HOST_ID"]),
     ("kubectl", "operator/steer", &["status -n scylla"]),

@@ -60,7 +60,7 @@ fn output_of_run() -> Output {
     let has = |any: &[&str]| words.iter().any(|word| any.contains(&word.as_str()));
     let wants_json = has(&["-ojson", "-o=json", "--output=json"])
         || words.windows(2).any(|pair| pair == ["-o", "json"] || pair == ["--output", "json"]);
-    let is_run = has(&["roll", "upgrade", "recover", "move-topology"]) && !has(&["kubectl"]);
+    let is_run = has(&["roll", "upgrade", "recover"]) && !has(&["kubectl"]);
     if wants_json && is_run { Output::Json } else { Output::Text }
 }
 

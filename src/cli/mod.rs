@@ -12,7 +12,6 @@ pub mod kubectl;
 pub mod line;
 pub mod local;
 pub mod machines;
-mod move_topology;
 pub mod program;
 mod recover;
 pub mod roll;

@@ -11,7 +11,6 @@ use crate::{
         },
         line, local,
         local::args::{LocalCommand, LocalOther},
-        move_topology::move_topology,
         recover::recover,
         roll,
         upgrade::upgrade,
@@ -65,7 +64,6 @@ pub fn main() -> ExitCode {
         Command::OkToStop(arguments) => {
             wait_for(health::ok_to_stop(&arguments)).map(ExitCode::from)
         }
-        Command::MoveTopology(arguments) => wait_for(move_topology(&arguments)).map(ExitCode::from),
         Command::Recover(arguments) => wait_for(recover(&arguments)).map(ExitCode::from),
         Command::Roll(arguments) => wait_for(roll::run(&arguments)).map(ExitCode::from),
         Command::Upgrade(arguments) => wait_for(upgrade(&arguments)).map(ExitCode::from),

@@ -1,4 +1,4 @@
-//! Tests `recovery-plan`, `recover` and `move-topology` with `group0-node` processes that imitate
+//! Tests `recovery-plan`, `recover` and `upgrade --only-topology` with `group0-node` processes that imitate
 //! ScyllaDB. `tests/scylla/real` runs them on the real server.
 
 #![allow(clippy::unwrap_used)]
@@ -103,10 +103,14 @@ async fn the_topology_moves_only_after_a_confirmation() {
     let is_left = async || {
         until_exit(1, &mut command(&["check", "-o", "json"])).await.contains("TopologyNotOnRaft")
     };
-    assert!(until_exit(3, &mut command(&["move-topology"])).await.contains("Not confirmed"));
+    assert!(
+        until_exit(3, &mut command(&["upgrade", "--only-topology"]))
+            .await
+            .contains("Not confirmed")
+    );
     assert!(is_left().await);
     // It ends only a minute after the move.
-    let _moves = command(&["move-topology", "--yes"]).spawn().unwrap();
+    let _moves = command(&["upgrade", "--only-topology", "--yes"]).spawn().unwrap();
     until_exit(0, &mut command(&["check"])).await;
 }
 

@@ -1,4 +1,4 @@
-//! Drives the engine from a terminal, for `upgrade`, `roll`, `move-topology` and `recover`.
+//! Drives the engine from a terminal, for `upgrade`, `roll` and `recover`.
 //!
 //! The one loop reconciles, shows the plan to a [`Procedure`], and has the site read what the plan needs. A
 //! procedure prints, asks, and chooses the exit code. It decides no action.

@@ -1,4 +1,4 @@
-//! The person's side of `move-topology`.
+//! The person's side of `upgrade --only-topology`.
 
 use super::{
     Procedure,

@@ -1,21 +1,24 @@
 //! The arguments of `upgrade`.
 
 use crate::{
-    cli::roll::{
-        args::{AFTER_HELP, OF_THE_JOURNAL, Options, adapted},
-        values::command,
+    cli::{
+        connection::args::CheckArguments,
+        roll::{
+            args::{AFTER_HELP, OF_THE_JOURNAL, Options, adapted},
+            values::command,
+        },
     },
     model::{
         error::Error,
         request::{Changes, Origin, Request, Target},
     },
 };
-use clap::Args;
+use clap::{Arg, Args, Command};
 
 /// Arguments of `upgrade`.
 #[derive(Args, Debug)]
 #[command(override_usage = "group0-operator upgrade [OPTIONS] --hosts <HOST> --ssh")]
-#[command(about = None, long_about = None, mut_args = adapted, after_help = AFTER_HELP)]
+#[command(about = None, long_about = None, mut_args = beside_only_topology, after_help = AFTER_HELP)]
 pub struct UpgradeArguments {
     /// Go on to this release, such as 2026.2 or 2026.2.5.
     #[arg(long, value_name = "RELEASE", group = "direction", conflicts_with_all = OF_THE_JOURNAL)]
@@ -27,6 +30,10 @@ pub struct UpgradeArguments {
     /// Only install the release, and leave the topology on gossip. 2026.1 is the last release that allows this.
     #[arg(long, requires = "to", conflicts_with_all = OF_THE_JOURNAL)]
     postpone_move: bool,
+    /// Only move the topology to Raft. That restarts no node, and needs no sudo. The default of --journal is then
+    /// group0-move.json.
+    #[arg(long)]
+    pub(super) only_topology: bool,
     /// Restart only nodes of this data centre, and end the run before any other.
     #[arg(long, value_name = "NAME", conflicts_with = "rollback")]
     data_center: Option<String>,
@@ -59,5 +66,42 @@ impl UpgradeArguments {
             snapshots_only_system: self.snapshot == "system",
             ..self.options.request(Origin::Upgrade, changes)?
         })
+    }
+}
+
+/// Refuses each option that `--only-topology` would ignore, and gives it a journal of its own format.
+fn beside_only_topology(option: Arg) -> Arg {
+    const FLAG: &str = "only_topology";
+
+    let option = adapted(option);
+    let connection = CheckArguments::augment_args(Command::new(""));
+    let is_of_connection =
+        connection.get_arguments().any(|other| other.get_id() == option.get_id());
+
+    match option.get_id().as_str() {
+        "journal" => option.default_value_if(FLAG, "true", "group0-move.json"),
+        "from" => option.conflicts_with(FLAG),
+        // A context may give the metrics port to every command.
+        FLAG | "yes" | "unit" | "metrics_port" => option,
+        _ if is_of_connection => option,
+        _ => option.conflicts_with(FLAG),
+    }
+}
+
+#[test]
+fn only_topology_has_its_own_journal_and_ignores_no_option() {
+    let journal = |words: &str| {
+        let line = format!("upgrade --hosts 127.0.0.1 --ssh {words}");
+        let command = UpgradeArguments::augment_args(Command::new("upgrade"));
+        let given = command.try_get_matches_from(line.split(' ')).ok()?;
+        given.get_one::<std::path::PathBuf>("journal")?.to_str().map(str::to_owned)
+    };
+
+    assert_eq!(journal("--yes").unwrap(), "group0-roll.json");
+    assert_eq!(journal("--only-topology --yes --unit db").unwrap(), "group0-move.json");
+    assert_eq!(journal("--only-topology --journal a.json").unwrap(), "a.json");
+    for other in ["--dry-run", "--to 2026.2", "--rollback", "--until 4h", "--restart true"] {
+        assert!(journal(other).is_some(), "{other}");
+        assert_eq!(journal(&format!("--only-topology {other}")), None, "{other}");
     }
 }

@@ -2,6 +2,7 @@
 //! [`roll`] does, with another request.
 
 pub(super) mod args;
+mod only_topology;
 
 use super::{driver::end::with_result, roll};
 use crate::model::error::Error;
@@ -10,6 +11,10 @@ use args::UpgradeArguments;
 /// Does all that is left before the next release, and installs that. Returns the exit code.
 pub async fn upgrade(arguments: &UpgradeArguments) -> Result<u8, Error> {
     with_result(arguments.options.cluster.output, async |events| {
+        if arguments.only_topology {
+            return Box::pin(only_topology::start(&arguments.options, events)).await;
+        }
+
         Box::pin(roll::start(&arguments.options, arguments.request()?, None, events)).await
     })
     .await

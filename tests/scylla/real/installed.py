@@ -9,7 +9,7 @@ from user import User
 
 
 def move(user: User, has_jump_host: bool) -> None:
-    """`move-topology --hosts A --ssh` moves a cluster under a client."""
+    """`upgrade --only-topology --hosts A --ssh` moves a cluster under a client."""
     cluster, old = user.cluster, user.programs.old
     cluster.found(old, ["dc1"] * 3, ON_GOSSIP)
     first = cluster.nodes[0]
@@ -17,7 +17,7 @@ def move(user: User, has_jump_host: bool) -> None:
     first.cql("CREATE TABLE ring.orders (id int PRIMARY KEY)")
     cluster.allow_the_move(old)
     user.expect(1, "TopologyNotOnRaft")
-    line = user.command("move-topology", "--journal", str(cluster.folder / "move.json"), "--yes", hosts=[first])
+    line = user.command("upgrade", "--only-topology", "--journal", str(cluster.folder / "move.json"), "--yes", hosts=[first])
     refused = subprocess.run([it for it in line if it not in cluster.ssh], capture_output=True, text=True, check=False)
     assert refused.returncode == 1 and "--ssh" in refused.stdout, refused
     if has_jump_host:

@@ -185,7 +185,7 @@ def is_recognised(user: User, loss: Loss) -> None:
 
 
 def on_gossip(user: User) -> None:
-    """`recover` runs the procedure with the state `recovery`, and `move-topology` then moves the cluster."""
+    """`recover` runs the procedure with the state `recovery`, and `upgrade --only-topology` then moves the cluster."""
     cluster, old = user.cluster, user.programs.old
     cluster.found(old, ["dc1"] * 4, ON_GOSSIP)
     first = cluster.nodes[0]
@@ -198,8 +198,8 @@ def on_gossip(user: User) -> None:
     cluster.allow_the_move(old)
     user.expect(1, "TopologyNotOnRaft")
     journal = str(cluster.folder / "move.json")
-    assert user.run("move-topology", "--journal", journal).returncode == 3
-    result = user.run("move-topology", "--journal", journal, "--yes")
+    assert user.run("upgrade", "--only-topology", "--journal", journal).returncode == 3
+    result = user.run("upgrade", "--only-topology", "--journal", journal, "--yes")
     assert result.returncode == 0, result.stdout + result.stderr
     user.say(result.stdout)
     user.expect(0)

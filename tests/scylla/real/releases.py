@@ -63,7 +63,7 @@ def journals(former: Former, folder: Path) -> None:
     cluster.nodes[0].cql("ALTER KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 2}")
     del cluster.nodes[2:]
     cluster.allow_the_move(old)
-    former.keep_steps(folder, "move-topology", ["move-topology"])
+    former.keep_steps(folder, "move-topology", ["upgrade", "--only-topology"])
     former.keep_steps(folder, "recover", former.recovery(lose(former, old, [], voters(former)[:1])))
 
 

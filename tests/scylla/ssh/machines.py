@@ -67,7 +67,7 @@ class Locks(ThreeNodes):
         until(lambda: self.restarts() == [0, 0, 1])
         other = ["roll", second.address, *self.yes, "--journal", "other.json"]
         self.assertRegex(self.expect(1, "Another run changes", *other), rf"`roll` of .* process {process.pid}, since 20")
-        self.expect(1, "Another run changes", "move-topology", *self.yes)
+        self.expect(1, "Another run changes", "upgrade", "--only-topology", *self.yes)
         self.expect(0, "continues the roll", "roll", "--resume", *other[2:], "--dry-run")
         process.kill()
         self.expect(1, "may still arrive", *other)

@@ -78,8 +78,8 @@ class Reading(Case):
 
     def test_the_move_names_ssh_at_once_and_sends_its_request_through_it(self):
         machines = self.cluster.serve("healthy-gossip-b", 1, 2, 3)
-        self.expect(1, "Add --ssh", "move-topology", "--yes")
-        self.spawn("move-topology", "--yes", *self.ssh)
+        self.expect(1, "Add --ssh", "upgrade", "--only-topology", "--yes")
+        self.spawn("upgrade", "--only-topology", "--yes", *self.ssh)
         until(lambda: any("POST /storage_service/raft_topology/upgrade" in it.whole_log() for it in machines))
 
 

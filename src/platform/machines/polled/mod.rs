@@ -1,4 +1,4 @@
-//! The machines of `recover` and `move-topology`. [`actions`] carries each task out, on the route that [`tasks`] chooses
+//! The machines of `recover` and `upgrade --only-topology`. [`actions`] carries each task out, on the route that [`tasks`] chooses
 //! and [`preflight`] has tried. The [`views`] of the survivors guard each task that a living host would make harmful.
 
 mod actions;

@@ -2,7 +2,7 @@
 //! the result.
 //!
 //! - [`command`] runs `roll` and `upgrade`. A person approves its whole plan.
-//! - [`raft_move`] runs one move of a `Group0Upgrade`, and `move-topology`. The run's id approves
+//! - [`raft_move`] runs one move of a `Group0Upgrade`, and `upgrade --only-topology`. The run's id approves
 //!   it.
 //! - [`rollout`] gives one object a run for each commit and each move.
 

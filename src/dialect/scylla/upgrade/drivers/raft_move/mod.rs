@@ -40,7 +40,7 @@ use crate::{
 };
 use approved_run::ApprovedRun;
 
-/// `move-topology` has it, too. Its machines stand in for pods, and none restarts.
+/// `upgrade --only-topology` has it, too. Its machines stand in for pods, and none restarts.
 pub(crate) fn policy(input: &PlanInput<'_>) -> Policy {
     pods::policy(input, &ApprovedRun)
 }

@@ -1,16 +1,11 @@
-//! `move-topology` moves the topology of a ScyllaDB cluster on machines to Raft.
+//! `upgrade --only-topology` moves the topology to Raft. It restarts no node and writes no file on a machine, so it
+//! needs no sudo.
 
-pub(super) mod args;
-
-use super::{
+use crate::cli::{
     connection::source::Cluster,
-    driver::{
-        console::Console,
-        drive,
-        end::{FORBIDDEN, with_result},
-        topology::Move,
-    },
+    driver::{console::Console, drive, end::FORBIDDEN, topology::Move},
     machines::{demand_hosts, machines, read},
+    roll::args::Options,
 };
 use crate::{
     dialect::scylla::cluster::facts::Migration,
@@ -27,34 +22,28 @@ use crate::{
         standin::new_object,
     },
 };
-use args::MoveArguments;
 use std::collections::BTreeSet;
 
-/// Moves the topology of a cluster to Raft. Returns the exit code.
-pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
-    with_result(arguments.cluster.output, |events| start_move(arguments, events)).await
-}
-
-async fn start_move(arguments: &MoveArguments, events: Events) -> Result<End, Error> {
-    demand_hosts(&arguments.cluster)?;
-    let (file, stored) = JournalFile::open(&arguments.journal)?;
-    let hooks = Hooks { unit: arguments.unit.clone(), only_reads: true, ..Hooks::default() };
+pub(super) async fn start(options: &Options, events: Events) -> Result<End, Error> {
+    demand_hosts(&options.cluster)?;
+    let (file, stored) = JournalFile::open(&options.journal)?;
+    let hooks = Hooks { unit: options.hooks.unit.clone(), only_reads: true, ..Hooks::default() };
     let (source, cluster) =
-        read((&arguments.cluster, &hooks), stored.as_ref(), None, BTreeSet::new()).await?;
+        read((&options.cluster, &hooks), stored.as_ref(), None, BTreeSet::new()).await?;
     let is_open = |it: &Group0Upgrade| {
         it.status
             .as_ref()
             .is_some_and(|it| it.point_of_no_return_at.is_some() && it.completed_at.is_none())
     };
     let (stored, console) =
-        (stored.filter(is_open), Console::new(events, arguments.yes, cluster.title()));
+        (stored.filter(is_open), Console::new(events, options.yes, cluster.title()));
     if let Some(why) = against_move(&cluster, source.ssh.is_some()).filter(|_| stored.is_none()) {
         console.events.say(why);
         return Ok(FORBIDDEN);
     }
     // The nodes show all of a move, so it has no record.
     let opening = Opening {
-        command: "move-topology",
+        command: "upgrade",
         file: Some(file),
         is_dry_run: false,
         copies: Copies::default(),
