@@ -12,7 +12,7 @@ use crate::{
         procedure::commands::Commands,
         recovery::{
             RecoveryPlan, Situation, forecast,
-            refusal::{self, Objection},
+            refusal::Refusal,
             remaining::{Kubectl, Remaining},
             text,
         },
@@ -53,7 +53,7 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
         let commands = &source.commands(cluster);
         reports.push(match situation.plan() {
             Ok(plan) => planned(cluster, &situation, &plan, commands),
-            Err(objections) => refused(cluster, &situation, objections, commands),
+            Err(objections) => refused(cluster, &situation, &objections, commands),
         });
     }
 
@@ -105,12 +105,12 @@ fn planned(
 fn refused(
     cluster: &Cluster,
     situation: &Situation<'_>,
-    objections: Vec<Objection>,
+    refusals: &[Refusal],
     commands: &Commands,
 ) -> Report {
     let verdict =
-        if situation::is_needless(&objections) { Verdict::NotNeeded } else { Verdict::Refused };
-    let mut text = title(cluster.name()) + &situation::refusal_text(&objections, commands);
+        if situation::is_needless(refusals) { Verdict::NotNeeded } else { Verdict::Refused };
+    let mut text = title(cluster.name()) + &situation::refusal_text(refusals, commands);
 
     let mut afterwards = Vec::new();
     if verdict == Verdict::NotNeeded && !situation.lost.is_empty() && situation.is_over() {
@@ -128,7 +128,6 @@ fn refused(
         text += &terminal::plan(&Section::lines(&remaining.sections()), "", WIDTH);
     }
 
-    let refusals = refusal::released(objections);
     let json = serde_json::json!({ "cluster": cluster.name(), "refusals": refusals, "afterwards": afterwards });
     Report { verdict, text, json }
 }

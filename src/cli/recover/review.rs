@@ -16,7 +16,7 @@ use crate::{
         recovery::{
             RecoveryPlan, Situation,
             leader::{choices::afterwards, give_up},
-            refusal::Objection,
+            refusal::Refusal,
             remaining,
         },
     },
@@ -219,7 +219,7 @@ impl Review<'_> {
     }
 
     /// Prints a refusal. If no recovery is needed, also prints what the last one has left to do.
-    fn refuse(&self, cluster: &Cluster, objections: &[Objection]) -> End {
+    fn refuse(&self, cluster: &Cluster, objections: &[Refusal]) -> End {
         let commands = self.source.commands(cluster);
         self.events.emit(Event::Refused {
             text: situation::refusal_text(objections, &commands),

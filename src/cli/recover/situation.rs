@@ -9,7 +9,7 @@ use crate::{
     dialect::scylla::{
         cluster::survey::Survey,
         procedure::commands::Commands,
-        recovery::{Situation, policy::Policy, refusal::Objection, snapshot},
+        recovery::{Situation, policy::Policy, refusal::Refusal, snapshot},
     },
     model::{
         command_settings::Shell, error::Error, finding::RefusalCode, outline::Section,
@@ -68,17 +68,17 @@ pub(in crate::cli) fn among_lost(
     }
 }
 
-pub(in crate::cli) fn is_needless(objections: &[Objection]) -> bool {
+pub(in crate::cli) fn is_needless(objections: &[Refusal]) -> bool {
     objections.iter().all(|objection| objection.code == RefusalCode::NotNeeded)
 }
 
 /// Each reason stays on one line, because some contain commands that people copy.
-pub(in crate::cli) fn refusal_text(objections: &[Objection], commands: &Commands) -> String {
+pub(in crate::cli) fn refusal_text(objections: &[Refusal], commands: &Commands) -> String {
     let heading =
         if is_needless(objections) { "No recovery is needed.\n" } else { "There is no plan:\n" };
     let mut text = heading.to_owned();
 
-    for Objection { nodes, message, .. } in objections {
+    for Refusal { nodes, message, .. } in objections {
         let subject = if nodes.is_empty() { "the cluster".into() } else { nodes.join(", ") };
         text += &(printable(&format!("- {subject}: {message}")) + "\n");
     }

@@ -2,7 +2,7 @@
 //! joins or leaves, and of a survivor that would not start again.
 
 use super::{
-    refusal::{Objection, WayOn},
+    refusal::{Refusal, WayOn},
     safety::SafetyChecks,
     snapshot::{NEW_CLUSTER, SAVE_ROWS},
     survivors::{RecoveryStage, Survivor, names},
@@ -56,7 +56,7 @@ impl SafetyChecks<'_> {
     }
 
     /// Refuses a recovery while members run in maintenance mode. A restart brings them back.
-    pub(super) fn in_maintenance(&self) -> Option<Objection> {
+    pub(super) fn in_maintenance(&self) -> Option<Refusal> {
         let mut paused = self.processes();
         paused.retain(|process| Mode::read(process.mode) == Mode::Maintenance);
         if paused.is_empty() || !self.is_untouched() {
@@ -82,11 +82,11 @@ impl SafetyChecks<'_> {
         );
 
         let nodes = paused.iter().map(|process| process.node.clone()).collect();
-        Some(Objection { code, nodes, message, way_on })
+        Some(Refusal { code, nodes, message, way_on })
     }
 
     /// Refuses to give up a host whose process still answers.
-    pub(super) fn running(&self) -> Vec<Objection> {
+    pub(super) fn running(&self) -> Vec<Refusal> {
         let mut modes = BTreeMap::<_, Vec<_>>::new();
         for process in self.processes().into_iter().filter(|_| self.is_untouched()) {
             if self.situation.lost.contains(&process.host) {
@@ -99,14 +99,14 @@ impl SafetyChecks<'_> {
                 "The node is declared lost, but its server runs, in the mode {mode}. So its disk \
                  may have rows that no survivor has. Let it start if it can. Otherwise {SAVE_ROWS}"
             );
-            Objection::new(RefusalCode::LostNodeAlive, nodes, message).leading_to(WayOn::SaveRows)
+            Refusal::new(RefusalCode::LostNodeAlive, nodes, message).leading_to(WayOn::SaveRows)
         };
         modes.into_iter().map(refusal).collect()
     }
 
     /// Refuses survivors that start, join or leave. `is_led` says that the new group 0 keeps the
     /// topology, and so rolls an early decommission back.
-    pub(super) fn unsteady(&self, is_led: bool) -> Vec<Objection> {
+    pub(super) fn unsteady(&self, is_led: bool) -> Vec<Refusal> {
         let standing = |node: &Survivor<'_>| {
             let own =
                 node.facts.members.iter().find(|member| member.host_id == Some(node.facts.host_id));
@@ -133,7 +133,7 @@ impl SafetyChecks<'_> {
         let must_leave = |node: &Survivor<'_>| is_leaving(node) && !(is_led && is_early);
         let is_joining =
             |node: &Survivor<'_>| standing(node) != Standing::Normal && !is_leaving(node);
-        let saving_rows = |objection: Objection| objection.leading_to(WayOn::SaveRows);
+        let saving_rows = |objection: Refusal| objection.leading_to(WayOn::SaveRows);
 
         [
             self.if_any(
@@ -150,17 +150,17 @@ impl SafetyChecks<'_> {
     }
 
     /// The same beside a living majority, which ends such a change by itself.
-    pub(super) fn changing(&self) -> Option<Objection> {
+    pub(super) fn changing(&self) -> Option<Refusal> {
         let nodes: Vec<_> =
             self.unsteady(false).into_iter().flat_map(|refusal| refusal.nodes).collect();
         let message = "The node starts, stops, joins or leaves. Try again when that has ended. If it \
                        does not end, `health` says what it waits for.";
 
-        (!nodes.is_empty()).then(|| Objection::new(RefusalCode::SurvivorUnstable, nodes, message))
+        (!nodes.is_empty()).then(|| Refusal::new(RefusalCode::SurvivorUnstable, nodes, message))
     }
 
     /// Refuses the first write if a survivor would not return from its restart.
-    pub(super) fn without_return(&self) -> Vec<Objection> {
+    pub(super) fn without_return(&self) -> Vec<Refusal> {
         let Some(view) = View::of(self.situation.survey).filter(|_| self.is_untouched()) else {
             return Vec::new();
         };
@@ -190,7 +190,7 @@ impl SafetyChecks<'_> {
                 "A recovery restarts each survivor, and the node would not start{release}: {}. {remedy}",
                 violation.cause
             );
-            refusals.push(Objection { code: RefusalCode::WouldNotStart, nodes, message, way_on });
+            refusals.push(Refusal { code: RefusalCode::WouldNotStart, nodes, message, way_on });
         }
 
         for (name, fault) in
@@ -200,7 +200,7 @@ impl SafetyChecks<'_> {
                 "A recovery recreates this pod, which would lose its data. {} {}",
                 fault.cause, fault.remedy
             );
-            refusals.push(Objection::new(RefusalCode::WouldNotStart, vec![name.clone()], message));
+            refusals.push(Refusal::new(RefusalCode::WouldNotStart, vec![name.clone()], message));
         }
 
         refusals

@@ -4,7 +4,7 @@
 use super::{
     Situation,
     policy::Policy,
-    refusal::Objection,
+    refusal::Refusal,
     survivors::{Survivor, names},
 };
 use crate::{
@@ -64,7 +64,7 @@ pub(super) fn needed(situation: &Situation<'_>) -> Option<Target> {
 }
 
 /// Refuses a release with which these survivors cannot rejoin.
-pub(super) fn refusal(target: Target, survivors: &[Survivor<'_>]) -> Option<Objection> {
+pub(super) fn refusal(target: Target, survivors: &[Survivor<'_>]) -> Option<Refusal> {
     let nodes: Vec<_> = survivors.iter().map(|node| node.facts).collect();
     let objection = way::objection(target, &nodes)?;
 
@@ -74,11 +74,11 @@ pub(super) fn refusal(target: Target, survivors: &[Survivor<'_>]) -> Option<Obje
         }
         _ => "Leave --to out, and remove spec.recovery.toRelease.".into(),
     };
-    Some(Objection::new(RefusalCode::UnknownRelease, vec![], format!("{objection} {remedy}")))
+    Some(Refusal::new(RefusalCode::UnknownRelease, vec![], format!("{objection} {remedy}")))
 }
 
 /// Refuses to go on without a jump, if a survivor would restart on a release that knows no leader.
-pub(super) fn forgotten(survivors: &[Survivor<'_>], policy: &Policy) -> Option<Objection> {
+pub(super) fn forgotten(survivors: &[Survivor<'_>], policy: &Policy) -> Option<Refusal> {
     let behind = names(survivors.iter().filter(|node| !node.facts.has(Behavior::RecoveryLeader)));
     let nodes: Vec<_> = survivors.iter().map(|node| node.facts).collect();
     let target = way::nearest_target(&nodes).filter(|_| !behind.is_empty())?;
@@ -88,7 +88,7 @@ pub(super) fn forgotten(survivors: &[Survivor<'_>], policy: &Policy) -> Option<O
          release. To go on, {}.",
         (policy.wording.jump)(target)
     );
-    Some(Objection::new(RefusalCode::AlreadyBegun, behind, message))
+    Some(Refusal::new(RefusalCode::AlreadyBegun, behind, message))
 }
 
 /// Returns the release of the replacements, unless all survivors run it already. The oldest one has

@@ -5,7 +5,7 @@ use super::{
     leader::{self, LeaderRecovery},
     losses::{self, ReplicaLoss},
     net,
-    refusal::{Objection, reasons},
+    refusal::{Refusal, reasons},
     remaining, safety,
     steps::{self, RecoveryStep, StepKind},
     survivors::{self, RecoveryStage, Survivor},
@@ -25,7 +25,7 @@ use uuid::Uuid;
 
 impl Situation<'_> {
     /// Returns the plan, or all reasons why there is none.
-    pub fn plan(&self) -> Result<RecoveryPlan, Vec<Objection>> {
+    pub fn plan(&self) -> Result<RecoveryPlan, Vec<Refusal>> {
         let survivors = &self.survivors();
         let Some(first) = survivors.first() else {
             return Err(vec![self.no_survivor()]);
@@ -55,10 +55,7 @@ impl Situation<'_> {
         Ok(WithoutLeader { situation: self, survivors, newest, members }.plan(procedure))
     }
 
-    fn plan_for_minority(
-        &self,
-        survivors: &[Survivor<'_>],
-    ) -> Result<RecoveryPlan, Vec<Objection>> {
+    fn plan_for_minority(&self, survivors: &[Survivor<'_>]) -> Result<RecoveryPlan, Vec<Refusal>> {
         let Some(recovery) = LeaderRecovery::of_minority(self, survivors) else {
             return Err(vec![self.no_survivor()]);
         };
@@ -87,14 +84,14 @@ impl Situation<'_> {
         LeaderRecovery::begun(self, &self.survivors(), self.final_jump()).is_some()
     }
 
-    fn no_survivor(&self) -> Objection {
+    fn no_survivor(&self) -> Refusal {
         let nodes = self.nodes.iter().map(|node| node.name.clone()).collect();
         let message = format!(
             "No node can be read: {}. Start at least one node, or fix this error.",
             reasons(self.nodes.iter())
         );
 
-        Objection::new(RefusalCode::NoSurvivor, nodes, message)
+        Refusal::new(RefusalCode::NoSurvivor, nodes, message)
     }
 }
 

@@ -17,23 +17,9 @@ pub struct Refusal {
     pub nodes: Vec<String>,
     /// The reason, and what to do, as text for people.
     pub message: String,
-}
-
-impl Refusal {
-    /// Creates a refusal.
-    pub fn new(code: RefusalCode, nodes: Vec<String>, message: impl Into<String>) -> Self {
-        Self { code, nodes, message: message.into() }
-    }
-}
-
-/// A refusal, as the planner has it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Objection {
-    pub code: RefusalCode,
-    pub nodes: Vec<String>,
-    pub message: String,
     /// The steps to which its message refers.
-    pub way_on: Option<WayOn>,
+    #[serde(skip)]
+    pub(crate) way_on: Option<WayOn>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,7 +30,7 @@ pub(crate) enum WayOn {
     SaveRows,
 }
 
-impl Objection {
+impl Refusal {
     pub fn new(code: RefusalCode, nodes: Vec<String>, message: impl Into<String>) -> Self {
         Self { code, nodes, message: message.into(), way_on: None }
     }
@@ -52,15 +38,6 @@ impl Objection {
     pub(super) fn leading_to(self, way_on: WayOn) -> Self {
         Self { way_on: Some(way_on), ..self }
     }
-
-    pub(super) fn of(obstacle: &Refusal) -> Self {
-        Self::new(obstacle.code, obstacle.nodes.clone(), &obstacle.message)
-    }
-}
-
-pub(crate) fn released(objections: Vec<Objection>) -> Vec<Refusal> {
-    let refusal = |Objection { code, nodes, message, .. }| Refusal { code, nodes, message };
-    objections.into_iter().map(refusal).collect()
 }
 
 /// Returns the distinct reasons why nodes cannot be read. An unreadable node is not necessarily
@@ -155,10 +132,10 @@ pub(crate) fn replaced(remedies: impl IntoIterator<Item = (String, String)>) -> 
 }
 
 /// Returns the refusal for nodes of which nobody knows whether they live.
-pub(super) fn no_view(nodes: Vec<String>) -> Objection {
+pub(super) fn no_view(nodes: Vec<String>) -> Refusal {
     let message = "No survivor says whether it sees these nodes up. They may work behind a \
                    firewall, and a recovery would then split the cluster. Add --ssh, or give \
                    `recover` the option --nodetool. If neither can work, run `nodetool status` on \
                    each survivor. Only if all of them show these nodes down, add --assume-down.";
-    Objection::new(RefusalCode::NoView, nodes, message)
+    Refusal::new(RefusalCode::NoView, nodes, message)
 }

@@ -3,7 +3,7 @@
 
 use super::{
     net,
-    refusal::{Objection, WayOn},
+    refusal::{Refusal, WayOn},
 };
 use crate::{
     dialect::scylla::{
@@ -37,7 +37,7 @@ const KEEP_ROLES: &str =
     "sed -i -E 's/^CREATE ROLE (IF NOT EXISTS )?/CREATE ROLE IF NOT EXISTS /' schema.cql";
 
 /// Returns the steps to which these objections refer.
-pub(crate) fn way_on(objections: &[Objection], commands: &Commands) -> Vec<Section> {
+pub(crate) fn way_on(objections: &[Refusal], commands: &Commands) -> Vec<Section> {
     let leading_to = |way| objections.iter().filter(move |objection| objection.way_on == Some(way));
 
     if let Some(objection) = leading_to(WayOn::NewCluster).next() {

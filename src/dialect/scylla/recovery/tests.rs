@@ -4,7 +4,7 @@ use super::{
     Procedure, RecoveryPlan,
     losses::Replication,
     policy::Policy,
-    refusal::{Objection, Refusal},
+    refusal::Refusal,
     remaining::{Kubectl, Remaining},
     survivors::Details,
     text, *,
@@ -59,7 +59,7 @@ impl Recording {
     }
 }
 
-fn plan(recording: &Recording) -> Result<RecoveryPlan, Vec<Objection>> {
+fn plan(recording: &Recording) -> Result<RecoveryPlan, Vec<Refusal>> {
     recording.situation().plan()
 }
 

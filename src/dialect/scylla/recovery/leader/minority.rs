@@ -7,7 +7,7 @@ use crate::{
         procedure::pods::is_pod,
         recovery::{
             RecoveryPlan, Situation,
-            refusal::Objection,
+            refusal::Refusal,
             steps::{RecoveryStep, isolate},
             survivors::Survivor,
         },
@@ -57,7 +57,7 @@ impl<'a> LeaderRecovery<'a> {
     }
 
     /// Refuses a plan that needs a new node for a host without a pod.
-    pub fn lacking_place(&self, plan: &RecoveryPlan) -> Option<Objection> {
+    pub fn lacking_place(&self, plan: &RecoveryPlan) -> Option<Refusal> {
         let fates = plan.led.iter().flat_map(|led| &led.fates);
         let homeless = fates.filter(|(_, fate)| fate.is_replaced && !is_pod(&fate.node));
         let hosts: Vec<_> = homeless.map(|(host, _)| host.to_string()).collect();
@@ -70,6 +70,6 @@ impl<'a> LeaderRecovery<'a> {
                        not in spec.clusterRef.statefulSets, add it. If a further pod still \
                        waits for its first join, remove that pod first. To remove the host instead, \
                        first lower the replication of the keyspaces.";
-        Some(Objection::new(RefusalCode::UnknownState, hosts, message))
+        Some(Refusal::new(RefusalCode::UnknownState, hosts, message))
     }
 }

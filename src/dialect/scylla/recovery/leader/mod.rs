@@ -15,7 +15,7 @@ mod steps;
 
 use super::{
     Situation,
-    refusal::Objection,
+    refusal::Refusal,
     survivors::{RecoveryStage, Survivor},
 };
 use crate::{
@@ -46,7 +46,7 @@ pub(super) fn choose<'a>(survivors: &'a [Survivor<'a>]) -> Option<&'a Survivor<'
 pub(super) fn is_present(
     situation: &Situation<'_>,
     survivors: &[Survivor<'_>],
-) -> Result<(), Vec<Objection>> {
+) -> Result<(), Vec<Refusal>> {
     let Some(led) = situation.begun.as_ref().and_then(|begun| begun.led.as_ref()) else {
         return Ok(());
     };
@@ -59,7 +59,7 @@ pub(super) fn is_present(
     let name = node.map_or_else(|| leader.to_string(), |node| node.name.clone());
     let message = "The leader of the recovery does not answer. Start it, or wait until it has \
                    started. If it is lost, too, declare that.";
-    Err(vec![Objection::new(RefusalCode::SurvivorStarting, vec![name], message)])
+    Err(vec![Refusal::new(RefusalCode::SurvivorStarting, vec![name], message)])
 }
 
 fn find<'a>(survivors: &'a [Survivor<'a>], host: Uuid) -> Option<&'a Survivor<'a>> {

@@ -10,7 +10,7 @@ use crate::{
         },
         recovery::{
             jump,
-            refusal::{Objection, no_view},
+            refusal::{Refusal, no_view},
             survivors::names,
         },
     },
@@ -19,7 +19,7 @@ use crate::{
 use uuid::Uuid;
 
 impl LeaderRecovery<'_> {
-    pub fn objections(&self) -> Vec<Objection> {
+    pub fn objections(&self) -> Vec<Refusal> {
         let views = Views::of(self.survivors.iter().map(|node| node.facts));
         let own = [
             self.living(&views),
@@ -44,7 +44,7 @@ impl LeaderRecovery<'_> {
             .iter()
             .filter(|obstacle| restarts || !is_of_restarts(obstacle.code));
 
-        own.into_iter().flatten().chain(obstacles.map(Objection::of)).collect()
+        own.into_iter().flatten().chain(obstacles.cloned()).collect()
     }
 
     /// Returns a further sentence, as long as the leader can get its former group back.
@@ -55,7 +55,7 @@ impl LeaderRecovery<'_> {
         }
     }
 
-    fn living(&self, views: &Views) -> Option<Objection> {
+    fn living(&self, views: &Views) -> Option<Refusal> {
         let answers = |host| {
             self.situation
                 .nodes
@@ -70,10 +70,10 @@ impl LeaderRecovery<'_> {
              the cluster never sees. Switch it off, and keep it off.{}",
             self.way_back()
         );
-        unless_empty(Objection::new(RefusalCode::LostNodeAlive, hosts, message))
+        unless_empty(Refusal::new(RefusalCode::LostNodeAlive, hosts, message))
     }
 
-    fn unwitnessed(&self, views: &Views) -> Option<Objection> {
+    fn unwitnessed(&self, views: &Views) -> Option<Refusal> {
         // Once the new group exists, ScyllaDB itself refuses to exclude or remove a host that lives.
         if (self.new_group().is_some() && !self.keeps_group) || self.situation.is_assumed_down {
             return None;
@@ -89,17 +89,17 @@ impl LeaderRecovery<'_> {
         unless_empty(objection)
     }
 
-    fn in_third_group(&self) -> Option<Objection> {
+    fn in_third_group(&self) -> Option<Refusal> {
         let is_third = |group| group != self.former && Some(group) != self.new_group();
         let nodes =
             names(self.survivors.iter().filter(|node| node.facts.group.is_some_and(is_third)));
 
         let message = "The survivor is neither in the former group 0 nor in the leader's. Do \
                        not restart any node, and ask ScyllaDB's support.";
-        unless_empty(Objection::new(RefusalCode::GroupsDiffer, nodes, message))
+        unless_empty(Refusal::new(RefusalCode::GroupsDiffer, nodes, message))
     }
 
-    fn absent(&self) -> Option<Objection> {
+    fn absent(&self) -> Option<Refusal> {
         // A replacement is silent for hours. It is in the new group 0, or about to join it.
         let facts = self.leader.facts;
         let is_replacement = |host: Uuid| {
@@ -120,10 +120,10 @@ impl LeaderRecovery<'_> {
                        If it has forgotten its group 0, it starts only with recovery_leader \
                        in scylla.yaml, and only while that leader runs. If it is lost, too, \
                        declare that.";
-        unless_empty(Objection::new(RefusalCode::SurvivorStarting, nodes, message))
+        unless_empty(Refusal::new(RefusalCode::SurvivorStarting, nodes, message))
     }
 
-    fn of_release(&self) -> Option<Objection> {
+    fn of_release(&self) -> Option<Refusal> {
         match self.jump {
             None if self.keeps_group => None,
             None => jump::forgotten(self.survivors, self.situation.policy),
@@ -135,6 +135,6 @@ impl LeaderRecovery<'_> {
     }
 }
 
-fn unless_empty(objection: Objection) -> Option<Objection> {
+fn unless_empty(objection: Refusal) -> Option<Refusal> {
     (!objection.nodes.is_empty()).then_some(objection)
 }

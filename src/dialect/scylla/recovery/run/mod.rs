@@ -32,7 +32,7 @@ mod waits;
 
 pub(in crate::dialect::scylla) use outcome::Outcome;
 
-use super::{Situation, policy::Policy, refusal::Objection};
+use super::{Situation, policy::Policy, refusal::Refusal};
 use crate::{
     dialect::scylla::{
         node::{PlanInput, without_strangers},
@@ -204,7 +204,7 @@ fn await_raft(input: &PlanInput<'_>) -> Outcome {
 }
 
 /// Explains ScyllaDB's answer that a lost host is alive.
-fn contradicted(input: &PlanInput<'_>, contradiction: &Contradiction) -> Objection {
+fn contradicted(input: &PlanInput<'_>, contradiction: &Contradiction) -> Refusal {
     let message = format!(
         "ScyllaDB answers that a host which is declared lost is alive ({}). The recovery \
          has stopped. The cluster may now be split in two: change neither schema nor topology, \
@@ -215,14 +215,14 @@ fn contradicted(input: &PlanInput<'_>, contradiction: &Contradiction) -> Objecti
         Policy::of(&input.observed.reach.hosting).wording.resume
     );
 
-    Objection::new(RefusalCode::LostNodeAlive, vec![], message)
+    Refusal::new(RefusalCode::LostNodeAlive, vec![], message)
 }
 
 /// Reports why no plan can be made now.
 fn refused(
     input: &PlanInput<'_>,
     active: Option<&RecoveryState>,
-    objections: Vec<Objection>,
+    objections: Vec<Refusal>,
 ) -> Outcome {
     let are_all = |code| objections.iter().all(|objection| objection.code == code);
     let is_needless = are_all(RefusalCode::NotNeeded);
@@ -236,7 +236,7 @@ fn refused(
         }
     }
 
-    let blocker = |Objection { code, nodes, message, .. }| Blocker::RecoveryRefused {
+    let blocker = |Refusal { code, nodes, message, .. }| Blocker::RecoveryRefused {
         code,
         nodes,
         why: message,
