@@ -36,7 +36,6 @@ class Cluster:
         self.fates = []
         self.after_exclusion = lambda: None
         self.before_query = lambda _: None
-        self.needs_snapshots = True
         # The tables with tablets whose repair runs until somebody asks for it. So it outlasts a kill, however slow the next start is.
         self.unseen_repairs = set()
         self.hosts = [self.add(self.former, number < 2).host for number in range(5)]
@@ -116,7 +115,7 @@ class Cluster:
     def execute(self, node, statement):
         if "raft_group0_id" in statement and (str(node.stored) in statement or " IF " not in statement):
             self.demand(node.stored == self.former, "a node has forgotten the new group")
-            self.demand(node.snapshots or not self.needs_snapshots, "a node without a snapshot forgets its group")
+            self.demand(node.snapshots, "a node without a snapshot forgets its group")
             node.stored = None
         elif "system.config" in statement:
             node.key = NIL

@@ -52,13 +52,10 @@ def is_whole(code, events, nodes=5):
 
 
 def kills(former=PROGRAM):
-    """The program of a former release may begin the recovery, and gets the first twelve kills."""
+    """The program of the previous release may begin the recovery, and gets the first twelve kills."""
     def is_new(write):
         # The later nodes repair as the first one does.
         return cluster.writes.count(write) == 1 and (write[1] != "repair" or write[0] == FIRST)
-
-    # The former releases take no snapshot before a node forgets its group.
-    cluster.needs_snapshots = former == PROGRAM
 
     killed = 0
     while (result := run([former if killed < 12 else PROGRAM, *RECOVER[1:]], is_new))[0] == -9:
