@@ -66,7 +66,7 @@ LAYOUTS = [
     Layout("outdated_annotation", new_gaps={"images"}, image="scylladb/scylla@sha256:DIGEST", annotations={"group0.dev/release": OLD}),
     Layout("root", pod={}),
     Layout("decommissioning_hook", {"drains", "recovery"}, server={"lifecycle": {"preStop": {"exec": {"command": ["nodetool", "decommission"]}}}}),
-    Layout("defaults_of_kubernetes", {"images", "settings", "recovery"},
+    Layout("defaults_of_kubernetes", {"images", "settings", "clients", "recovery"},
            set={"podManagementPolicy": "OrderedReady", "updateStrategy": {"type": "RollingUpdate"}}),
 ]
 

@@ -8,7 +8,7 @@ import usual
 import writes
 from database import ROOT, WITHOUT_RAFT, changed, run, say, until
 
-SPEC = {"rollout": {"enabled": True}, "pacing": {"bakeSeconds": 15}}
+SPEC = {"rollout": {"enabled": True, "requireClients": False}, "pacing": {"bakeSeconds": 15}}
 RAFT_KEY = "consistent_cluster_management"
 
 
