@@ -105,6 +105,10 @@ impl DefaultCqlshrc {
         }
 
         eprintln!("No node can be read without further settings, so {path} is used.");
+        if settings.access.login.is_none() {
+            eprintln!("It gives no credentials, because it lacks a username or a password.");
+        }
+
         Ok(Some(settings))
     }
 }

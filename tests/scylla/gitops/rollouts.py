@@ -182,7 +182,7 @@ def rollout_without_an_operator(box):
 
 def rollout_of_scylla_operator_is_held(box):
     """The story deletes the pods in scylla-operator's place."""
-    world, gate = World(box, {"pacing": {"bakeSeconds": 1}}), "group0.dev/rollout"
+    world, gate = World(box, {"rollout": {}, "pacing": {"bakeSeconds": 1}}), "group0.dev/rollout"
     world.add_budget(1)
 
     def is_admitted(pod):
@@ -201,7 +201,7 @@ def rollout_of_scylla_operator_is_held(box):
     world.until("the gap", lambda it: it.get("phase") == "Complete" and gate in it["message"])
     commit(world, spec=world.git.spec | {"rollout": {"enabled": True}})
     expect(world.blocked_by("RolloutUnguarded")["status"]["message"], gate)
-    commit(world, spec={"pacing": {"bakeSeconds": 1}})
+    commit(world, spec=world.git.spec | {"rollout": {}})
     for release in RELEASE, ROUTE[-1]:
         commit(world, gates=[{"conditionType": gate}], release=release)
         replace("db-2")
