@@ -3,7 +3,6 @@
 
 use super::{
     cql::{Cell, Connection, CqlFailure, Login, Results},
-    cql_link::CqlLink,
     directory::Directory,
     error::Error,
     gossip::{self, Endpoint},
@@ -147,11 +146,10 @@ impl Access {
         };
         let attempt = async || {
             let link = self.connect_cql(route, port).await;
-            let CqlLink { stream, tunnel_failure } =
-                link.map_err(|why| CqlFailure::Unreachable(why.to_string()))?;
-            let Some(why) = tunnel_failure else { return log_in(stream).await };
+            let link = link.map_err(|why| CqlFailure::Unreachable(why.to_string()))?;
+            let Some(why) = link.tunnel_failure else { return log_in(link.stream).await };
 
-            match Connection::open(stream, None, self.limit).await {
+            match Connection::open(link.stream, None, self.limit).await {
                 Err(CqlFailure::Login(_)) => Err(CqlFailure::Login(format!(
                     "the server asks for a password, which goes only through ssh or TLS, but {why}"
                 ))),

@@ -21,7 +21,7 @@ use uuid::Uuid;
 /// Returns the tags of the snapshots that this object has taken before earlier releases. A rollback
 /// may still need them.
 pub(crate) fn replaced_tags(context: Context<'_>, job: &Job) -> Vec<String> {
-    if context.input.journal.rollout.is_none() || job.undoes.is_some() {
+    if job.undoes.is_some() {
         return Vec::new();
     }
 

@@ -343,9 +343,10 @@ fn prepare(active: ActiveRoll<'_>, batch: &Batch) -> Result<Action, Wait> {
     let action = if job.goal.lifts_gossip() {
         context.gossip_key().action(node.clone())
     } else {
-        let work = preparation::of(active, host)?;
+        let mut work = preparation::of(active, host)?;
         if work.snapshot {
             space::require_room(active)?;
+            work.replaced_tags = space::replaced_tags(context, job);
         }
         Action::Maintain { node: node.clone(), task: MaintenanceTask::Prepare(work.into()) }
     };

@@ -5,7 +5,7 @@ use crate::{
         cluster::caveats,
         roll,
         upgrade::{
-            checks::{inspections, packages, preflight, space},
+            checks::{inspections, packages, preflight},
             context::ActiveRoll,
             reason::wait::Wait,
         },
@@ -51,7 +51,7 @@ pub(crate) fn of(active: ActiveRoll<'_>, host: Uuid) -> Result<Preparation, Wait
         tag: job.tag(),
         keeps_packages: packages::are_kept(context, job, host),
         snapshot,
-        replaced_tags: if snapshot { space::replaced_tags(context, job) } else { Vec::new() },
+        replaced_tags: Vec::new(),
         keyspaces: snapshot_keyspaces(active),
         command: job.changes.prepare.clone(),
         hinted: hinted_peers(active, host),
