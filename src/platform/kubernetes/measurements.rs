@@ -34,6 +34,8 @@ const PROBE_AGAIN_AFTER: Duration = Duration::from_secs(30);
 /// A reading of the space lists all snapshots, so it is repeated only so often, and holds twice as long.
 const SPACE_EVERY: Duration = Duration::from_secs(30);
 
+type Spaces = BTreeMap<PodName, Result<Space, String>>;
+
 /// A node that can be measured.
 pub(super) struct Target<'a> {
     pub name: &'a PodName,
@@ -48,7 +50,7 @@ pub(super) struct Measurements {
     sessions: Sessions,
     traffic: BTreeMap<PodName, Result<Traffic, String>>,
     settings: BTreeMap<PodName, Option<InEffect>>,
-    space: Option<(Instant, BTreeMap<PodName, Result<Space, String>>)>,
+    space: Option<(Instant, Spaces)>,
     last_probe: Option<(Instant, Result<(), String>)>,
 }
 
@@ -132,10 +134,7 @@ impl Measurements {
     }
 }
 
-async fn read_space(
-    access: &Access,
-    nodes: &[Target<'_>],
-) -> BTreeMap<PodName, Result<Space, String>> {
+async fn read_space(access: &Access, nodes: &[Target<'_>]) -> Spaces {
     let answers: Vec<_> = nodes.iter().map(|node| node.follow.last()).collect();
     let facts: Option<Vec<_>> = answers.iter().map(|it| Some(&it.known()?.facts)).collect();
 

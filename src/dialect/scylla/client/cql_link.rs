@@ -55,15 +55,16 @@ impl Access {
         let mut first = pin!(tunnel());
         let mut direct = pin!(route.open_without_ssh(port, self.limit));
         let mut early = None;
-        let through_ssh = match timeout(HEAD_START, &mut first).await {
-            Ok(ended) => ended,
-            Err(_) => tokio::select! {
+        let through_ssh = if let Ok(ended) = timeout(HEAD_START, &mut first).await {
+            ended
+        } else {
+            tokio::select! {
                 ended = &mut first => ended,
                 ended = &mut direct => {
                     early = Some(ended);
                     first.await
                 }
-            },
+            }
         };
         let failure = match through_ssh {
             Ok(stream) => return tunnelled(stream),

@@ -82,14 +82,11 @@ fn room(space: &Space, pvc: Option<&str>, replaced: &[String]) -> Option<u64> {
         sizes.fold(0_u64, |sum, size| sum.saturating_add(*size))
     };
 
-    let free = match space.free {
-        Some(free) => free,
-        None => {
-            let files = [space.data, space.commit_log];
-            let used = sum(&mut space.snapshots.values().chain(&files));
-            space.capacities.get(pvc?)?.saturating_sub(used)
-        }
-    };
+    let free = space.free.or_else(|| {
+        let files = [space.data, space.commit_log];
+        let used = sum(&mut space.snapshots.values().chain(&files));
+        Some(space.capacities.get(pvc?)?.saturating_sub(used))
+    })?;
 
     let mut freed = replaced.iter().filter_map(|tag| space.snapshots.get(&snapshot_name(tag)));
     Some(free.saturating_add(sum(&mut freed)))
