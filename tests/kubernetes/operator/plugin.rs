@@ -74,6 +74,18 @@ impl Person {
         said.err
     }
 
+    /// Runs each command of kubectl that the plugin has printed. Returns their number.
+    pub fn obeys(&self, said: &Said) -> usize {
+        let kubectl = control_plane::tool("kubectl", "kube");
+        let printed = said.out.lines().filter_map(|line| line.strip_prefix("    kubectl "));
+        let commands: Vec<_> =
+            printed.map(|words| format!("{} {words}", kubectl.display())).collect();
+
+        let result = self.run(Path::new("bash"), &["-ec", &commands.join("\n")]);
+        assert_eq!(result.code, 0, "{result:?}");
+        commands.len()
+    }
+
     fn run(&self, program: &Path, words: &[&str]) -> Said {
         let path = env::var("PATH").unwrap_or_default();
         let mut command = Command::new(program);

@@ -135,12 +135,18 @@ async fn one_command_recovers_a_cluster_that_had_no_object() {
         scene.lose_machine(machine);
     }
     assert_eq!(person.group0("recover another").code, 2);
-    let dry = person.does("recover --dry-run --yes --lost db-1,db-2");
-    assert!(dry.contains("declared lost") && dry.contains("has changed nothing"), "{dry}");
-    assert!(dry.contains("Its PVC data-db-1 is deleted"), "{dry}");
+
+    // These kubelets forward no ports. tests/scylla/gitops has the dry runs that get a plan.
+    let dry = person.group0("recover --dry-run --yes --lost db-1,db-2");
+    assert!(dry.code == 3 && dry.out.contains("cannot be read"), "{dry:?}");
     assert_eq!(scene.api::<Group0Upgrade>().get_opt(SET).await.unwrap(), None);
 
+    let unfenced = person.group0("recover --shrink");
+    assert_eq!((unfenced.code, person.obeys(&unfenced)), (3, 2), "{unfenced:?}");
+
     let unconfirmed = person.group0("recover");
+    let screen = unconfirmed.out.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(screen.contains("Its PVC data-db-1 is deleted"), "{unconfirmed:?}");
     assert_eq!(unconfirmed.code, 3, "{unconfirmed:?}");
     let recovery = scene.api::<Group0Upgrade>().get(SET).await.unwrap().spec.recovery;
     assert!(recovery.confirm_dead.is_empty() && recovery.carry_out.is_none(), "{recovery:?}");

@@ -172,7 +172,7 @@ def late_shrink():
     assert run([*RECOVER, "--skip-repair"], lambda write: write[1] == "exclude_node")[0] == -9
 
     code, events = run([*RECOVER, "--skip-repair", "--shrink"])
-    is_whole(code, events, nodes=4)
+    is_whole(code, events, nodes=2)
     assert "is removed" in str(events), "the changed plan is shown"
 
 

@@ -90,7 +90,7 @@ pub(super) fn of(object: &Group0Upgrade, named: &[String]) -> Next {
         {
             true if recovery.step == StepKind::Done.name() => Next::Done,
             true => Next::NotNeeded,
-            false => Next::Refused(status.message.clone()),
+            false => Next::Refused(cause(status)),
         };
     }
 
@@ -100,6 +100,18 @@ pub(super) fn of(object: &Group0Upgrade, named: &[String]) -> Next {
     }
 
     after_declaration(status)
+}
+
+/// Says why there is no plan. `dryRun` forbids none, and the command's own operator always has it.
+fn cause(status: &Group0UpgradeStatus) -> String {
+    let finding = status.health.iter().flat_map(|health| &health.findings).next();
+
+    match finding {
+        Some(finding) if Kind::of(&status.blocked_by) == Some(Kind::DryRun) => {
+            finding.message.clone()
+        }
+        _ => status.message.clone(),
+    }
 }
 
 pub(super) fn is_active(status: &Group0UpgradeStatus) -> bool {
@@ -131,7 +143,7 @@ pub(super) fn after_declaration(status: &Group0UpgradeStatus) -> Next {
             Next::Refused(status.message.clone())
         }
         (_, reason) if is_active || reason == Some(Kind::RecoveryStepRunning) => Next::Follow,
-        _ if recovery.blocked_by.is_empty() => Next::Refused(status.message.clone()),
+        _ if recovery.blocked_by.is_empty() => Next::Refused(cause(status)),
         _ => Next::Refused(recovery.blocked_by.join("\n")),
     }
 }

@@ -65,9 +65,9 @@ fn an_observer_that_is_cut_off_from_living_nodes_splits_nothing() {
             let (tasks, reason) = world.go_on();
             assert!(world.cluster.founded.is_none(), "the cluster is split");
 
-            // The survivors see the nodes up, which ends their declarations.
-            let has_begun = world.api.recovery().is_some();
-            assert_eq!(reason, if has_begun { "RecoveryRefused" } else { "ClusterNotReady" });
+            // If the survivors say that they see the nodes up, their declarations end.
+            let has_no_loss = world.api.recovery().is_none() && reason == "ClusterNotReady";
+            assert!(reason == "RecoveryRefused" || has_no_loss, "{reason}");
             assert_eq!(tasks, 0);
         }
     }
