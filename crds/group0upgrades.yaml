@@ -261,9 +261,7 @@ spec:
                   each safety check. A recovery plan for ScyllaDB that you approve is still carried out.
                 type: boolean
               eviction:
-                description: |-
-                  For ScyllaDB clusters only: what a drain must keep working. It needs evictionWebhook.enabled in the
-                  operator's chart.
+                description: "For ScyllaDB clusters only: what a drain must keep working."
                 nullable: true
                 properties:
                   consistency:
@@ -621,6 +619,62 @@ spec:
               indexes, are updated with a delay.
             nullable: true
             properties:
+              admission:
+                description: |-
+                  The pods and volumes that no member needs. The API server refuses to remove any others, also
+                  while no operator runs.
+                nullable: true
+                properties:
+                  removableVolumes:
+                    description: The PersistentVolumes whose PVCs may be deleted.
+                    items:
+                      maxLength: 253
+                      type: string
+                    maxItems: 400
+                    type: array
+                  statefulSets:
+                    description: The StatefulSets of the cluster that the operator has read.
+                    items:
+                      description: One StatefulSet. A request of kubectl scale contains none of these facts.
+                      properties:
+                        allowsMemberLoss:
+                          description: Whether it has the annotation group0.dev/allow-member-loss=true.
+                          type: boolean
+                        deletesScaledPVCs:
+                          description: "Whether its retention policy has whenScaled: Delete."
+                          type: boolean
+                        firstOrdinal:
+                          description: Its ordinals.start, unless that is zero.
+                          minimum: 0.0
+                          nullable: true
+                          type: integer
+                        isManaged:
+                          description: Whether scylla-operator manages it.
+                          type: boolean
+                        name:
+                          description: Its name.
+                          maxLength: 253
+                          type: string
+                        pvcPrefixes:
+                          description: The names of its PVCs, without their ordinal.
+                          items:
+                            maxLength: 512
+                            type: string
+                          maxItems: 16
+                          type: array
+                        removableOrdinals:
+                          description: The ordinals of the pods that a scale-down may remove.
+                          items:
+                            minimum: 0.0
+                            type: integer
+                          maxItems: 100
+                          type: array
+                      required:
+                      - name
+                      type: object
+                    maxItems: 32
+                    type: array
+                type: object
               alarm:
                 description: |-
                   NoQuorum if the phase is Complete, but group 0 has no majority. The column PHASE then shows
@@ -679,7 +733,7 @@ spec:
                 description: |-
                   The conditions. Each is always present, except ActionRequired, Healthy, ReadyForNextRelease,
                   RecoveryPossible, RestoreNeeded, MetadataKept and FieldsWithoutEffect, which only ScyllaDB
-                  clusters have, and RacksUnlisted, which is present only while it is true.
+                  clusters have, and RacksUnlisted and SecretUnusable, which are present only while they are true.
                   Ready, Reconciling and Stalled follow the conventions of kstatus.
                 items:
                   description: >-

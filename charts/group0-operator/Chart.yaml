@@ -5,4 +5,4 @@ type: application
 version: 0.6.0
 # The release of group0-operator. Also the default tag of its image.
 appVersion: 0.6.0
-kubeVersion: ">=1.27.0-0"
+kubeVersion: ">=1.30.0-0"

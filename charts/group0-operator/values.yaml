@@ -1,3 +1,7 @@
+# Required: the namespaces of your clusters, or ["*"] for all. There, the operator may read Secrets,
+# change StatefulSets and pods, and delete PVCs.
+watchNamespaces: []
+
 # Stands for the name of the release in all names and labels.
 fullnameOverride: ""
 
@@ -13,13 +17,9 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# The namespaces whose Group0Upgrades the operator handles. Default: all, which requires permissions
-# in all namespaces.
-watchNamespaces: []
-
 # Whether the API server demands that the author of a Group0Upgrade has the rights that it uses
-# (docs/operator/install.md, "Who may upgrade"). Needs Kubernetes 1.30. Without it, every author of a
-# Group0Upgrade acts with the operator's rights in that namespace.
+# (docs/operator/install.md, "Who may upgrade"). Without it, every author of a Group0Upgrade acts with
+# the operator's rights in that namespace.
 admissionPolicy:
   enabled: true
 
@@ -28,24 +28,15 @@ admissionPolicy:
 crd:
   install: true
 
-# For ScyllaDB clusters (clusterRef.dialect: ScyllaDB) whose REST API listens only inside the pods.
-# Permits the operator to forward ports in watchNamespaces, which must be set. This permission
-# covers every port of every pod in these namespaces.
+# ScyllaDB's REST API listens only inside its pod, so the operator may forward ports in watchNamespaces.
+# That covers every port of every pod there. Set it to false if you run only group0-node.
 scylla:
-  portForward: false
+  portForward: true
 
-# Makes the eviction of a pod wait until its node may stop (docs/scylladb/drains.md). It covers the
-# clusters that have a Group0Upgrade. It needs watchNamespaces, and for ScyllaDB scylla.portForward.
+# Makes the eviction of a pod wait until its node may stop (docs/scylladb/drains.md). It covers only the
+# clusters that have a Group0Upgrade. Set it to false only if the API server cannot reach any pod.
 evictionWebhook:
-  enabled: false
-  # Also refuses a scale-down that would remove the pod of a member, and the deletion of a living
-  # member's claim (docs/scylladb/members.md, docs/node/members.md).
-  guardMembers: false
-  # While no operator answers: with Ignore, the disruption budget alone decides. With Fail, no pod that
-  # matches podNamePattern is evicted from watchNamespaces.
-  failurePolicy: Ignore
-  # Only the evictions of pods whose names match are sent to the operator. Default: those of StatefulSets.
-  podNamePattern: "-[0-9]{1,4}$"
+  enabled: true
   # The API server must reach this port of the operator's pods. The firewall of a private GKE cluster
   # admits 10250.
   port: 8443

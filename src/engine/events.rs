@@ -1,5 +1,6 @@
 //! Chooses the events of one reconcile, by the difference between two statuses.
 
+use super::status::faults::SECRET_UNUSABLE;
 use crate::model::{
     act::Event,
     blocker::Blocker,
@@ -33,7 +34,7 @@ pub(super) fn of_waits(plan: &Plan, before: &Group0UpgradeStatus) -> Vec<Event> 
     first.map(event).into_iter().chain(loss).chain(health_events(plan, before)).collect()
 }
 
-/// Returns an event for each new fault of the members.
+/// Returns an event for each new fault of the members or of a Secret.
 pub(super) fn of_members(before: &Group0UpgradeStatus, now: &Group0UpgradeStatus) -> Vec<Event> {
     let message = |status: &Group0UpgradeStatus, reason: &str| {
         let mut faults = status.conditions.iter().filter(|condition| condition.status == "True");
@@ -41,7 +42,7 @@ pub(super) fn of_members(before: &Group0UpgradeStatus, now: &Group0UpgradeStatus
     };
 
     let mut events = Vec::new();
-    for reason in faults::REASONS {
+    for reason in faults::REASONS.into_iter().chain([SECRET_UNUSABLE]) {
         if let (None, Some(message)) = (message(before, reason), message(now, reason)) {
             events.push(Event { reason, pod: None, message, is_warning: true });
         }

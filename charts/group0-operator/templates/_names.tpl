@@ -15,11 +15,23 @@
 {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
 {{- end }}
 
-{{/* "on", "off" or "unsupported". The policy is on also if `helm upgrade --reuse-values` lacks the value. */}}
-{{- define "operator.policy" -}}
-{{- if eq (toString (.Values.admissionPolicy).enabled) "false" }}off
-{{- else if semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version }}on
-{{- else }}unsupported
+{{/* The watched namespaces as a JSON list, which is empty for all. */}}
+{{- define "operator.namespaces" -}}
+{{- $namespaces := .Values.watchNamespaces | default list }}
+{{- if not $namespaces }}
+{{- fail "watchNamespaces is required. Name the namespaces of your clusters, as in --set 'watchNamespaces={default}'. The operator may read Secrets and delete PVCs there. For all namespaces, use --set 'watchNamespaces={*}'." }}
+{{- else if not (has "*" $namespaces) }}{{ toJson $namespaces }}
+{{- else if eq (len $namespaces) 1 }}[]
+{{- else }}
+{{- fail "watchNamespaces has \"*\" beside other names. Keep either that entry, which means all namespaces, or the names." }}
+{{- end }}
+{{- end }}
+
+{{/* The expressions of a namespaceSelector for the watched namespaces, as a JSON list. */}}
+{{- define "operator.namespaceExpressions" -}}
+{{- with include "operator.namespaces" . | fromJsonArray }}
+{{- list (dict "key" "kubernetes.io/metadata.name" "operator" "In" "values" .) | toJson }}
+{{- else }}[]
 {{- end }}
 {{- end }}
 
@@ -40,18 +52,16 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 {{- end }}
 
-{{/* The namespaceSelector of the named webhook. It keeps the expressions that AKS has added, because Helm 4 may not take them away. */}}
-{{- define "operator.namespaceSelector" -}}
-{{- $root := first . }}
-{{- $name := last . }}
-{{- $expressions := list (dict "key" "kubernetes.io/metadata.name" "operator" "In" "values" $root.Values.watchNamespaces) }}
-{{- $configuration := printf "%s-%s" $root.Release.Namespace (include "operator.name" $root) }}
+{{/* The namespaceSelector of the webhook. It keeps the expressions that AKS has added, because Helm 4 may not take them away. */}}
+{{- define "operator.webhookNamespaces" -}}
+{{- $expressions := include "operator.namespaceExpressions" . | fromJsonArray }}
+{{- $configuration := printf "%s-%s" .Release.Namespace (include "operator.name" .) }}
 {{- range (lookup "admissionregistration.k8s.io/v1" "ValidatingWebhookConfiguration" "" $configuration).webhooks }}
-{{- if eq .name $name }}
+{{- if eq .name "evictions.group0.dev" }}
 {{- range (.namespaceSelector).matchExpressions }}
 {{- if ne .key "kubernetes.io/metadata.name" }}{{ $expressions = append $expressions . }}{{ end }}
 {{- end }}
 {{- end }}
 {{- end }}
-{{- dict "matchExpressions" $expressions | toJson }}
+{{- if $expressions }}{{ dict "matchExpressions" $expressions | toJson }}{{ else }}{}{{ end }}
 {{- end }}

@@ -42,11 +42,11 @@ spec:
             # Each release has its own Lease, since releases may handle different namespaces.
             - --lease={{ include "operator.name" . }}
             - {{ printf (contains ":" .Values.httpAddress | ternary "--http-address=[%s]:8080" "--http-address=%s:8080") .Values.httpAddress | quote }}
-            {{- if (.Values.evictionWebhook).enabled }}
+            {{- if .Values.evictionWebhook.enabled }}
             - --webhook={{ .Release.Namespace }}-{{ include "operator.name" . }}
-            - {{ printf (contains ":" .Values.httpAddress | ternary "--webhook-address=[%s]:%d" "--webhook-address=%s:%d") .Values.httpAddress (.Values.evictionWebhook.port | default 8443 | int) | quote }}
+            - {{ printf (contains ":" .Values.httpAddress | ternary "--webhook-address=[%s]:%d" "--webhook-address=%s:%d") .Values.httpAddress (int .Values.evictionWebhook.port) | quote }}
             {{- end }}
-            {{- range .Values.watchNamespaces }}
+            {{- range include "operator.namespaces" . | fromJsonArray }}
             - --namespace={{ . }}
             {{- end }}
           securityContext:
@@ -72,8 +72,8 @@ spec:
                   fieldPath: metadata.name
           ports:
             - {name: http, containerPort: 8080}
-            {{- if (.Values.evictionWebhook).enabled }}
-            - {name: webhook, containerPort: {{ .Values.evictionWebhook.port | default 8443 | int }}}
+            {{- if .Values.evictionWebhook.enabled }}
+            - {name: webhook, containerPort: {{ int .Values.evictionWebhook.port }}}
             {{- end }}
           livenessProbe:
             httpGet: {path: /live, port: http}

@@ -8,7 +8,7 @@ A check of the authorizer costs 350,000 units. An expression may cost 1,000,000 
 A messageExpression has no authorizer, so it cannot use `sets` or `mayApprove`.
 */}}
 {{- $name := printf "%s-%s" .Release.Namespace (include "operator.name" .) }}
-{{- if eq (include "operator.policy" .) "on" }}
+{{- if .Values.admissionPolicy.enabled }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -196,13 +196,9 @@ metadata:
 spec:
   policyName: {{ $name }}
   validationActions: [Deny]
-  {{- with .Values.watchNamespaces }}
+  {{- with include "operator.namespaceExpressions" . | fromJsonArray }}
   matchResources:
-    namespaceSelector:
-      matchExpressions:
-        - key: kubernetes.io/metadata.name
-          operator: In
-          values: {{ toJson . }}
+    namespaceSelector: {matchExpressions: {{ toJson . }}}
   {{- end }}
 ---
 {{- end }}

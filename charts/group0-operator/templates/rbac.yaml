@@ -1,4 +1,5 @@
 {{- /* Exactly the permissions that the operator uses. tests/kubernetes/operator/rights.rs checks this with the same files. */}}
+{{- $namespaces := include "operator.namespaces" . | fromJsonArray }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -15,15 +16,18 @@ metadata:
     {{- include "operator.labels" . | nindent 4 }}
 rules:
 {{ .Files.Get "rules/cluster.yaml" }}
-{{- if (.Values.evictionWebhook).enabled }}
-# To add the certificate of each pod to caBundle.
+{{- if .Values.evictionWebhook.enabled }}
+# To tell the API server which evictions to send, and which certificates to trust.
 - apiGroups: [admissionregistration.k8s.io]
   resources: [validatingwebhookconfigurations]
   resourceNames: [{{ .Release.Namespace }}-{{ include "operator.name" . }}]
   verbs: [get, update]
 {{- end }}
-{{- if not .Values.watchNamespaces }}
+{{- if not $namespaces }}
 {{ .Files.Get "rules/namespace.yaml" }}
+{{- if .Values.scylla.portForward }}
+{{ .Files.Get "rules/scylla.yaml" }}
+{{- end }}
 {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -66,10 +70,7 @@ subjects:
 - kind: ServiceAccount
   name: {{ include "operator.name" . }}
   namespace: {{ .Release.Namespace }}
-{{- if and (.Values.scylla).portForward (not .Values.watchNamespaces) }}
-{{- fail "scylla.portForward: name the namespaces of the ScyllaDB clusters in watchNamespaces, so that the right is bound to them" }}
-{{- end }}
-{{- range .Values.watchNamespaces }}
+{{- range $namespaces }}
 {{- if not (include "operator.isDeleted" (list $ .)) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -81,7 +82,7 @@ metadata:
     {{- include "operator.labels" $ | nindent 4 }}
 rules:
 {{ $.Files.Get "rules/namespace.yaml" }}
-{{- if ($.Values.scylla).portForward }}
+{{- if $.Values.scylla.portForward }}
 {{ $.Files.Get "rules/scylla.yaml" }}
 {{- end }}
 ---

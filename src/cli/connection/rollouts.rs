@@ -7,9 +7,9 @@ use crate::{
         error::api_error_text,
         observe::{Layout, Updater},
     },
-    platform::kubernetes::presence,
+    platform::kubernetes::{presence, upgrades},
 };
-use kube::{Api, Client, ResourceExt as _, api::ListParams};
+use kube::{Client, ResourceExt as _};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Sends no request while all pods are current.
@@ -46,10 +46,9 @@ fn outdated(pod: &PodFacts) -> Option<&Layout> {
 }
 
 async fn list(client: &Client, namespace: &str) -> Result<Vec<Group0Upgrade>, String> {
-    let api = Api::<Group0Upgrade>::namespaced(client.clone(), namespace);
-
-    match api.list(&ListParams::default()).await {
-        Ok(list) => Ok(list.items),
+    match upgrades::list(client, Some(namespace)).await {
+        // The operator does nothing for an object that cannot be read.
+        Ok(list) => Ok(list.into_iter().filter_map(|listed| listed.object.ok()).collect()),
         // The CRD is not installed.
         Err(kube::Error::Api(status)) if status.code == 404 => Ok(Vec::new()),
         Err(error) => Err(api_error_text(&error)),

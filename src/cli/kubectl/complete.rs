@@ -14,6 +14,7 @@ use super::{
 use crate::{
     cli::terminal,
     model::{crd::Group0Upgrade, error::Error},
+    platform::kubernetes::upgrades,
 };
 use clap::{Command, CommandFactory as _};
 use clap_complete::engine::ArgValueCandidates;
@@ -128,7 +129,8 @@ fn candidates(names: impl IntoIterator<Item = String>) -> Vec<CompletionCandidat
 
 fn objects() -> Vec<Group0Upgrade> {
     ask(async |cluster| {
-        cluster.upgrades().list(&ListParams::default()).await.map(|found| found.items)
+        let listed = upgrades::list(&cluster.client, Some(&cluster.namespace)).await?;
+        Ok(listed.into_iter().filter_map(|listed| listed.object.ok()).collect())
     })
 }
 

@@ -10,13 +10,11 @@ use crate::{
     platform::kubernetes::{
         self,
         kubeconfig::{self, Choice},
+        upgrades::{self, Listed},
     },
 };
 use k8s_openapi::api::authentication::v1::SelfSubjectReview;
-use kube::{
-    Api, Client, ResourceExt,
-    api::{ListParams, PostParams},
-};
+use kube::{Api, Client, ResourceExt as _, api::PostParams};
 use std::time::Duration;
 
 /// How long a connection to the API server may take.
@@ -77,14 +75,14 @@ impl Cluster {
     /// Returns the single upgrade in the namespace, or `None` if there is none. If there are
     /// several, returns an error that asks the user to name one.
     async fn only(&self) -> Result<Option<Group0Upgrade>, Error> {
-        let found = self.upgrades().list(&ListParams::default()).await;
-        self.choose(found.map_err(|error| self.failure(&error))?.items)
+        let found = upgrades::list(&self.client, Some(&self.namespace)).await;
+        self.choose(found.map_err(|error| self.failure(&error))?)
     }
 
     /// The same as `only`, but a cluster that does not know the kind has no upgrade.
     pub async fn only_if_known(&self) -> Result<Option<Group0Upgrade>, Error> {
-        match self.upgrades().list(&ListParams::default()).await {
-            Ok(found) => self.choose(found.items),
+        match upgrades::list(&self.client, Some(&self.namespace)).await {
+            Ok(found) => self.choose(found),
             Err(kube::Error::Api(status)) if status.code == 404 => Ok(None),
             Err(error) => Err(self.failure(&error)),
         }
@@ -99,20 +97,28 @@ impl Cluster {
         })
     }
 
-    fn choose(&self, mut found: Vec<Group0Upgrade>) -> Result<Option<Group0Upgrade>, Error> {
+    fn choose(&self, mut found: Vec<Listed>) -> Result<Option<Group0Upgrade>, Error> {
         if found.len() > 1 {
-            let names: Vec<_> = found.iter().map(ResourceExt::name_any).collect();
+            let names: Vec<_> = found.iter().map(|listed| listed.name.as_str()).collect();
             return Err(Error::mistake(format!(
                 "the namespace {} has several {KIND}s, so name one: {}",
                 self.namespace,
                 names.join(", ")
             )));
         }
-        Ok(found.pop())
+        found.pop().map(|listed| listed.object.map_err(Error::failure)).transpose()
     }
 
     /// Describes a failed request for people.
     pub fn failure(&self, error: &kube::Error) -> Error {
+        if let kube::Error::SerdeError(cause) = error {
+            return Error::failure(format!(
+                "an object of the API server {} cannot be read: {cause}. For a {KIND}, `kubectl \
+                 describe` names the field",
+                self.server
+            ));
+        }
+
         let kube::Error::Api(status) = error else {
             return unreachable(&self.server, &api_error_text(error));
         };

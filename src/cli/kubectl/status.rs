@@ -9,10 +9,11 @@ use super::{
 use crate::{
     cli::terminal::{self, Layout, Screen},
     model::{crd::Group0Upgrade, error::Error, text::printable_json, yaml},
+    platform::kubernetes::upgrades,
 };
 use futures::{StreamExt as _, stream};
 use k8s_openapi::jiff::Timestamp;
-use kube::{Api, ResourceExt as _, api::ListParams};
+use kube::ResourceExt as _;
 use serde::Serialize;
 use std::{
     io::{self, IsTerminal as _},
@@ -30,9 +31,15 @@ const AT_ONCE: usize = 32;
 pub async fn run(cluster: &Cluster, arguments: &StatusArguments) -> Result<(), Error> {
     let now = Timestamp::now();
     if arguments.all_namespaces {
-        let upgrades = Api::<Group0Upgrade>::all(cluster.client.clone());
-        let found = upgrades.list(&ListParams::default()).await;
-        let found = found.map_err(|error| cluster.failure(&error))?.items;
+        let listed = upgrades::list(&cluster.client, None).await;
+        let mut found = Vec::new();
+        for listed in listed.map_err(|error| cluster.failure(&error))? {
+            match listed.object {
+                Ok(object) => found.push(object),
+                Err(message) => eprintln!("{message}"),
+            }
+        }
+
         let views: Vec<_> = stream::iter(&found)
             .map(|object| presence::view(cluster, object))
             .buffered(AT_ONCE)

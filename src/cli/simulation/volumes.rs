@@ -1,10 +1,10 @@
-//! Shows the claims of a simulated Kubernetes to the operator, and to the guard of the members.
+//! Shows the claims of a simulated Kubernetes to the operator, and judges requests by its status.
 
 use crate::{
     dialect::{Observed, scylla::cluster::storage::USUAL_FOLDER},
     model::{
-        crd::{Group0Upgrade, MemberVolume},
-        members::{Neighbour, Places, removal::Removal},
+        crd::{Admission, Group0Upgrade, MemberVolume, ProtectedSet},
+        members::{Neighbour, Places},
         observe::{
             Arguments, Backing, ClaimState, FileSource, Home, Layout, Layouts, Mount, Observation,
             PodName, SeedRole, Server, StopHook, Storage, Updater, User,
@@ -12,7 +12,7 @@ use crate::{
     },
 };
 use k8s_openapi::jiff::Timestamp;
-use std::{collections::BTreeMap, net::IpAddr, ops::Range};
+use std::{collections::BTreeMap, net::IpAddr};
 
 /// The claims of a namespace. Each pod has one, whose volume is deleted with it.
 #[derive(Clone, Debug, Default)]
@@ -42,6 +42,10 @@ fn set_name(pod: &str) -> &str {
     pod.rsplit_once('-').map_or(pod, |(set, _)| set)
 }
 
+fn admission(object: &Group0Upgrade) -> Option<&Admission> {
+    object.status.as_ref()?.admission.as_ref()
+}
+
 impl Volumes {
     /// Adds the places of the members, and the layouts of their pods.
     pub fn show(&self, object: &Group0Upgrade, observed: &mut Observed) {
@@ -54,21 +58,16 @@ impl Volumes {
         }
     }
 
-    /// Fails with the guard's refusal to delete the claim of this pod.
-    pub fn judge_deletion(&self, object: &Group0Upgrade, pod: &str) -> Result<(), String> {
-        let Some(claim) = self.claims.get(pod) else { return Ok(()) };
+    /// Whether the status lets the PVC of this pod be deleted.
+    pub fn may_delete(&self, object: &Group0Upgrade, pod: &str) -> bool {
+        let Some(claim) = self.claims.get(pod) else { return true };
 
-        Removal { object, namespace: "default" }.of_claim(&claim_name(pod), &claim.volume)
+        admission(object).is_some_and(|known| known.removable_volumes.contains(&claim.volume))
     }
 
-    /// Fails with the guard's refusal to change the ordinals of this StatefulSet.
-    pub fn judge_scaling(
-        object: &Group0Upgrade,
-        set: &str,
-        before: &Range<u32>,
-        after: &Range<u32>,
-    ) -> Result<(), String> {
-        Removal { object, namespace: "default" }.of_pods(set, before, after)
+    /// Whether the status lets a scale-down remove this pod.
+    pub fn may_remove(object: &Group0Upgrade, pod: &str) -> bool {
+        admission(object).is_some_and(|known| known.releases_pod(pod))
     }
 
     fn add_places<N>(&self, object: &Group0Upgrade, observed: &mut Observation<N>) {
@@ -77,6 +76,10 @@ impl Volumes {
             object: object.metadata.name.clone().unwrap_or_default(),
             ..Places::default()
         };
+
+        for name in &object.spec.cluster_ref.stateful_sets {
+            places.sets.push(ProtectedSet { name: name.clone(), ..ProtectedSet::default() });
+        }
 
         for (pod, address) in &self.neighbours {
             let set = set_name(pod).into();

@@ -294,7 +294,8 @@ fn client_gap(pods: &[Pod<'_>], clients: &Clients) -> Option<Gap> {
 }
 
 fn drain_gaps(pods: &[Pod<'_>], webhook: &Webhook) -> Vec<Gap> {
-    const ENABLE: &str = "Install the operator's chart with evictionWebhook.enabled=true.";
+    const ENABLE: &str =
+        "Install the operator's chart for this namespace, and leave evictionWebhook.enabled on.";
     const OPEN: &str = "Let the API server reach the operator's pods at the chart's \
                         evictionWebhook.port, which is 8443 by default. The firewall of a private \
                         GKE cluster admits 10250.";

@@ -1,18 +1,15 @@
 //! Adds the members to the status, and their faults to its conditions.
 
-use super::bounded;
+use super::{bounded, faults::Conditions};
 use crate::model::{
     blocker::Blocker,
     crd::Group0UpgradeStatus,
     journal::Action,
-    members::{Census, faults::Fault},
+    members::{Census, admission::Losses, faults::Fault},
     observe::NodeFacts,
     plan::Plan,
 };
-use k8s_openapi::{
-    apimachinery::pkg::apis::meta::v1::{Condition, Time},
-    jiff::Timestamp,
-};
+use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Condition, jiff::Timestamp};
 
 /// The limit of `status.unlistedStatefulSets`.
 const UNLISTED_MAX: usize = 16;
@@ -28,6 +25,14 @@ pub(super) fn add(
     status.former_members = census.former_members().collect();
     status.unlisted_stateful_sets =
         census.unlisted_sets().into_iter().take(UNLISTED_MAX).map(String::from).collect();
+
+    let journal = &plan.journal;
+    status.admission = Some(census.admission(&Losses {
+        declared: &status.declared_lost,
+        is_recovering: journal.active_recovery().is_some()
+            || journal.active_database_recovery().is_some(),
+        before: before.admission.as_ref(),
+    }));
 
     let is = |kind: &str, value: &str| {
         status
@@ -60,27 +65,11 @@ pub(super) fn add(
         }
     }
 
-    let mut set = |kind: &str, value: &str, fault: &Fault| {
-        let old = before.conditions.iter().find(|old| old.type_ == kind && old.status == value);
-        let condition = Condition {
-            type_: kind.into(),
-            status: value.into(),
-            reason: fault.reason.into(),
-            message: bounded(&fault.message),
-            observed_generation: Some(status.observed_generation),
-            last_transition_time: old.map_or(Time(now), |old| old.last_transition_time.clone()),
-        };
-
-        match status.conditions.iter_mut().find(|present| present.type_ == kind) {
-            Some(present) => *present = condition,
-            None => status.conditions.push(condition),
-        }
-    };
-
+    let mut conditions = Conditions { status, before, now };
     if let Some(fault) = fault {
-        set("Degraded", "True", &fault);
+        conditions.set("Degraded", "True", &fault);
         let message = "a member or its volume is not in place: see the condition Degraded".into();
-        set("Ready", "False", &Fault { message, ..fault });
+        conditions.set("Ready", "False", &Fault { message, ..fault });
     }
 
     let cannot_evict = matches!(
@@ -89,6 +78,6 @@ pub(super) fn add(
     );
     if let Some(fault) = census.unlisted().or_else(|| census.unborn_rack().filter(|_| cannot_evict))
     {
-        set("RacksUnlisted", "True", &fault);
+        conditions.set("RacksUnlisted", "True", &fault);
     }
 }

@@ -2,6 +2,7 @@
 
 mod attention;
 mod conditions;
+pub(super) mod faults;
 mod journal;
 mod members;
 mod message;
@@ -67,6 +68,11 @@ pub fn render<N: Rules>(
         // The record of the volumes is the proof of a later loss.
         status.members.clone_from(&before.members);
         status.former_members.clone_from(&before.former_members);
+        status.admission.clone_from(&before.admission);
+    }
+
+    if let Some(cause) = &observed.reach.hosting.unusable_secret {
+        faults::Conditions { status: &mut status, before, now }.add_unusable_secret(cause);
     }
 
     status

@@ -5,6 +5,7 @@
 //! and `crds/` holds the output. Validation rules that the API server can check are attributes of
 //! these types. All other rules are in [`crate::engine::validate`].
 
+mod admission;
 mod approvals;
 mod eviction;
 mod generate;
@@ -18,6 +19,7 @@ mod spec_parts;
 mod status;
 mod status_parts;
 
+pub use admission::{Admission, ProtectedSet};
 pub use eviction::{ConsistencyLevel, EvictionSpec};
 pub(crate) use generate::definition;
 pub use generate::{FILE_NAME, yaml};

@@ -143,8 +143,7 @@ pub struct Group0UpgradeSpec {
     /// It is a special case of rollout, which includes it. roll.enabled alone declines all other rollouts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub roll: Option<RollSpec>,
-    /// For ScyllaDB clusters only: what a drain must keep working. It needs evictionWebhook.enabled in the
-    /// operator's chart.
+    /// For ScyllaDB clusters only: what a drain must keep working.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub eviction: Option<super::EvictionSpec>,
     /// For ScyllaDB clusters only: the operator rolls out each change of the image, the pod template

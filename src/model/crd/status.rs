@@ -188,7 +188,7 @@ pub struct Group0UpgradeStatus {
     pub history: Vec<Run>,
     /// The conditions. Each is always present, except ActionRequired, Healthy, ReadyForNextRelease,
     /// RecoveryPossible, RestoreNeeded, MetadataKept and FieldsWithoutEffect, which only ScyllaDB
-    /// clusters have, and RacksUnlisted, which is present only while it is true.
+    /// clusters have, and RacksUnlisted and SecretUnusable, which are present only while they are true.
     /// Ready, Reconciling and Stalled follow the conventions of kstatus.
     #[schemars(length(max = 32))]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["type".into()]))]
@@ -228,6 +228,9 @@ pub struct Group0UpgradeStatus {
     #[schemars(length(max = 16), inner(length(max = 253)))]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unlisted_stateful_sets: Vec<String>,
+    /// The pods and volumes that no member needs. The API server refuses to remove any others, also
+    /// while no operator runs.
+    pub admission: Option<super::Admission>,
     /// For the dialect Group0 only: how long schema changes have failed. It is present from the first
     /// failure until all nodes are back, or until a recovery has ended and status.history has its figures.
     pub schema_outage: Option<super::SchemaOutage>,

@@ -51,7 +51,8 @@ impl<N: NodeFacts> Census<'_, N> {
                 former.pod_name.as_ref() == Some(&pod.name) && *volumes == former.volumes
             })
         };
-        let former = self.former_members().find(has_pod)?;
+        let former =
+            self.former_members().filter(|former| !former.volumes.is_empty()).find(has_pod)?;
 
         let claims: Vec<_> = former.volumes.iter().map(|volume| volume.claim.as_str()).collect();
         let message = format!(

@@ -2,13 +2,13 @@
 //! say who belongs to the cluster, and the StatefulSets do not.
 //!
 //! `status.members` remembers where each member last answered. [`faults`] names the members that
-//! have lost that place, and [`removal`] refuses the requests that would take it.
+//! have lost that place, and [`admission`] says which places no member needs.
 
+pub(crate) mod admission;
 pub(crate) mod faults;
-pub(crate) mod removal;
 
 use super::{
-    crd::{Dialect, Group0UpgradeStatus, MAX_NODES, MemberStatus, MemberVolume},
+    crd::{Dialect, Group0UpgradeStatus, MAX_NODES, MemberStatus, MemberVolume, ProtectedSet},
     observe::{HostId, NodeFacts, NodeView, Observation, Part, PodName, PodState},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -43,6 +43,12 @@ pub(crate) struct Places {
     pub wiped: BTreeSet<HostId>,
     /// The pods that may run a node, in StatefulSets that no `Group0Upgrade` has.
     pub neighbours: BTreeMap<String, Neighbour>,
+    /// The StatefulSets of the cluster, without their removable ordinals.
+    pub sets: Vec<ProtectedSet>,
+    /// The pods that are missing, or whose server has never started.
+    pub unstarted: BTreeSet<PodName>,
+    /// The volumes whose pod is neither wanted nor present, each with the name of that pod.
+    pub spare_volumes: BTreeMap<String, String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -114,13 +120,24 @@ impl<'a, N: NodeFacts> Census<'a, N> {
         Some(Self { observed, places, seen_up, members })
     }
 
-    /// Returns the hosts that have left, and whose data a new pod would find.
+    /// Returns the hosts that have left, and whose data a new pod would find. A host without known
+    /// volumes counts until its pod is gone, or has another member.
     pub fn former_members(&self) -> impl Iterator<Item = MemberStatus> {
         let volumes = self.members.values().flat_map(|member| &member.volumes);
         let used: BTreeSet<_> = volumes.map(|volume| &volume.uid).collect();
 
-        let gone = self.places.claimed.iter().filter(|host| !self.members.contains_key(host));
-        gone.map(|host| self.places.silent(*host))
+        let has_vacant_pod = |former: &MemberStatus| {
+            let mut pods = self.observed.nodes.keys();
+            pods.any(|pod| former.pod_name.as_ref() == Some(&pod.name))
+                && self.members.values().all(|member| member.pod_name != former.pod_name)
+        };
+        let gone = self.places.remembered.iter().filter(move |(host, former)| {
+            let has_place = self.places.claimed.contains(host)
+                || (former.volumes.is_empty() && has_vacant_pod(former));
+            has_place && !self.members.contains_key(host)
+        });
+
+        gone.map(|(host, _)| self.places.silent(*host))
             .filter(move |former| former.volumes.iter().all(|volume| !used.contains(&volume.uid)))
             .take(MEMBERS_MAX)
     }

@@ -48,6 +48,8 @@ pub struct Hosting {
     pub is_attended: bool,
     /// The Lease of the operator, as `NAMESPACE/NAME`.
     pub lease: Option<String>,
+    /// Why a Secret or a ConfigMap of `spec.clusterRef` cannot be used.
+    pub unusable_secret: Option<String>,
     /// The node that is least far in receiving the vnodes of a lost host.
     pub copied: Option<Copied>,
 }

@@ -15,7 +15,8 @@ const READ_EVERY: Duration = Duration::from_secs(10);
 /// The client certificate, as it was last read.
 #[derive(Debug, Default)]
 pub struct Certificate {
-    read: Option<Instant>,
+    /// The name of the Secret, and the time of its last reading.
+    read: Option<(String, Instant)>,
     version: Option<(String, String)>,
     client: Option<Client>,
     error: Option<String>,
@@ -27,12 +28,14 @@ impl Certificate {
     /// read, the certificate that was read last stays in use.
     pub async fn refresh(&mut self, secrets: &Api<Secret>, name: Option<&str>) -> bool {
         let Some(name) = name else { return std::mem::take(self).client.is_some() };
-        let is_due = self.read.is_none_or(|at| at.elapsed() >= READ_EVERY);
-        let is_another = self.version.as_ref().is_some_and(|(known, _)| known != name);
-        if !is_due && !is_another {
+        let is_current =
+            |(known, at): &(String, Instant)| known == name && at.elapsed() < READ_EVERY;
+        if self.read.as_ref().is_some_and(is_current) {
             return false;
         }
-        self.read = Some(Instant::now());
+
+        self.read = Some((name.to_owned(), Instant::now()));
+        self.error = None;
         match parse(secrets, name).await {
             Ok((version, _))
                 if self
@@ -43,8 +46,8 @@ impl Certificate {
                 false
             }
             Ok((version, client)) => {
-                (self.version, self.client, self.error) =
-                    (Some((name.to_owned(), version)), Some(client), None);
+                self.version = Some((name.to_owned(), version));
+                self.client = Some(client);
                 true
             }
             Err(why) => {
@@ -54,6 +57,11 @@ impl Certificate {
                 false
             }
         }
+    }
+
+    /// Returns why the last reading has failed.
+    pub fn error(&self) -> Option<String> {
+        self.error.clone()
     }
 
     /// Returns the client for TLS connections to the nodes. Returns `None` if `spec` names no

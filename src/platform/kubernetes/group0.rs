@@ -57,6 +57,11 @@ impl Nodes {
         self.followed.views(cached)
     }
 
+    /// Returns why the Secret with the client certificate cannot be used.
+    pub fn unusable_secret(&self) -> Option<String> {
+        self.certificate.error()
+    }
+
     /// A connection to the Admin service of this node.
     pub async fn admin(&self, node: &PodName) -> Result<Admin, Failure> {
         let followed =

@@ -40,6 +40,7 @@ mod pod;
 mod preconditions;
 pub(crate) mod presence;
 pub(crate) mod preview;
+mod protected_sets;
 mod readiness;
 #[doc(hidden)]
 pub mod replacement;
@@ -51,6 +52,7 @@ pub(crate) mod set;
 mod settings;
 mod template;
 mod upgrade;
+pub(crate) mod upgrades;
 mod volume;
 pub(crate) mod webhook;
 pub(crate) mod writers;
@@ -89,7 +91,8 @@ pub struct RunArguments {
     /// The address that serves /live, /ready and /metrics.
     #[arg(long, default_value = "0.0.0.0:8080", value_name = "ADDRESS")]
     pub http_address: SocketAddr,
-    /// Judge the evictions of ScyllaDB pods, as the ValidatingWebhookConfiguration with this name.
+    /// Judge the evictions of database pods. The operator keeps the webhook evictions.group0.dev in the
+    /// ValidatingWebhookConfiguration with this name up to date.
     #[arg(long, value_name = "NAME")]
     pub webhook: Option<String>,
     /// The address that serves that webhook, with TLS.
@@ -125,16 +128,18 @@ pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
     let ((is_ready, readiness), (stop, stopped)) =
         (watch::channel(arguments.webhook.is_none()), oneshot::channel::<()>());
     let mut webhooks = JoinSet::new();
-    if let Some(name) = arguments.webhook.clone() {
+    if let Some(name) = &arguments.webhook {
         let listener = serve::listen(arguments.webhook_address, "--webhook-address").await?;
         let webhook = webhook::Webhook::new(
             &leader.client,
+            name,
             (&home, &arguments.lease),
             &arguments.namespaces,
             leader.recorder(),
             metrics.clone(),
         );
-        webhooks.spawn(webhook::serve(webhook, name, listener, is_ready, stopped));
+        let watches = leader.watches.clone();
+        webhooks.spawn(webhook::serve(webhook, watches, listener, is_ready, stopped));
     }
     tokio::select! {
         () = candidate.run() => {}

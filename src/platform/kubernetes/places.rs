@@ -3,7 +3,7 @@
 use super::{
     network::Network,
     observed::{Cached, Reader, container_of},
-    pod, set,
+    pod, protected_sets, set,
 };
 use crate::model::{
     crd::{Group0Upgrade, MemberStatus, MemberVolume},
@@ -46,6 +46,7 @@ pub(super) fn read(
         );
     }
 
+    protected_sets::add(reader, cached, object, &mut places);
     places
 }
 

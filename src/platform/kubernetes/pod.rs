@@ -142,6 +142,16 @@ pub fn is_running(pod: &ApiPod, container: &str) -> bool {
     container_state(pod, container).is_some_and(|state| state.running.is_some())
 }
 
+/// Whether this container runs, or has run in this pod.
+pub(super) fn has_started(pod: &ApiPod, container: &str) -> bool {
+    let has_ended = container_status(pod, container).is_some_and(|status| {
+        let mut states = status.state.iter().chain(&status.last_state);
+        status.restart_count > 0 || states.any(|state| state.terminated.is_some())
+    });
+
+    has_ended || is_running(pod, container)
+}
+
 fn container_state<'a>(pod: &'a ApiPod, container: &str) -> Option<&'a ContainerState> {
     container_status(pod, container)?.state.as_ref()
 }

@@ -3,8 +3,8 @@
 //! without such a precondition. If a request fails, the error says whether the request may still
 //! have taken effect.
 
-use super::FIELD_MANAGER;
 pub use super::set::OWNED_BY;
+use super::{FIELD_MANAGER, webhook::eviction_error};
 use crate::model::{
     act::Failure,
     crd::{FLAG, HOLD},
@@ -164,8 +164,8 @@ pub(super) struct PodStop<'a> {
 impl PodStop<'_> {
     /// See [`evict`].
     pub async fn evict(&self) -> Result<(), Failure> {
-        self.ask(true).await.map_err(|error| Failure::Refused(api_error_text(&error)))?;
-        done(self.ask(false).await)
+        self.ask(true).await.map_err(|error| Failure::Refused(eviction_error(&error)))?;
+        evicted(self.ask(false).await)
     }
 
     /// Stops a pod that is not Ready, and so counts for no budget. By default, a budget that is used
@@ -175,7 +175,7 @@ impl PodStop<'_> {
     pub async fn evict_unready(&self) -> Result<(), Failure> {
         match self.ask(false).await {
             Err(error) if is_of_budget(&error) => self.delete().await,
-            outcome => done(outcome),
+            outcome => evicted(outcome),
         }
     }
 
@@ -208,6 +208,15 @@ impl PodStop<'_> {
         };
 
         done(self.pods.delete(self.name, &parameters).await)
+    }
+}
+
+fn evicted(result: Result<Value, Error>) -> Result<(), Failure> {
+    let Err(error) = result else { return Ok(()) };
+
+    match failure(&error) {
+        Failure::Refused(_) => Err(Failure::Refused(eviction_error(&error))),
+        _ => Err(Failure::Unknown(eviction_error(&error))),
     }
 }
 

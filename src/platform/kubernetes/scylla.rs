@@ -92,8 +92,10 @@ pub struct Nodes {
     access: Result<Arc<Access>, String>,
     /// The Secrets from which `access` was made, and the time at which they were read.
     secret_data: Option<(Stored, Instant)>,
-    /// The ports and the time limit from which `access` was made.
-    settings: (ScyllaAccess, Duration),
+    /// The ports, the names of the Secrets and the time limit from which `access` was made.
+    settings: (ScyllaAccess, Option<String>, Duration),
+    /// Why the Secrets could not be read at the last attempt, or cannot be used.
+    pub(super) unusable_secret: Option<String>,
     /// The node of each pod.
     followed: Followed<ScyllaNode, Connection>,
     remote: BTreeMap<HostId, Remote>,
@@ -112,7 +114,8 @@ impl Nodes {
             reaches_pod_ips: true,
             access: Err("it has not answered yet".into()),
             secret_data: None,
-            settings: (ScyllaAccess::default(), Duration::ZERO),
+            settings: (ScyllaAccess::default(), None, Duration::ZERO),
+            unusable_secret: None,
             followed: Followed::default(),
             remote: BTreeMap::new(),
             changed,
@@ -204,30 +207,34 @@ impl Nodes {
         cluster: &ClusterRef,
         limit: Duration,
     ) {
-        let settings = (cluster.scylla.clone().unwrap_or_default(), limit);
+        let settings =
+            (cluster.scylla.clone().unwrap_or_default(), cluster.tls_secret_ref.clone(), limit);
         if self.settings != settings {
             self.settings = settings;
             self.secret_data = None;
         }
-        if self.secret_data.as_ref().is_some_and(|(_, read_at)| read_at.elapsed() < READ_EVERY) {
+        let is_fresh = |(_, read_at): &(Stored, Instant)| read_at.elapsed() < READ_EVERY;
+        if self.secret_data.as_ref().is_some_and(is_fresh) && self.unusable_secret.is_none() {
             return;
         }
 
         match Stored::read(client, namespace, cluster).await {
             Ok(secrets) => {
-                if self.secret_data.as_ref().is_none_or(|(former, _)| *former != secrets) {
+                let is_new = self.secret_data.as_ref().is_none_or(|(former, _)| *former != secrets);
+                if is_new || self.access.is_err() {
                     self.followed = Followed::default();
                     self.remote.clear();
                     self.access = secrets.access(cluster, limit).map(Arc::new);
                 }
+                self.unusable_secret = self.access.as_ref().err().cloned();
                 self.secret_data = Some((secrets, Instant::now()));
             }
-            Err(reason) if self.access.is_err() => self.access = Err(reason),
-            Err(reason) => tracing::warn!(
-                why = reason,
-                "the Secrets for connections to the ScyllaDB nodes cannot be read; the values \
-                 that were read last stay in use"
-            ),
+            Err(reason) => {
+                if self.access.is_err() {
+                    self.access = Err(reason.clone());
+                }
+                self.unusable_secret = Some(reason);
+            }
         }
     }
 

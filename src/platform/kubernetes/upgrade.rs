@@ -27,7 +27,8 @@ const EVENT_AFTER: u32 = 5;
 /// The maximum time between two reconciles of a finished upgrade. This time can be long, because a
 /// change of a Kubernetes object or of a node starts a reconcile at once.
 const IDLE: Duration = Duration::from_mins(5);
-/// The same if the health of the cluster is judged. Some findings depend on an age alone.
+/// The same if the health of the cluster is judged. Some findings depend on an age alone, and no watch
+/// reports a missing Secret that appears.
 const IDLE_WITH_HEALTH: Duration = Duration::from_secs(15);
 
 /// How long to wait after a change, so that further changes are handled by the same reconcile.
@@ -135,7 +136,8 @@ pub(super) async fn wait(
     }
     let is_over = matches!(plan.report.phase, Phase::Complete | Phase::Cancelled);
     if is_over && plan.report.blockers.is_empty() {
-        until = if plan.report.health.is_some() { IDLE_WITH_HEALTH } else { IDLE };
+        let changes_unseen = plan.report.health.is_some() || platform.lacks_certificate();
+        until = if changes_unseen { IDLE_WITH_HEALTH } else { IDLE };
     }
     let nodes_changed = platform.nodes_changed();
     let something = async {

@@ -12,7 +12,6 @@ use group0_testkit::{
     running::{eventually, until},
 };
 use k8s_openapi::api::{
-    admissionregistration::v1::ValidatingWebhookConfiguration,
     apps::v1::StatefulSet,
     core::v1::{Event, PersistentVolume, PersistentVolumeClaim, Pod},
 };
@@ -24,7 +23,7 @@ use serde_json::{Value, json};
 use std::{process::Output, time::Duration};
 use tokio::{process::Command, time::sleep};
 
-const OVERRULE: &str = "group0.dev/allow-member-loss=true";
+const OVERRULE: &str = "group0.dev/allow-member-loss";
 
 pub async fn kubectl(scene: &Scene, arguments: &[&str]) -> Result<String, String> {
     let mut command = Command::new(control_plane::tool("kubectl", "kube"));
@@ -64,29 +63,27 @@ async fn decommission(scene: &Scene, ordinal: usize) {
     assert_eq!(answer.0, 200, "{answer:?}");
 }
 
-/// Starts an operator with both webhooks of the chart, and waits until they answer.
+/// Installs the webhook and the policies for members, and starts an operator for them.
 async fn guard(scene: &Scene) -> Operator {
     let chart = format!("{}/charts/group0-operator", env!("CARGO_MANIFEST_DIR"));
-    let values = format!(
-        "watchNamespaces={{{}}},evictionWebhook.enabled=true,evictionWebhook.guardMembers=true",
-        scene.namespace
-    );
+    let watched = format!("--set=watchNamespaces={{{}}}", scene.namespace);
     let mut helm = Command::new(control_plane::tool("helm", "helm"));
-    helm.args(["template", &scene.namespace, &chart, "--set", &values, "--kube-version=1.30.0"]);
-    let output = helm.args(["--show-only", "templates/webhook.yaml"]).output().await.unwrap();
+    helm.args(["template", &scene.namespace, &chart, &watched, "--kube-version=1.30.0"]);
+    helm.args(["--namespace", &scene.namespace, "--show-only=templates/webhook.yaml"]);
+    let output = helm.arg("--show-only=templates/members/*").output().await.unwrap();
     assert!(output.status.success(), "{output:?}");
 
-    let text = String::from_utf8(output.stdout).unwrap();
-    let mut configuration = serde_saphyr::from_multiple::<Value>(&text).unwrap().pop().unwrap();
-    let address = format!("{}:8443", scene.host());
-    for webhook in configuration["webhooks"].as_array_mut().unwrap() {
-        let path = webhook["clientConfig"]["service"]["path"].as_str().unwrap();
-        webhook["clientConfig"] = json!({"url": format!("https://{address}{path}")});
-    }
+    let manifest = scene.folder.path().join("admission.yaml");
+    std::fs::write(&manifest, output.stdout).unwrap();
+    kubectl(scene, &["create", "-f", manifest.to_str().unwrap()]).await.unwrap();
 
-    let name = configuration["metadata"]["name"].as_str().unwrap();
-    let api = Api::<ValidatingWebhookConfiguration>::all(scene.client.clone());
-    api.patch(name, &PatchParams::apply("test"), &Patch::Apply(&configuration)).await.unwrap();
+    // No Service leads to a process.
+    let name = &format!("{0}-{0}", scene.namespace);
+    let address = format!("{}:8443", scene.host());
+    let config = json!({"url": format!("https://{address}")});
+    let patch = json!([{"op": "replace", "path": "/webhooks/0/clientConfig", "value": config}]);
+    let resource = format!("validatingwebhookconfiguration/{name}");
+    kubectl(scene, &["patch", &resource, "--type=json", "-p", &patch.to_string()]).await.unwrap();
 
     let options = ["--webhook", name, "--webhook-address", &address];
     let operator = Operator::start_with(&scene.start(0), &options);
@@ -136,19 +133,18 @@ async fn scaling_down_cannot_cost_the_majority() {
     with_members(&scene, 5).await;
 
     let refusal = scale(&scene, 3).await.unwrap_err();
-    assert!(refusal.find("pod/db-4").unwrap() < refusal.find("pod/db-3").unwrap(), "{refusal}");
+    assert!(refusal.contains("pod/db-4"), "{refusal}");
     for change in [r#"{"spec":{"replicas":4}}"#, r#"{"spec":{"ordinals":{"start":1}}}"#] {
         let answer = kubectl(&scene, &["patch", "statefulset", SET, "-p", change]).await;
-        assert!(answer.unwrap_err().contains("decommission"));
+        assert!(answer.unwrap_err().contains("Decommission"));
     }
-    assert!(scale(&scene, 0).await.unwrap_err().contains("pod/db-0"));
+    assert!(scale(&scene, 0).await.unwrap_err().contains("pod/db-4"));
     let answer = kubectl(&scene, &["delete", "pvc", "data-db-1"]).await;
-    assert!(answer.unwrap_err().contains("living member"));
+    assert!(answer.unwrap_err().contains("has the data of the member"));
 
     // A person overrules the refusal. The budget then allows an eviction that would end the majority.
     assert!(refusal.contains(OVERRULE));
     follow(&scene, &refusal).await;
-    scale(&scene, 3).await.unwrap();
     assert!(fault(&scene, "MemberWithoutPod").await.contains("Raise replicas again"));
     until("the pods have ended", async || scene.pods().await.len() == 3).await;
     let status = scene.until("degraded", |status| is_true(status, "Degraded")).await;
@@ -156,7 +152,7 @@ async fn scaling_down_cannot_cost_the_majority() {
     assert!(evict(&scene, "db-2").await.unwrap_err().contains("Only 2 of 5 voters"));
 
     // The printed cure.
-    let overrule = OVERRULE.replace("=true", "-");
+    let overrule = format!("{OVERRULE}-");
     kubectl(&scene, &["annotate", "statefulset", SET, &overrule]).await.unwrap();
     scale(&scene, 5).await.unwrap();
     with_members(&scene, 5).await;

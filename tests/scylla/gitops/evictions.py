@@ -168,7 +168,7 @@ def eviction_options(box: Sandbox) -> None:
 
 
 def eviction_with_a_slow_api_server(box: Sandbox) -> None:
-    """A late or failed answer would let the eviction pass under the default failurePolicy. Here it has status 500."""
+    """A late or failed answer would have status 500, which ends a drain without a reason."""
     world, relay = watched(box), Relay(box)
     world.release.start(relay.address)
     world.release.route_to_second_replica("db-1")
@@ -187,15 +187,10 @@ def eviction_without_operator(box: Sandbox) -> None:
         return bool(re.search(r"(?i)no operator", world.plugin("status")))
 
     world = watched(box)
-    world.add_budget(1)
     assert not misses_operator()
     world.release.replicas[0].process.kill()
     world.release.replicas[0].process.wait()
-    assert world.release.evict("db-0")[0] == 500, "failurePolicy: Fail has let an eviction pass"
-    world.release.change_webhook(failurePolicy=world.release.default_policy)
-    world.kubelet.delays_stops = True
-    await_yes(world, "db-0", query="")
-    expect_no(world, "db-1", "^Cannot evict.*disruption budget")
+    assert world.release.evict("db-0")[0] == 500, "an eviction has passed without a verdict"
     box.until("a note on the missing operator", misses_operator, every=5)
 
 

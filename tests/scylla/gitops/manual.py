@@ -19,11 +19,10 @@ def run_block(world, page, words):
 
 
 def manual_guards_a_cluster(box):
-    """The operator of each story has the values of this runbook."""
     page, folder = "upgrade-kubernetes.md", box.plane.folder
-    values, example = ((EXAMPLES / it).read_text() for it in ("values.yaml", "group0upgrade.yaml"))
+    example = (EXAMPLES / "group0upgrade.yaml").read_text()
     shown = re.findall(r"```yaml\n(.*?)```", (PAGES / page).read_text(), re.S)
-    assert shown == [it.partition("\n")[2].lstrip() for it in (values, example)]
+    assert shown == [example.partition("\n")[2].lstrip()]
 
     world = World(box, {"dryRun": True}, settings=f"{GOSSIP_KEY}: true\n")
     box.plane.run("kubectl", "delete", "-n", box.name, "g0u/db")

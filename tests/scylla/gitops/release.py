@@ -1,9 +1,11 @@
 """Installs the chart for one namespace, and runs the operator's replicas as processes with its service account."""
+import base64
 import http.client
 import json
 import subprocess
 from contextlib import closing
 from dataclasses import dataclass
+from urllib.parse import urlsplit
 
 from plane import CHART, Json
 from sandbox import Sandbox
@@ -30,37 +32,39 @@ class Replica:
 
 
 class Release:
-    def __init__(self, box: Sandbox, guards_members: bool = False) -> None:
+    def __init__(self, box: Sandbox, guards_members: bool = True) -> None:
+        """Without `guards_members`, a story can do what a person who overrules each refusal would."""
         plane = box.plane
         self.box, self.namespace, self.host = box, f"{box.name}-system", f"{box.net}.252"
         self.replicas: list[Replica] = []
         plane.call("POST", "/api/v1/namespaces", {"metadata": {"name": self.namespace}})
-        values = f"crd.install=false,watchNamespaces={{{box.name}}},evictionWebhook.guardMembers={json.dumps(guards_members)}"
+        values = f"crd.install=false,watchNamespaces={{{box.name}}}"
         version = plane.call("GET", "/version")["gitVersion"]
-        rendered = plane.run("helm", "template", box.name, str(CHART), "-n", self.namespace, "--kube-version", version, "-f", str(EXAMPLES / "values.yaml"), "--set", values)
+        rendered = plane.run("helm", "template", box.name, str(CHART), "-n", self.namespace, "--kube-version", version, "--set", values)
         objects = json.loads(plane.run("kubectl", "apply", "--server-side", "--validate=false", "-o", "json", "-f", "-", stdin=rendered))["items"]
         token = plane.call("POST", box.path(f"serviceaccounts/{box.name}/token", self.namespace), {"spec": {}})["status"]["token"]
         self.kubeconfig = plane.folder / f"{box.name}.kubeconfig"
         self.kubeconfig.write_text(plane.kubeconfig.read_text().replace(plane.token, token))
         [configuration] = [it for it in objects if it["kind"] == "ValidatingWebhookConfiguration"]
-        self.configuration, self.default_policy = configuration["metadata"]["name"], configuration["webhooks"][0]["failurePolicy"]
-        # With Ignore, a webhook that is broken or slow would look like one that says yes.
-        self.change_webhook(clientConfig={"url": self.url(0)}, failurePolicy="Fail")
+        self.configuration = configuration["metadata"]["name"]
+        self.change_webhook(clientConfig={"url": self.url(0)})
+        if not guards_members:
+            plane.run("kubectl", "delete", "validatingadmissionpolicybinding", *(f"{self.configuration}-{it}" for it in ("pvcs", "statefulsets")))
 
     def url(self, replica: int) -> str:
-        return f"https://{self.host}:{WEBHOOK_PORT + replica}/evictions"
+        return f"https://{self.host}:{WEBHOOK_PORT + replica}"
 
     def webhook(self) -> Json:
-        return self.webhooks()[0]
+        return dict(self.box.plane.call("GET", f"{CONFIGURATIONS}/{self.configuration}")["webhooks"][0])
 
-    def webhooks(self) -> list[Json]:
-        return list(self.box.plane.call("GET", f"{CONFIGURATIONS}/{self.configuration}")["webhooks"])
+    def path(self) -> str:
+        return urlsplit(str(self.webhook()["clientConfig"]["url"])).path
+
+    def certificates(self) -> str:
+        return base64.b64decode(self.webhook()["clientConfig"]["caBundle"]).decode()
 
     def change_webhook(self, **fields: object) -> None:
-        evictions, *removals = self.webhooks()
-        for webhook in removals:
-            webhook["clientConfig"] |= {"service": None, "url": self.url(0).replace("/evictions", "/removals")}
-        self.box.plane.call("PATCH", f"{CONFIGURATIONS}/{self.configuration}", {"webhooks": [evictions | fields, *removals]})
+        self.box.plane.call("PATCH", f"{CONFIGURATIONS}/{self.configuration}", {"webhooks": [self.webhook() | fields]})
 
     def start(self, server: str = "") -> Replica:
         """`server` is another address of the API server."""
@@ -82,7 +86,7 @@ class Release:
         def conditions(relation: str) -> list[Json]:
             return [*webhook.get("matchConditions", []), {"name": "replica", "expression": f"request.name {relation} '{pod}'"}]
 
-        second = webhook | {"name": f"second.{webhook['name']}", "matchConditions": conditions("=="), "clientConfig": webhook["clientConfig"] | {"url": self.url(1)}}
+        second = webhook | {"name": f"second.{webhook['name']}", "matchConditions": conditions("=="), "clientConfig": webhook["clientConfig"] | {"url": self.url(1) + self.path()}}
         self.box.plane.call("POST", CONFIGURATIONS, {"metadata": {"name": f"{self.configuration}-second"}, "webhooks": [second]})
         self.change_webhook(matchConditions=conditions("!="))
 

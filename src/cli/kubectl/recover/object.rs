@@ -9,7 +9,7 @@ use crate::{
         error::Error,
         text::listed,
     },
-    platform::kubernetes::scylla_operator::CLUSTER_LABEL,
+    platform::kubernetes::{scylla_operator::CLUSTER_LABEL, upgrades},
 };
 use k8s_openapi::{
     api::apps::v1::StatefulSet,
@@ -103,15 +103,16 @@ async fn with_same_racks(
     cluster: &Cluster,
     new: &Group0Upgrade,
 ) -> Result<Option<Group0Upgrade>, Error> {
-    let stored = match cluster.upgrades().list(&ListParams::default()).await {
+    let stored = match upgrades::list(&cluster.client, Some(&cluster.namespace)).await {
         Err(kube::Error::Api(status)) if status.code == 404 => return Ok(None),
         list => list.map_err(|error| cluster.failure(&error))?,
     };
 
     let racks = &new.spec.cluster_ref.stateful_sets;
-    Ok(stored
+    let same = stored
         .into_iter()
-        .find(|object| object.spec.cluster_ref.stateful_sets.iter().any(|set| racks.contains(set))))
+        .find(|listed| listed.stateful_sets.iter().any(|set| racks.contains(set)));
+    same.map(|listed| listed.object.map_err(Error::failure)).transpose()
 }
 
 async fn create(cluster: &Cluster, new: &Group0Upgrade) -> Result<(Group0Upgrade, Origin), Error> {

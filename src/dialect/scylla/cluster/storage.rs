@@ -138,41 +138,44 @@ impl Pod<'_> {
     }
 
     fn of_objects(&self, mount: &Mount) -> Option<Fault> {
-        let going = |volume: &str| {
-            let machine = self.storage.going_machine.as_ref()?;
-            Some(Fault {
-                cause: format!(
-                    "The machine {machine} is about to be deleted, and its local volume {volume} \
-                     with it."
-                ),
-                remedy:
-                    "First decommission the node, or plan its replacement: `ok-to-remove` says \
-                         what that costs."
-                        .into(),
-            })
-        };
-
-        let claim = match &mount.backing {
-            Backing::Claim(claim) => claim,
-            Backing::HostPath { .. } => return going(&mount.volume),
-            Backing::Network | Backing::Scratch(_) => return None,
-        };
-
-        // The gate names claims that cannot be read.
-        let cause = match self.storage.claims.as_ref().ok()?.get(claim) {
-            Some(ClaimState::Lasting) => return None,
-            Some(ClaimState::OnGoingMachine) => return going(claim),
-            Some(ClaimState::Deleted) => "is being deleted, and lasts only as long as the pod",
-            Some(ClaimState::OwnedByPod) => "belongs to the pod, and is deleted with it",
-            None => "does not exist any more",
-        };
-        Some(Fault {
-            cause: format!("The volume claim {claim} {cause}."),
-            remedy: "Keep the pod running, and set persistentVolumeReclaimPolicy of its volume to \
-                     Retain. `group0-operator explain scylladb/layouts` has the next steps."
-                .into(),
-        })
+        match &mount.backing {
+            Backing::Claim(claim) => claim_fault(self.storage, claim),
+            Backing::HostPath { .. } => going_fault(self.storage, &mount.volume),
+            Backing::Network | Backing::Scratch(_) => None,
+        }
     }
+}
+
+/// Returns why this PVC would not outlast its pod.
+pub(crate) fn claim_fault(storage: &Storage, claim: &str) -> Option<Fault> {
+    // The gate names claims that cannot be read.
+    let cause = match storage.claims.as_ref().ok()?.get(claim) {
+        Some(ClaimState::Lasting) => return None,
+        Some(ClaimState::OnGoingMachine) => return going_fault(storage, claim),
+        Some(ClaimState::Deleted) => "is being deleted, and lasts only as long as the pod",
+        Some(ClaimState::OwnedByPod) => "belongs to the pod, and is deleted with it",
+        None => "does not exist any more",
+    };
+
+    Some(Fault {
+        cause: format!("The volume claim {claim} {cause}."),
+        remedy: "Keep the pod running, and set persistentVolumeReclaimPolicy of its volume to \
+                 Retain. `group0-operator explain scylladb/layouts` has the next steps."
+            .into(),
+    })
+}
+
+fn going_fault(storage: &Storage, volume: &str) -> Option<Fault> {
+    let machine = storage.going_machine.as_ref()?;
+
+    Some(Fault {
+        cause: format!(
+            "The machine {machine} is about to be deleted, and its local volume {volume} with it."
+        ),
+        remedy: "First decommission the node, or plan its replacement: `ok-to-remove` says what \
+                 that costs."
+            .into(),
+    })
 }
 
 /// A pod that gets bound to its machine keeps its folder.

@@ -181,7 +181,7 @@ impl Disks {
         used.filter_map(volume_name).map(str::to_owned).collect()
     }
 
-    pub(super) fn of_pod(&self, set: &StatefulSet, pod: &Pod) -> Storage {
+    pub fn of_pod(&self, set: &StatefulSet, pod: &Pod) -> Storage {
         let claims = self.claims.as_ref().map_err(String::clone).map(|all| {
             let own = claim_names(pod).filter_map(|name| all.get_key_value(name));
             own.map(|(name, claim)| (name.clone(), self.state(claim, pod))).collect()

@@ -71,6 +71,7 @@ impl KubernetesPlatform {
             preconditions.refused_write(client, reader, upgrade, lacks_member).await;
         hosting.copied = scylla.copied(cached, upgrade).await;
         hosting.lease = Some(lease.clone());
+        hosting.unusable_secret.clone_from(&scylla.unusable_secret);
         let places = places::read(reader, cached, upgrade, preconditions.services());
         hosting.places = Some(places.into());
 
@@ -133,8 +134,7 @@ impl KubernetesPlatform {
             pod::version(pod.metadata.resource_version.as_ref()) == version
                 && !pod::has_condition(pod, "Ready")
         });
-        let outcome = if is_unready { stop.evict_unready().await } else { stop.evict().await };
-        outcome.map_err(|failure| self.webhook.explain(failure))
+        if is_unready { stop.evict_unready().await } else { stop.evict().await }
     }
 
     /// Sets a key for the next start of this node, or removes it.

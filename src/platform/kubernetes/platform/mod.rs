@@ -11,7 +11,7 @@ use super::{
     observed::{Cached, Reader},
     places, pod,
     preconditions::Preconditions,
-    requests, scylla, set,
+    requests, scylla, set, upgrades,
     webhook::Proof,
 };
 use crate::{
@@ -145,6 +145,11 @@ impl KubernetesPlatform {
     /// Returns a handle that is notified of every change of a node.
     pub fn nodes_changed(&self) -> Arc<Notify> {
         self.nodes_changed.clone()
+    }
+
+    /// Whether the Secret with the certificate for `group0-node` cannot be used.
+    pub(super) fn lacks_certificate(&self) -> bool {
+        self.group0.unusable_secret().is_some()
     }
 
     /// Takes the measurements of a rollout for the next observation.
@@ -282,9 +287,20 @@ impl Platform for KubernetesPlatform {
     }
 
     async fn read(&mut self) -> Result<Option<Stored>, Failure> {
-        let object =
-            self.upgrades().get_opt(&self.name).await.map_err(|error| requests::failure(&error))?;
-        Ok(self.serve(object))
+        let error = match self.upgrades().get_opt(&self.name).await {
+            Ok(object) => return Ok(self.serve(object)),
+            Err(error) => error,
+        };
+
+        if matches!(error, kube::Error::SerdeError(_)) {
+            let report =
+                upgrades::report_unreadable(&self.client, &self.reader.namespace, &self.name);
+            if let Some(message) = report.await.map_err(|error| requests::failure(&error))? {
+                return Err(Failure::Refused(message));
+            }
+        }
+
+        Err(requests::failure(&error))
     }
 
     /// With an older CRD, the API server would drop fields without an error. So a dry run first
@@ -295,7 +311,7 @@ impl Platform for KubernetesPlatform {
         status: &Group0UpgradeStatus,
     ) -> Result<String, Failure> {
         let has_newest = |object: &Group0Upgrade| {
-            object.status.as_ref().is_some_and(|status| status.operator_lease.is_some())
+            object.status.as_ref().is_some_and(|status| status.admission.is_some())
         };
         let stored = self
             .object
@@ -315,6 +331,8 @@ impl Platform for KubernetesPlatform {
         object.metadata.managed_fields = None;
         object.status = Some(Group0UpgradeStatus {
             operator_lease: Some(self.lease.clone()),
+            // Until the first plan, nothing is released.
+            admission: Some(status.admission.clone().unwrap_or_default()),
             ..status.clone()
         });
 
@@ -359,6 +377,7 @@ impl Platform for KubernetesPlatform {
                 let nodes = self.group0.observe(&cached, spec, &secrets, &self.nodes_changed).await;
                 let mut hosting = group0::hosting(&self.reader, &spec.cluster_ref);
                 hosting.lease = Some(self.lease.clone());
+                hosting.unusable_secret = self.group0.unusable_secret();
                 let places = places::read(&self.reader, &cached, &upgrade, &Network::default());
                 hosting.places = Some(places.into());
 

@@ -2,17 +2,11 @@
 //! configuration. Its key never leaves the process, so there is no Secret, and no authority to
 //! renew.
 
-use crate::{
-    model::{error::api_error_text, unique},
-    platform::kubernetes::FIELD_MANAGER,
-};
+use crate::model::unique;
 use hyper::Uri;
 use k8s_openapi::{
-    ByteString,
-    api::admissionregistration::v1::{ValidatingWebhookConfiguration, WebhookClientConfig},
-    jiff::Timestamp,
+    ByteString, api::admissionregistration::v1::WebhookClientConfig, jiff::Timestamp,
 };
-use kube::{Api, api::PostParams};
 use rcgen::{CertificateParams, DnType, KeyPair};
 use std::{error::Error, sync::Arc, time::Duration};
 use tokio_rustls::{
@@ -75,7 +69,7 @@ fn host(config: &WebhookClientConfig) -> Option<String> {
 
 /// Renews the certificate if that is due, and adds it to the bundle. Returns whether the bundle has
 /// changed.
-fn update(
+pub(super) fn update(
     certificate: &mut Option<Certificate>,
     config: &mut WebhookClientConfig,
     now: Timestamp,
@@ -104,38 +98,6 @@ fn update(
     let bundle: String = [pem].into_iter().chain(others).take(BUNDLE_MAX).collect();
     config.ca_bundle = Some(ByteString(bundle.into()));
     Ok(true)
-}
-
-#[derive(PartialEq, Eq)]
-pub(super) enum Publication {
-    /// The configuration had the certificate before, so the API server knows it by now.
-    Trusted,
-    Added,
-    NoConfiguration,
-}
-
-pub(super) async fn publish(
-    api: &Api<ValidatingWebhookConfiguration>,
-    name: &str,
-    certificate: &mut Option<Certificate>,
-) -> Result<Publication, String> {
-    let Some(mut stored) = api.get_opt(name).await.map_err(|error| api_error_text(&error))? else {
-        return Ok(Publication::NoConfiguration);
-    };
-
-    let webhooks = stored.webhooks.as_mut().ok_or("it has no webhook")?;
-    let mut has_changed = false;
-    for webhook in webhooks {
-        has_changed |= update(certificate, &mut webhook.client_config, Timestamp::now())?;
-    }
-    if !has_changed {
-        return Ok(Publication::Trusted);
-    }
-
-    let parameters =
-        PostParams { field_manager: Some(FIELD_MANAGER.into()), ..PostParams::default() };
-    api.replace(name, &parameters, &stored).await.map_err(|error| api_error_text(&error))?;
-    Ok(Publication::Added)
 }
 
 #[test]

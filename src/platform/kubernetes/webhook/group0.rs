@@ -30,6 +30,8 @@ impl Webhook {
         pod: &Pod,
         is_dry_run: bool,
     ) -> Result<(), String> {
+        objects::check_volumes(&self.client, eviction.object, pod).await?;
+
         let cluster = &eviction.object.spec.cluster_ref;
         if eviction.is_planned() || !pod::is_running(pod, &container_of(pod, cluster)) {
             return Ok(());

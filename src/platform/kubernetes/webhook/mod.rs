@@ -2,9 +2,9 @@
 //!
 //! Every replica answers, whether it leads or not. It takes a new [`reading`] for each question,
 //! and stores each yes in the [`ledger`] that all replicas share. [`server`] speaks to the API
-//! server, with a [`certificate`] of its own. [`watchers`] knows which pods concern us, and
-//! [`refusals`] reports a drain that waits for long. [`presence`] proves that the API server gets through.
-//! [`removals`] keeps the pods and claims of members from a scale-down and from deletion.
+//! server, with a [`certificate`] of its own, and recognises it by a [`secret`]. [`watchers`] knows which
+//! pods concern us, and the [`registration`] asks for only their evictions. [`refusals`] reports a drain
+//! that waits for long. [`presence`] proves that the API server gets through.
 
 mod certificate;
 mod group0;
@@ -13,12 +13,13 @@ mod objects;
 mod presence;
 mod reading;
 mod refusals;
-mod removals;
+mod registration;
+mod secret;
 mod server;
 mod watchers;
 
-pub(super) use presence::Proof;
 pub(crate) use presence::state;
+pub(super) use presence::{Proof, eviction_error};
 pub(super) use server::serve;
 
 use super::{metrics::Metrics, observed::container_of, pod, requests::find};
@@ -35,6 +36,7 @@ use crate::{
 use k8s_openapi::{api::core::v1::Pod, jiff::Timestamp};
 use kube::{Api, Client, ResourceExt as _, runtime::events::Recorder};
 use ledger::Ledger;
+use registration::Registration;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 use watchers::Watchers;
@@ -44,17 +46,8 @@ const OVERRULE: &str = "group0.dev/allow-eviction";
 /// The API server takes a late answer for a missing operator, so the chart's `timeoutSeconds` must
 /// be longer.
 const ANSWER_MAX: Duration = Duration::from_secs(13);
-/// The eviction of another pod waits at most this long for the list of `Group0Upgrade`s.
-const LIST_MAX: Duration = Duration::from_secs(2);
 /// The reason leaves room for the way to overrule it in an event.
 const REASON_CHARS_MAX: usize = 650;
-
-enum Answer {
-    Yes,
-    No(String),
-    /// It is unknown whether the pod is watched, so the webhook's `failurePolicy` decides.
-    Failed(String),
-}
 
 fn refusal_text(namespace: &str, pod: &str, reason: &str) -> String {
     let reason = shortened(&printable(reason), REASON_CHARS_MAX);
@@ -69,13 +62,16 @@ pub(super) struct Webhook {
     ledger: Ledger,
     readers: reading::Readers,
     refusals: refusals::Refusals,
+    registration: Registration,
     watchers: Watchers,
 }
 
 impl Webhook {
-    /// `lease` is that of the operator, in the namespace `home`.
+    /// `configuration` names the ValidatingWebhookConfiguration. `lease` is that of the operator, in the
+    /// namespace `home`.
     pub fn new(
         client: &Client,
+        configuration: &str,
         (home, lease): (&str, &str),
         namespaces: &[String],
         recorder: Recorder,
@@ -86,34 +82,29 @@ impl Webhook {
             ledger: Ledger::new(client, home, lease),
             readers: reading::Readers::default(),
             refusals: refusals::Refusals::new(recorder, metrics),
+            registration: Registration::new(client, configuration),
             watchers: Watchers::new(client, namespaces),
         }
     }
 
-    async fn answer(&self, namespace: &str, pod: &str, is_dry_run: bool) -> Answer {
+    /// Fails with the refusal.
+    async fn answer(&self, namespace: &str, pod: &str, is_dry_run: bool) -> Result<(), String> {
         if is_dry_run && pod == presence::PROBE {
-            return Answer::No(presence::ECHO.into());
+            return Err(presence::ECHO.into());
         }
 
+        // The API server sends only protected pods, so a failed list refuses the eviction.
         let asked_at = Instant::now();
+        let listing = self.watchers.read(Some(namespace), ANSWER_MAX / 2).await;
+        let listing = listing.map_err(|failure| failure.text);
+        let Some(object) = self.watchers.of(namespace, pod).await else { return listing };
 
-        // A pod that we have guarded before stays guarded if the list fails.
-        let is_guarded = self.watchers.of(namespace, pod).await.is_some();
-        let limit = if is_guarded { ANSWER_MAX / 2 } else { LIST_MAX };
-        let listing = self.watchers.read(Some(namespace), limit).await;
-        let Some(object) = self.watchers.of(namespace, pod).await else {
-            return match listing {
-                Ok(()) => Answer::Yes,
-                Err(reason) => Answer::Failed(reason),
-            };
-        };
-
-        // A person can overrule a failed list, too.
+        // A person can overrule a failed list and an unreadable object, too.
         let judgement = async {
             let Some(guarded) = self.guarded_pod(namespace, pod).await? else { return Ok(()) };
             listing?;
 
-            let object = &object;
+            let object = object.as_ref().map_err(String::clone)?;
             match object.spec.cluster_ref.dialect {
                 Dialect::Group0 => {
                     self.judge_node(&NodeEviction { object, pod }, &guarded, is_dry_run).await
@@ -132,11 +123,11 @@ impl Webhook {
 
         let refusal = reason.map(|reason| refusal_text(namespace, pod, &reason));
         tracing::info!(namespace, pod, is_dry_run, refusal, "an eviction was judged");
-        if !is_dry_run {
-            self.refusals.note(&object, pod, refusal.as_deref()).await;
+        if !is_dry_run && let Ok(object) = &object {
+            self.refusals.note(object, pod, refusal.as_deref()).await;
         }
 
-        refusal.map_or(Answer::Yes, Answer::No)
+        refusal.map_or(Ok(()), Err)
     }
 
     /// Returns nothing for a pod that is missing, ends already, or is overruled. A pod of this name
@@ -165,7 +156,8 @@ impl Webhook {
         let object = eviction.object;
         let is_running = pod::is_running(pod, &container_of(pod, &object.spec.cluster_ref));
         if let Some(answer) = eviction.at_once(is_running, Timestamp::now()) {
-            return answer;
+            answer?;
+            return objects::check_volumes(&self.client, object, pod).await;
         }
 
         let reading = self.readers.read(&self.client, object, asked_at).await?;
@@ -182,7 +174,7 @@ impl Webhook {
                 grants: &page.grants,
             };
             let Some(grant) = eviction.judge(&view, &stops)? else {
-                return Ok(());
+                return objects::check_volumes(&self.client, object, pod).await;
             };
 
             objects::check_budget(&self.client, pod).await?;

@@ -1,15 +1,21 @@
-//! Refuses an eviction by the objects around its pod: the template and the disruption budget.
+//! Refuses an eviction by the objects around its pod: the template, the volumes and the disruption budget.
 
 use super::{
     reading::{rack, read_rack},
     watchers::is_unlisted,
 };
 use crate::{
-    dialect::scylla::eviction::{Eviction, Successor},
-    model::error::api_error_text,
+    dialect::scylla::{
+        cluster::storage,
+        eviction::{Eviction, Successor},
+    },
+    model::{crd::Group0Upgrade, error::api_error_text},
     platform::kubernetes::{
-        layout::Revisions, namespace::namespace_of, pod, requests::find, scylla_operator, set,
-        template,
+        layout::{Disks, Revisions},
+        namespace::namespace_of,
+        pod,
+        requests::find,
+        scylla_operator, set, template,
     },
 };
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Pod, policy::v1::PodDisruptionBudget};
@@ -56,6 +62,31 @@ pub(super) async fn check_rollout(
         template: template::of_set(&set),
         file: fingerprint,
     })
+}
+
+/// Fails if the end of this pod would destroy a volume that a member needs. That also holds while its
+/// node is down, because the node can start again only with that volume.
+pub(super) async fn check_volumes(
+    client: &Client,
+    object: &Group0Upgrade,
+    pod: &Pod,
+) -> Result<(), String> {
+    let admission = object.status.as_ref().and_then(|status| status.admission.as_ref());
+    if admission.is_some_and(|admission| admission.releases_pod(&pod.name_any())) {
+        return Ok(());
+    }
+
+    let disks = Disks::read(client, namespace_of(pod), &[pod]).await;
+    let volumes = disks.of_pod(&StatefulSet::default(), pod);
+    let claims =
+        volumes.claims.as_ref().map_err(|reason| format!("Its PVCs cannot be read: {reason}."))?;
+
+    // A PVC that is gone has nothing left to lose.
+    let mut existing = pod::own_claims(pod).filter(|claim| claims.contains_key(*claim));
+    match existing.find_map(|claim| storage::claim_fault(&volumes, claim)) {
+        Some(fault) => Err(format!("{} {}", fault.cause, fault.remedy)),
+        None => Ok(()),
+    }
 }
 
 /// Fails if the budget will refuse. A yes would reserve a stop, and so block the drain that the

@@ -1,7 +1,8 @@
-//! Finds out whether the webhook guards a namespace. The API server may ignore a webhook that it cannot
-//! reach, so only an answer to the dry run of an eviction proves that.
+//! Finds out whether the webhook protects a namespace. Only an answer to the dry run of an eviction
+//! proves that the API server reaches it.
 
-use crate::model::{act::Failure, error::api_error_text, observe::Webhook};
+use super::secret;
+use crate::model::{error::api_error_text, observe::Webhook};
 use k8s_openapi::api::{
     admissionregistration::v1::ValidatingWebhookConfiguration, core::v1::Pod, policy::v1::Eviction,
 };
@@ -15,7 +16,7 @@ use std::{collections::BTreeMap, time::Duration};
 use tokio::time::{Instant, timeout};
 
 /// Its name in the chart.
-const NAME: &str = "evictions.group0.dev";
+pub(super) const NAME: &str = "evictions.group0.dev";
 
 /// The pod that the dry run names. The API server asks its webhooks before it seeks a pod.
 pub(super) const PROBE: &str = "group0-webhook-probe-0";
@@ -62,19 +63,19 @@ impl Proof {
             self.pause = PROOF_LASTS.min(2 * self.pause);
         }
     }
+}
 
-    /// Adds the likely cause to the failure of an eviction. No wait ends that cause.
-    pub fn explain(&self, failure: Failure) -> Failure {
-        match failure {
-            Failure::Refused(why) if matches!(self.state, Webhook::Unreached(_)) => {
-                Failure::Refused(format!(
-                    "{why}. The API server does not reach the eviction webhook: open the chart's \
-                     evictionWebhook.port to it"
-                ))
-            }
-            other => other,
-        }
+/// Returns why an eviction has failed, and the next step if the API server could not call the webhook.
+pub(in crate::platform::kubernetes) fn eviction_error(error: &kube::Error) -> String {
+    let text = secret::redacted(&api_error_text(error));
+    if !text.contains(&format!("failed calling webhook \"{NAME}\"")) {
+        return text;
     }
+
+    format!(
+        "{text}. The API server does not reach the eviction webhook. If that lasts, open the \
+         chart's evictionWebhook.port of the operator's pods to it"
+    )
 }
 
 /// Returns the state for a command, which does not know the options of the operator.
@@ -108,7 +109,7 @@ async fn dry_run(client: &Client, namespace: &str) -> Webhook {
             Webhook::Unreached("has passed without its verdict".into())
         }
         Ok(_) => Webhook::Unreached("has passed without its verdict".into()),
-        Err(error) => Webhook::Unknown(api_error_text(&error)),
+        Err(error) => Webhook::Unknown(eviction_error(&error)),
     }
 }
 

@@ -1,34 +1,39 @@
-//! Serves `AdmissionReview`s over TLS. By default the API server lets an eviction pass if a call
-//! fails. So a replica is ready only once its certificate is trusted, and goes on answering while
-//! its Service drops it.
+//! Serves `AdmissionReview`s over TLS. The API server refuses an eviction if a call fails. So a
+//! replica is ready only once its certificate is trusted, and goes on answering while its Service
+//! drops it.
 
-use super::{
-    ANSWER_MAX, Answer, Webhook,
-    certificate::{self, Publication},
+use super::{ANSWER_MAX, Webhook, registration::Publication, secret};
+use axum::{
+    Json, Router,
+    extract::{DefaultBodyLimit, Path, Request, State},
+    http::StatusCode,
+    middleware::{self, Next},
+    response::{IntoResponse as _, Response},
+    routing::post,
 };
-use axum::{Json, Router, extract::State, http::StatusCode, routing::post};
 use futures::StreamExt as _;
 use group0_api::acceptor::Acceptor;
 use hyper::server::conn::http1;
 use hyper_util::{rt::TokioIo, service::TowerToHyperService};
-use kube::Api;
+use k8s_openapi::api::policy::v1::Eviction;
+use kube::Client;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{pin::pin, sync::Arc, time::Duration};
 use tokio::{
     net::{TcpListener, TcpStream},
-    sync::watch,
+    sync::{Notify, watch},
     task::JoinSet,
-    time::{Instant, sleep, timeout},
+    time::{sleep, timeout},
 };
 use tokio_rustls::TlsAcceptor;
 
-/// The time between two checks of a bundle that has the certificate.
+/// The time between two checks of a configuration that is up to date.
 const CHECK_EVERY: Duration = Duration::from_secs(5);
-/// The same while the bundle lacks it.
+/// The same while it is not.
 const RETRY_EVERY: Duration = Duration::from_secs(1);
-/// The time between two lists of all `Group0Upgrade`s. Each question also lists those of its
-/// namespace.
-const LIST_EVERY: Duration = Duration::from_mins(1);
+/// The review of an eviction has about 2 KiB, and more for a user in many groups.
+const REVIEW_BYTES_MAX: usize = 256 * 1024;
 /// A Service sends connections to a deleted pod for up to this time.
 const LINGER: Duration = Duration::from_secs(5);
 /// The time for a handshake and a request.
@@ -36,19 +41,21 @@ const REQUEST_MAX: Duration = Duration::from_secs(5);
 /// Further connections wait.
 const CONNECTIONS_MAX: usize = 512;
 
-/// Serves for the configuration with this name until shortly after `end`.
+/// Serves until shortly after `end`. `watches` is a client without a time limit.
 pub(in crate::platform::kubernetes) async fn serve(
     webhook: Webhook,
-    name: String,
+    watches: Client,
     listener: TcpListener,
     is_ready: watch::Sender<bool>,
     end: impl Future,
 ) {
     let webhook = Arc::new(webhook);
     let tls = watch::Sender::new(None);
+    let sets_changed = Notify::new();
     let routes = Router::new()
-        .route("/evictions", post(eviction))
-        .route("/removals", post(removal))
+        .route(&format!("{}{{secret}}", secret::PATH), post(eviction))
+        .route_layer(middleware::from_fn_with_state(webhook.clone(), authenticate))
+        .layer(DefaultBodyLimit::max(REVIEW_BYTES_MAX))
         .with_state(webhook.clone());
 
     let mut connections = JoinSet::new();
@@ -73,33 +80,32 @@ pub(in crate::platform::kubernetes) async fn serve(
 
     tokio::select! {
         () = accept => {}
-        () = maintain(&webhook, &name, &tls, &is_ready) => {}
+        () = webhook.watchers.watch(&watches, &sets_changed) => {}
+        () = maintain(&webhook, &sets_changed, &tls, &is_ready) => {}
         () = linger => {}
     }
     connections.join_all().await;
 }
 
-/// Keeps the certificate published and the list of objects current, and drops idle state.
+/// Keeps the configuration up to date, and drops idle state.
 async fn maintain(
     webhook: &Webhook,
-    name: &str,
+    sets_changed: &Notify,
     tls: &watch::Sender<Option<TlsAcceptor>>,
     is_ready: &watch::Sender<bool>,
 ) {
-    let api = Api::all(webhook.client.clone());
     let mut certificate = None;
-    let mut last_state = Ok(Publication::Added);
-    let mut listed_at: Option<Instant> = None;
+    let mut last_state = Ok(Publication::Changed);
+    let mut is_list_due = true;
 
     loop {
-        if listed_at.is_none_or(|time| time.elapsed() >= LIST_EVERY) {
-            webhook.watchers.refresh().await;
-            listed_at = Some(Instant::now());
+        if is_list_due {
+            is_list_due = webhook.watchers.refresh().await.is_err();
         }
 
-        let state = certificate::publish(&api, name, &mut certificate).await;
+        let state = webhook.registration.publish(&mut certificate, &webhook.watchers).await;
         if state != last_state {
-            warn_of(name, &state);
+            warn_of(&webhook.registration.name, &state);
         }
 
         let is_trusted = state == Ok(Publication::Trusted);
@@ -113,14 +119,15 @@ async fn maintain(
         webhook.refusals.forget_old().await;
         webhook.readers.close_idle().await;
 
-        sleep(if is_trusted { CHECK_EVERY } else { RETRY_EVERY }).await;
+        let pause = if is_trusted { CHECK_EVERY } else { RETRY_EVERY };
+        is_list_due |= timeout(pause, sets_changed.notified()).await.is_ok();
         last_state = state;
     }
 }
 
 fn warn_of(name: &str, state: &Result<Publication, String>) {
     match state {
-        Ok(Publication::Trusted | Publication::Added) => {}
+        Ok(Publication::Trusted | Publication::Changed) => {}
         Ok(Publication::NoConfiguration) => tracing::warn!(
             name,
             "the ValidatingWebhookConfiguration does not exist, so no drain asks the operator"
@@ -128,8 +135,7 @@ fn warn_of(name: &str, state: &Result<Publication, String>) {
         Err(reason) => tracing::warn!(
             name,
             why = reason,
-            "the ValidatingWebhookConfiguration cannot get the certificate; the operator tries \
-             again"
+            "the ValidatingWebhookConfiguration cannot be updated; the operator tries again"
         ),
     }
 }
@@ -148,64 +154,55 @@ async fn serve_connection(
         .ok()
 }
 
-async fn eviction(
+/// Runs before the body is read, so that other callers cost no memory.
+async fn authenticate(
     State(webhook): State<Arc<Webhook>>,
-    Json(review): Json<Value>,
-) -> Result<Json<Value>, (StatusCode, String)> {
-    let request = &review["request"];
-    let namespace = name_in(request, "namespace")?;
-    let pod = name_in(request, "name")?;
-
-    // `kubectl drain --dry-run=server` says so only in the options of the deletion.
-    let is_dry_run =
-        request["dryRun"] == true || request["object"]["deleteOptions"]["dryRun"][0].is_string();
-
-    // Drains repeat an eviction only after this code.
-    let refusal = (StatusCode::TOO_MANY_REQUESTS, "TooManyRequests");
-    respond(request, webhook.answer(namespace, pod, is_dry_run).await, refusal)
-}
-
-async fn removal(
-    State(webhook): State<Arc<Webhook>>,
-    Json(review): Json<Value>,
-) -> Result<Json<Value>, (StatusCode, String)> {
-    let request = &review["request"];
-    let answer = webhook.answer_removal(name_in(request, "namespace")?, request).await;
-
-    respond(request, answer, (StatusCode::FORBIDDEN, "Forbidden"))
-}
-
-/// A refusal gets this code and this reason.
-fn respond(
-    request: &Value,
-    answer: Answer,
-    (code, reason): (StatusCode, &str),
-) -> Result<Json<Value>, (StatusCode, String)> {
-    let mut response = match answer {
-        Answer::Yes => json!({"allowed": true}),
-        Answer::No(message) => json!({
-            "allowed": false,
-            "status": {"code": code.as_u16(), "reason": reason, "message": message},
-        }),
-        Answer::Failed(reason) => return Err((StatusCode::SERVICE_UNAVAILABLE, reason)),
-    };
-    response["uid"] = request["uid"].clone();
-
-    Ok(Json(json!({
-        "apiVersion": "admission.k8s.io/v1",
-        "kind": "AdmissionReview",
-        "response": response,
-    })))
-}
-
-/// Returns the name in this field. It goes into paths and into a command, so it must be plain.
-fn name_in<'a>(request: &'a Value, field: &str) -> Result<&'a str, (StatusCode, String)> {
-    if let Some(name) = request[field].as_str()
-        && name.starts_with(char::is_alphanumeric)
-        && name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-.".contains(letter))
-    {
-        return Ok(name);
+    Path(secret): Path<String>,
+    request: Request,
+    next: Next,
+) -> Response {
+    if !webhook.registration.admits(&secret).await {
+        return (StatusCode::FORBIDDEN, "only the API server may call this webhook")
+            .into_response();
     }
 
-    Err((StatusCode::BAD_REQUEST, format!("request.{field} is no name")))
+    next.run(request).await
+}
+
+#[derive(Deserialize)]
+struct Review {
+    request: Question,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Question {
+    uid: String,
+    namespace: String,
+    name: String,
+    dry_run: Option<bool>,
+    object: Eviction,
+}
+
+async fn eviction(
+    State(webhook): State<Arc<Webhook>>,
+    Json(Review { request }): Json<Review>,
+) -> Json<Value> {
+    // `kubectl drain --dry-run=server` says so only in the options of the deletion.
+    let stages = request.object.delete_options.and_then(|options| options.dry_run);
+    let is_dry_run = request.dry_run == Some(true) || stages.is_some_and(|all| !all.is_empty());
+
+    let response = match webhook.answer(&request.namespace, &request.name, is_dry_run).await {
+        Ok(()) => json!({"uid": request.uid, "allowed": true}),
+        Err(message) => {
+            // Drains repeat an eviction only after this code.
+            let code = StatusCode::TOO_MANY_REQUESTS.as_u16();
+            let status = json!({"code": code, "reason": "TooManyRequests", "message": message});
+            json!({"uid": request.uid, "allowed": false, "status": status})
+        }
+    };
+
+    Json(
+        json!({"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "response": response}),
+    )
 }

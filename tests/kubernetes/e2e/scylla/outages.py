@@ -157,6 +157,7 @@ def kubectl_alone(database):
     its pod is deleted, and a new node crashes while it rebuilds."""
     database.fill()
     survivor, lost = database.pods[1], database.pods[::2]
+    database.kubectl("annotate", *(f"pvc/data-{pod}" for pod in lost), "group0.dev/allow-member-loss=true")
     database.kubectl("delete", "--wait=false", "--grace-period=1", *(name for pod in lost for name in (f"pvc/data-{pod}", f"pod/{pod}")))
 
     def edit(**recovery):

@@ -30,7 +30,7 @@ pub struct Start {
     /// Whether a container outlives its server, as that of the official image does.
     pub is_supervised: bool,
     pub patch_enables_feature: bool,
-    /// Whether the chart has `evictionWebhook.guardMembers`.
+    /// Whether the team respects the admission policies for members. Otherwise it overrules each refusal.
     pub guards_members: bool,
     /// The flaw that all nodes have from the start.
     pub flaw: Option<Flaw>,

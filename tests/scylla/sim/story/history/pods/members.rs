@@ -102,17 +102,15 @@ impl World<Team> {
     }
 
     fn shrink(&mut self, replicas: usize) {
-        let ordinals = |count: usize| 0..u32::try_from(count).unwrap();
         let before = self.story.set.replicas;
 
         if self.is_guarded() {
             let object = &self.api.object;
-            if Volumes::judge_scaling(object, "db", &ordinals(before), &ordinals(replicas)).is_err()
-            {
+            if !(replicas..before).all(|of| Volumes::may_remove(object, &format!("db-{of}"))) {
                 return self.note("the guard refuses the scale-down");
             }
 
-            let member = (replicas..before).find(|of| self.is_known(*of));
+            let member = (replicas..before).find(|of| self.needs_place(*of));
             self.demand(Rule::KeepsQuorum, member.is_none(), || {
                 format!("the guard lets the member db-{} lose its pod", member.unwrap())
             });
@@ -124,12 +122,12 @@ impl World<Team> {
     fn try_to_delete_claim(&mut self, of: usize) {
         if self.is_guarded() {
             let pod = self.story.set.name(of).name;
-            if self.volumes(true).judge_deletion(&self.api.object, &pod).is_err() {
+            if !self.volumes(true).may_delete(&self.api.object, &pod) {
                 return self.note("the guard refuses the deletion of the claim");
             }
 
-            let is_living = self.serves(of) && self.is_known(of);
-            self.demand(Rule::KeepsData, !is_living, || {
+            let is_needed = self.needs_place(of);
+            self.demand(Rule::KeepsData, !is_needed, || {
                 format!("the guard lets {pod} lose its claim")
             });
         }
@@ -141,6 +139,12 @@ impl World<Team> {
         if let Some(claim) = self.story.set.claims.get_mut(&of) {
             claim.is_deleted = true;
         }
+    }
+
+    /// Whether this pod has the data of a member, which may be up, down or still joining.
+    fn needs_place(&self, of: usize) -> bool {
+        of < self.cluster.hosts.len()
+            && !matches!(self.story.servers[of].data, Data::Lost | Data::Retired)
     }
 
     /// Whether this member has served for so long that the present object must know its pod.
@@ -213,6 +217,11 @@ impl World<Team> {
                 if self.live_claim(of).is_some_and(|claim| claims.contains(&claim)) {
                     let is_empty = self.story.servers[of].data == Data::Lost;
                     self.demand(Rule::KeepsData, is_empty, || format!("db-{of} loses its data"));
+
+                    // The plugin's own operator has no exemption from the admission policy.
+                    let pod = self.story.set.name(of).name;
+                    let is_released = self.volumes(true).may_delete(&self.api.object, &pod);
+                    self.demand(Rule::Heals, is_released, || format!("{pod} keeps its PVC"));
 
                     self.delete_claim(of);
                     self.delete_pod(of);
