@@ -184,7 +184,7 @@ impl Code {
 #[test]
 fn a_code_allows_no_other_and_a_group_all_but_the_loss_of_data() {
     let allowing =
-        |exact| Vec::from_iter(Code::ALL.iter().copied().filter(|word| word.allows(exact)));
+        |exact| Code::ALL.iter().copied().filter(|word| word.allows(exact)).collect::<Vec<_>>();
 
     assert_eq!(allowing(Code::StopHook), [Code::BadConfiguration, Code::StopHook]);
     assert_eq!(allowing(Code::FormerAddress), [Code::MissingFeature, Code::FormerAddress]);

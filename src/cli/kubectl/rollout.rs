@@ -1,12 +1,9 @@
-//! The change and the pods of a rollout, as a part of a [`View`].
+//! The change and the pods of a rollout, as a part of a [`View`](super::view::View).
 
-use super::view::View;
 use crate::model::{
     crd::{Group0UpgradeStatus, Phase},
     journal::Work,
-    text::span,
 };
-use k8s_openapi::jiff::Timestamp;
 use serde::Serialize;
 
 #[derive(Serialize, Clone, Debug, PartialEq)]
@@ -16,14 +13,14 @@ pub(super) struct Rollout {
     #[serde(skip_serializing_if = "Option::is_none")]
     unwatched: Option<String>,
     /// In the order of the view's nodes.
-    pods: Vec<Pod>,
+    pub pods: Vec<Pod>,
 }
 
 #[derive(Serialize, Clone, Debug, PartialEq)]
-struct Pod {
-    name: String,
-    release: Option<String>,
-    ready: Option<bool>,
+pub(super) struct Pod {
+    pub name: String,
+    pub release: Option<String>,
+    pub ready: Option<bool>,
 }
 
 impl Rollout {
@@ -60,23 +57,5 @@ impl Rollout {
         }
 
         fields
-    }
-
-    pub fn rows(&self, view: &View, now: Timestamp) -> Vec<Vec<String>> {
-        let mut rows = Vec::new();
-        for (pod, node) in self.pods.iter().zip(&view.nodes) {
-            let cells = [
-                Some(pod.name.clone()),
-                pod.release.clone(),
-                pod.ready.map(|is_ready| if is_ready { "yes" } else { "no" }.into()),
-                Some(node.step.clone()),
-                node.since.map(|since| span(since, now)),
-                node.role.map(Into::into),
-                node.waits_for.clone(),
-            ];
-            rows.push(cells.map(|cell| cell.unwrap_or_else(|| "-".into())).into());
-        }
-
-        rows
     }
 }

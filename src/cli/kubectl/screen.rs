@@ -84,10 +84,28 @@ pub fn text(view: &View, now: Timestamp, layout: Layout) -> String {
 
     match &view.rollout {
         Some(rollout) => {
-            text + "\n" + &lines(&Rollout::HEADING, rollout.rows(view, now).into_iter())
+            text + "\n" + &lines(&Rollout::HEADING, pod_rows(rollout, view, now).into_iter())
         }
         None => text + &nodes(view, now),
     }
+}
+
+fn pod_rows(rollout: &Rollout, view: &View, now: Timestamp) -> Vec<Vec<String>> {
+    let mut rows = Vec::new();
+    for (pod, node) in rollout.pods.iter().zip(&view.nodes) {
+        let cells = [
+            Some(pod.name.clone()),
+            pod.release.clone(),
+            pod.ready.map(|is_ready| if is_ready { "yes" } else { "no" }.into()),
+            Some(node.step.clone()),
+            node.since.map(|since| span(since, now)),
+            node.role.map(Into::into),
+            node.waits_for.clone(),
+        ];
+        rows.push(cells.map(|cell| cell.unwrap_or_else(|| "-".into())).into());
+    }
+
+    rows
 }
 
 /// The steps to come, and the plan of the present or the last recovery.

@@ -187,7 +187,7 @@ impl Ruling {
 #[test]
 fn a_status_names_the_command_that_takes_an_option() {
     let mut ruling = Ruling::default();
-    let remedies = vec![GateRemedy::Allow(crate::model::finding::Code::GossipForced.into())];
+    let remedies = vec![GateRemedy::Allow(crate::model::finding::Code::GossipForced)];
     ruling.object_with(Ground::Unhealthy, String::new(), remedies);
 
     let objection = &ruling.objections[0];

@@ -149,7 +149,7 @@ impl Gate<'_> {
         }
         self.pods(&named, &mut ruling);
         self.unread_starts(&named, &mut ruling);
-        if self.begins_schema_move(hosts) && !self.allows(Code::SchemaNotOnRaft.into()) {
+        if self.begins_schema_move(hosts) && !self.allows(Code::SchemaNotOnRaft) {
             let message = "This restart would begin the move of the schema to Raft, which cannot be \
                            undone: it gives consistent_cluster_management to the last node without \
                            it. Approve a Group0Upgrade with spec.rollout, or set that key to false. \

@@ -108,7 +108,7 @@ impl RollOptions {
             levels: Consistency::USUAL.into(),
             ignored: Vec::new(),
             allowed: if goal.lifts_gossip() {
-                vec![Code::GossipForced.into(), Code::SchemaNotOnRaft.into()]
+                vec![Code::GossipForced, Code::SchemaNotOnRaft]
             } else {
                 Vec::new()
             },
@@ -132,7 +132,7 @@ impl RollOptions {
         let removes_gossip_key = goal == Goal::WithoutForcedGossip
             || request.changes.settings.get(GOSSIP_KEY) == Some(&None);
         if removes_gossip_key || request.undoes.is_some() {
-            allowed.push(Code::GossipForced.into());
+            allowed.push(Code::GossipForced);
         }
 
         Self {

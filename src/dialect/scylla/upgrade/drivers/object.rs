@@ -37,7 +37,7 @@ pub(crate) fn request(input: &PlanInput<'_>) -> Request {
         is_upgrade: true,
         levels: Consistency::USUAL.into(),
         ignored: roll.iter().flat_map(|roll| roll.ignore_keyspaces.clone()).collect(),
-        allowed: vec![Code::GossipForced.into(), Code::SchemaNotOnRaft.into()],
+        allowed: vec![Code::GossipForced, Code::SchemaNotOnRaft],
         return_within: RETURN_WITHIN.max(pod_ready),
         ready_within: pod_ready,
         access: HostAccess { can_restart: roll.is_some(), ..HostAccess::default() },

@@ -121,7 +121,7 @@ impl Restarter for Eviction {
         if active.view.members.iter().all(|member| member.failure.is_none())
             && context.all_nodes().iter().all(is_excused)
         {
-            options.allowed.push(Code::NoAnswer.into());
+            options.allowed.push(Code::NoAnswer);
         }
 
         // The template itself lifts the key, so no file needs a change.

@@ -111,7 +111,7 @@ impl<'a> Restarts<'a> {
         let mut options = self.options.clone();
         if self.job.installs() {
             options.goal = Goal::Restart;
-            options.allowed.push(Code::GossipForced.into());
+            options.allowed.push(Code::GossipForced);
 
             if self.context.has_metadata_on_gossip() && self.context.early_install().is_none() {
                 options.ignored.push(AUTH.into());
