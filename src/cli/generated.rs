@@ -142,8 +142,8 @@ fn name_of(option: &Arg) -> String {
 
 fn row(option: &Arg) -> String {
     let mut help = option.get_help().cloned().unwrap_or_default().to_string();
-    let values: Vec<_> =
-        option.get_possible_values().iter().map(|it| it.get_name().to_owned()).collect();
+    let shown = option.get_possible_values().into_iter().filter(|value| !value.is_hide_set());
+    let values: Vec<_> = shown.map(|value| value.get_name().to_owned()).collect();
     let defaults: Vec<_> =
         option.get_default_values().iter().map(|it| it.to_string_lossy().into_owned()).collect();
     for (label, all) in [("Values", values), ("Default", defaults)] {

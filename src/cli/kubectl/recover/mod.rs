@@ -62,7 +62,7 @@ const CHECK_EVERY: Duration = Duration::from_secs(5);
 
 /// Returns the exit code.
 pub(super) async fn run(cluster: &Cluster, arguments: &RecoverArguments) -> Result<u8, Error> {
-    let (object, origin) = object::find(cluster, arguments).await?;
+    let (object, origin) = Box::pin(object::find(cluster, arguments)).await?;
     let mut run = Run {
         cluster,
         arguments,

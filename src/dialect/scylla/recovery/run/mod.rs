@@ -247,7 +247,7 @@ fn refused(
     if lacks_declaration {
         let spec = &input.spec.recovery;
         let returned = spec.declared_dead().filter(|host| input.journal.has_returned(spec, *host));
-        blockers.extend(approval::after_return(&Vec::from_iter(returned)));
+        blockers.extend(approval::after_return(&returned.collect::<Vec<_>>()));
     }
 
     match active {
