@@ -1,4 +1,5 @@
 //! Tests a node that asks for a password: its start, its REST API, and a change of the password.
+#![expect(clippy::unwrap_used, reason = "a panic reports the failure of a test")]
 
 use super::{PROGRAM, says};
 use group0_node::cql::client::{ClientError, CqlClient};

@@ -137,12 +137,13 @@ impl Access {
     async fn open_cql(&self, route: &Route) -> Result<Connection, ReadFailure> {
         let port = route.cql_port().unwrap_or(self.cql_port);
         let is_forwarded = matches!(route, Route::Pod { .. });
-        let login = self.login.as_ref().filter(|login| is_forwarded || !login.is_only_for_pods);
+        let credentials =
+            self.login.as_ref().filter(|login| is_forwarded || !login.is_only_for_pods);
         let log_in = async |mut stream: Stream| {
             if let Some(tls) = &self.tls {
                 stream = tls.handshake(stream, &route.names(self.limit).await, self.limit).await?;
             }
-            Connection::open(stream, login, self.limit).await
+            Connection::open(stream, credentials, self.limit).await
         };
         let attempt = async || {
             let link = self.connect_cql(route, port).await;
