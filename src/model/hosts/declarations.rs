@@ -1,9 +1,9 @@
 //! Ends the declaration of a loss when its host is alive again.
 
-use super::Liveness;
 use crate::model::{
+    crd::Group0UpgradeSpec,
     journal::{Declaration, DeclarationState, Journal, RecoveryPhase},
-    observe::{HostId, NodeFacts},
+    observe::{HostId, NodeFacts, Observation},
     timing::{answer_max, fresh},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -16,18 +16,20 @@ const REPLACED_MAX: usize = 100;
 
 /// `last_signs` says when each host last showed a sign of life.
 pub(super) fn update(
-    liveness: &Liveness<'_, impl NodeFacts>,
+    spec: &Group0UpgradeSpec,
+    observed: &Observation<impl NodeFacts>,
+    removed: &BTreeSet<HostId>,
     last_signs: &BTreeMap<HostId, Timestamp>,
+    now: Timestamp,
     journal: &mut Journal,
 ) {
     // On machines, each run of `recover` declares its hosts anew.
-    if liveness.observed.reach.hosting.is_on_machines {
+    if observed.reach.hosting.is_on_machines {
         return;
     }
 
-    let Liveness { spec, observed, now, .. } = *liveness;
     let mut former = std::mem::take(&mut journal.declarations);
-    let given_up = &given_up(journal) | liveness.removed;
+    let given_up = &given_up(journal) | removed;
     let doubt_max = answer_max(spec).saturating_add(PEERS_NOTICE_WITHIN);
     let answers = observed.nodes.values().filter_map(|view| fresh(spec, &view.node).ok());
     let answering: BTreeSet<_> = answers.map(NodeFacts::host).collect();

@@ -57,7 +57,14 @@ pub(crate) fn update(
             || journal.has_lost_its_pod(*host, record)
     });
     journal.unresponsive = unresponsive;
-    super::declarations::update(liveness, &last_signs, journal);
+    super::declarations::update(
+        liveness.spec,
+        liveness.observed,
+        removed,
+        &last_signs,
+        now,
+        journal,
+    );
 }
 
 /// Whether the host's loss is proven and no other host has answered in its pod since.

@@ -14,6 +14,7 @@ pages! {
     "node/certificates",
     "node/concepts",
     "node/members",
+    "node/password",
     "node/reach-a-node",
     "node/recover",
     "node/recover-by-hand",
