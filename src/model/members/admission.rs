@@ -80,8 +80,8 @@ impl<N: NodeFacts> Census<'_, N> {
             {
                 pods.push(&pod.name);
                 volumes.extend(present.iter().map(|volume| &volume.name));
-            } else if are_all_located && self.places.unstarted.contains(pod) {
-                // Its node may start at any moment, so its volumes stay protected.
+            } else if are_all_located && self.places.stuck.contains(pod) {
+                // Its node may still start while no operator runs, so its volumes stay protected.
                 pods.push(&pod.name);
             }
         }

@@ -45,8 +45,8 @@ pub(crate) struct Places {
     pub neighbours: BTreeMap<String, Neighbour>,
     /// The StatefulSets of the cluster, without their removable ordinals.
     pub sets: Vec<ProtectedSet>,
-    /// The pods that are missing, or whose server has never started.
-    pub unstarted: BTreeSet<PodName>,
+    /// The pods whose server has never started, and cannot start now.
+    pub stuck: BTreeSet<PodName>,
     /// The volumes whose pod is neither wanted nor present, each with the name of that pod.
     pub spare_volumes: BTreeMap<String, String>,
 }

@@ -5,8 +5,9 @@ use super::{
     pod, scylla_operator, set,
 };
 use crate::model::{
-    crd::{Group0Upgrade, ProtectedSet},
+    crd::{ClusterRef, Group0Upgrade, ProtectedSet},
     members::Places,
+    observe::{Part, PodName, PodState},
 };
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::ResourceExt as _;
@@ -39,17 +40,36 @@ pub(super) fn add(reader: &Reader, cached: &Cached, object: &Group0Upgrade, plac
         places.sets.push(protected);
     }
 
-    for name in cached.members.keys() {
-        let has_started = match reader.pod(&name.name) {
-            Ok(Some(pod)) => pod::has_started(&pod, &container_of(&pod, cluster)),
-            Ok(None) => false,
-            // A pod that cannot be read may run a node.
-            Err(_) => true,
-        };
-        if !has_started {
-            places.unstarted.insert(name.clone());
+    let stuck = cached.members.keys().filter(|pod| cannot_start(reader, cached, cluster, pod));
+    places.stuck = stuck.cloned().collect();
+}
+
+/// Whether no node has run in this pod, and none is about to. The status would be too late for a pod
+/// that only has not started yet.
+fn cannot_start(reader: &Reader, cached: &Cached, cluster: &ClusterRef, name: &PodName) -> bool {
+    match reader.pod(&name.name) {
+        Ok(Some(pod)) => {
+            let observed = cached.members.get(name).and_then(|member| member.pod.known());
+            observed.is_some_and(|pod| matches!(pod.state, PodState::Broken(_)))
+                && !pod::has_started(&pod, &container_of(&pod, cluster))
         }
+        Ok(None) => waits_for_its_turn(reader, cached, name),
+        // A pod that cannot be read may run a node.
+        Err(_) => false,
     }
+}
+
+/// With `OrderedReady`, Kubernetes creates a pod only after all earlier ones are Ready.
+fn waits_for_its_turn(reader: &Reader, cached: &Cached, name: &PodName) -> bool {
+    let set = cached.sets.get(name.rack).and_then(Part::known);
+    let is_unready = |earlier: &PodName| match reader.pod(&earlier.name) {
+        Ok(Some(pod)) => !pod::has_condition(&pod, "Ready"),
+        Ok(None) | Err(_) => false,
+    };
+
+    let mut earlier =
+        cached.members.keys().filter(|other| other.rack == name.rack && *other < name);
+    set.is_some_and(|set| !set.parallel) && earlier.any(is_unready)
 }
 
 fn described(set: &StatefulSet) -> ProtectedSet {

@@ -6,6 +6,7 @@ import ssl
 import time
 
 from evictions import DRY_RUN, await_yes, expect_no, watched
+from kubelet import ABSENT
 from release import WEBHOOK_PORT
 from world import condition, expect
 
@@ -160,6 +161,19 @@ def members_that_have_left_are_released(box):
     box.until("the protection of a host that is back", lambda: dry_run(box, "delete", "pvc/data-db-2"), every=2)
 
 
+def members_that_cannot_start_are_released(box):
+    world = with_volumes(box)
+    assert not patch_set(box, {"updateStrategy": {"type": "OnDelete", "rollingUpdate": None}})
+    box.plane.run("kubectl", "-n", box.name, "set", "image", "statefulset/db", f"scylla=scylla:{ABSENT}")
+    assert not attempt(box, "scale", "statefulset/db", "--replicas=4")
+    await_binding(box, "data-db-3")
+    world.until("a pod that cannot start", lambda it: it["admission"]["statefulSets"][0].get("removableOrdinals") == [3])
+
+    assert dry_run(box, "delete", "pvc/data-db-3") and dry_run(box, "scale", "statefulset/db", "--replicas=2")
+    assert not attempt(box, "scale", "statefulset/db", "--replicas=3")
+    box.until("a released PVC", lambda: not dry_run(box, "delete", "pvc/data-db-3"), every=2)
+
+
 def members_outlast_retention_policies(box):
     world = with_volumes(box)
     claims = lasting_claims(box)
@@ -260,5 +274,5 @@ def bad_objects_name_their_fault(box):
     box.until("the end of that condition", lambda: not condition(status("db"), "SecretUnusable"))
 
 
-STORIES = [members_are_protected_with_and_without_operator, members_that_have_left_are_released, members_outlast_retention_policies,
-           members_of_scylla_operator_are_its_own, webhook_accepts_only_the_api_server, bad_objects_name_their_fault]
+STORIES = [members_are_protected_with_and_without_operator, members_that_have_left_are_released, members_that_cannot_start_are_released,
+           members_outlast_retention_policies, members_of_scylla_operator_are_its_own, webhook_accepts_only_the_api_server, bad_objects_name_their_fault]
