@@ -43,7 +43,7 @@ use crate::{
         consent::Consent,
         finding::RefusalCode,
         journal::{Contradiction, Journal, RecoveryState},
-        observe::HostId,
+        observe::{HostId, NodeFacts},
         text::listed,
     },
 };
@@ -70,7 +70,7 @@ pub(in crate::dialect::scylla) fn decide(whole: &PlanInput<'_>) -> Outcome {
         );
     }
 
-    let lost = lost_hosts(stored.as_ref(), declared);
+    let lost = lost_hosts(stored.as_ref(), with_living_hosts(input, declared));
     let mut journal = Journal { database_recovery: None, ..input.journal.clone() };
     if let Some(state) = stored.filter(|state| !is_void(state, &lost)) {
         journal.store_recovery(refreshed(input, state));
@@ -110,6 +110,18 @@ fn declared_hosts(input: &PlanInput<'_>) -> BTreeSet<HostId> {
     }
 
     hosts
+}
+
+/// A plan for the other hosts would rely on one that the spec still calls lost, and that a person may be
+/// about to switch off. So while it answers, it stays in the list, and the recovery is refused.
+fn with_living_hosts(input: &PlanInput<'_>, mut declared: BTreeSet<HostId>) -> BTreeSet<HostId> {
+    if declared.is_empty() || input.journal.active_database_recovery().is_some() {
+        return declared;
+    }
+
+    let answering: BTreeSet<_> = input.observed.answers().map(NodeFacts::host).collect();
+    declared.extend(input.spec.recovery.declared_dead().filter(|host| answering.contains(host)));
+    declared
 }
 
 /// Whether this recovery has ended, and covers every host that is still declared lost.

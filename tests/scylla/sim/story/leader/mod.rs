@@ -272,9 +272,7 @@ impl Story for Leader {
 
     /// A person approves each plan that the status shows, once the fence stands.
     fn read(world: &mut World<Self>) -> Stored {
-        // A node that returns brings the majority back, but the person is about to switch it off.
-        let is_outdated = world.api.plans_for_minority() && world.is_lost_alive();
-        if world.story.approves && world.story.fence.is_none() && !is_outdated {
+        if world.story.approves && world.story.fence.is_none() {
             world.api.approve_recovery();
         }
         world.api.read()
