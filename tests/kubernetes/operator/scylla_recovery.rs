@@ -127,6 +127,17 @@ async fn two_survivors_of_five_get_a_new_group_0() {
     recover(5, Topology::OnGossip, Kills::None).await;
 }
 
+/// These kubelets forward no ports. tests/scylla/gitops has the dry runs that get a plan.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_dry_run_leaves_no_object() {
+    let scene = Scene::of_scylla_with_volumes(3).await;
+    let person = Person::new(&scene);
+
+    let dry = person.group0("recover --dry-run --yes --lost db-1,db-2");
+    assert!(dry.code == 3 && dry.out.contains("cannot be read"), "{dry:?}");
+    assert_eq!(scene.api::<Group0Upgrade>().get_opt(SET).await.unwrap(), None);
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn one_command_recovers_a_cluster_that_had_no_object() {
     let scene = Scene::of_scylla_with_volumes(3).await;
@@ -135,11 +146,6 @@ async fn one_command_recovers_a_cluster_that_had_no_object() {
         scene.lose_machine(machine);
     }
     assert_eq!(person.group0("recover another").code, 2);
-
-    // These kubelets forward no ports. tests/scylla/gitops has the dry runs that get a plan.
-    let dry = person.group0("recover --dry-run --yes --lost db-1,db-2");
-    assert!(dry.code == 3 && dry.out.contains("cannot be read"), "{dry:?}");
-    assert_eq!(scene.api::<Group0Upgrade>().get_opt(SET).await.unwrap(), None);
 
     let unfenced = person.group0("recover --shrink");
     assert_eq!((unfenced.code, person.obeys(&unfenced)), (3, 2), "{unfenced:?}");
@@ -151,7 +157,14 @@ async fn one_command_recovers_a_cluster_that_had_no_object() {
     let recovery = scene.api::<Group0Upgrade>().get(SET).await.unwrap().spec.recovery;
     assert!(recovery.confirm_dead.is_empty() && recovery.carry_out.is_none(), "{recovery:?}");
 
-    let said = person.group0("recover --yes --shrink --lost db-1,db-2 --accept no-snapshot");
+    // The fence becomes another one once Kubernetes has noticed the lost Nodes, after about 50 s.
+    let command = "recover --yes --shrink --lost db-1,db-2 --accept no-snapshot";
+    let mut said = person.group0(command);
+    if said.code == 3 && said.out.contains("kubectl delete node") {
+        person.obeys(&said);
+        said = person.group0(command);
+    }
+
     // `group0-node` refuses each snapshot and each repair.
     let is_real = std::env::var_os("GROUP0_SCYLLA_PROGRAM").is_some();
     let (code, result) = if is_real { (0, "recovery is complete") } else { (1, "NOT complete") };
