@@ -105,7 +105,7 @@ pub(crate) fn emptying<'a>(
     vec![delete, end_of_isolation(kubectl, namespace, pod)]
 }
 
-/// Returns the command that deletes the NetworkPolicy of [`isolation`].
+/// Returns the command that deletes the NetworkPolicy of [`isolation_by`].
 pub(crate) fn end_of_isolation(kubectl: &str, namespace: &str, pod: &str) -> String {
     format!("{kubectl} delete -n {namespace} networkpolicy/{} --ignore-not-found", policy_of(pod))
 }

@@ -1,7 +1,7 @@
 //! Reads YAML with the text and the place of each value.
 //!
 //! ScyllaDB reads a scalar as text until it knows the type of the key, and always inside a map. The password `1e3`
-//! is therefore not `1000.0`, although [`values`](super::values) reads both as the same number.
+//! is therefore not `1000.0`, although [`values`] reads both as the same number.
 
 use super::values::{self, Keys};
 use serde_json::Value;
