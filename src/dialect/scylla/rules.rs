@@ -14,6 +14,7 @@ use super::{
     upgrade,
 };
 use crate::model::{
+    blocker::Blocker,
     crd::{Group0UpgradeSpec, Phase},
     journal::{Intent, Journal, TurnStage},
     observe::HostId,
@@ -98,6 +99,11 @@ impl Rules for ScyllaNode {
         let owning = ownership::owning(input);
         if !owning.is_empty() {
             plan = Plan { actions: owning, journal: input.journal.clone(), new_run: false, ..plan };
+
+            // The journal lacks this plan's run so far, so the next reconcile could void its approval.
+            if plan.report.phase == Phase::Preflight {
+                plan.report.blockers.retain(|why| !matches!(why, Blocker::AwaitingApproval { .. }));
+            }
         }
         plan.journal.intents.clear();
         plan

@@ -54,6 +54,7 @@ async fn prepare(scene: &Scene, topology: Topology) -> Group0UpgradeStatus {
             && possible.is_some_and(|it| it.message.starts_with("The seeds name db-0"))
     };
     let waiting = scene.until("to wait for approval", waits).await;
+    assert!(waiting.journal.as_ref().unwrap().rollout.is_some(), "an approval would be void");
     if topology == Topology::OnGossip {
         return waiting;
     }
