@@ -361,6 +361,12 @@ fn evict(active: ActiveRoll<'_>, batch: &Batch) -> Result<Action, Wait> {
         return Err(Wait::held(PodObstacle::Unreadable(node.clone())));
     };
 
+    // An earlier node may have restarted again. A move then waits for it, also with a repetition.
+    let is_another_away = active.roll.in_stage(TurnStage::Restarting).any(|turn| turn.host != host);
+    if is_another_away && !active.context.input.journal.rolls_out() {
+        return Err(progress::wait(active));
+    }
+
     // A repetition means the same pod, whatever the cache shows by now.
     let turn = active.roll.turns.iter().find(|turn| turn.host == host);
     let uid = turn.and_then(|turn| turn.pod.as_ref()).unwrap_or(&pod.uid);
