@@ -15,6 +15,7 @@ sys.path[:0] = [str(SCENES), str(SCENES.parents[1] / "support/hosts")]
 import record  # noqa: E402
 import settings  # noqa: E402
 from hosts import Machine, Network  # noqa: E402
+from logins import Logins  # noqa: E402
 from sites import Site  # noqa: E402
 
 T = TypeVar("T")
@@ -51,12 +52,14 @@ class Node(Machine):
         self.has_served = False
         (self.folder / "cassandra-rackdc.properties").write_text(f"dc={data_center}\nrack={rack or f'rack{number}'}\n")
         self.own = settings.SMALL | settings.placed(self.address, f"{cluster.net}.1", self.folder / "data")
-        if cluster.access:
+        self.logins = Logins(lambda: self.connect(seconds=5))
+        self.own |= settings.authenticated(SUPERUSER[0], SALTED)
+        if cluster.has_tls:
             # The steps of ScyllaDB's manual: a certificate without extensions, named in CN only.
             cluster.openssl(f"req -newkey rsa:2048 -nodes -subj /CN=node{number} -keyout {number}.key -out {number}.csr")
             cluster.openssl(f"x509 -req -in {number}.csr -CA ca.crt -CAkey ca.key -CAcreateserial -out {number}.crt")
             self.run(f"chown scylla {cluster.folder}/{number}.key")
-            self.own |= settings.secured(SUPERUSER[0], SALTED, cluster.folder / f"{number}.crt")
+            self.own |= settings.encrypted(cluster.folder / f"{number}.crt")
         if cluster.offers_rest:
             self.forward(10000)
 
@@ -71,6 +74,8 @@ class Node(Machine):
         self.configure(program)
         self.install(program, settings.options(self.number, self.cluster.shard_mebibytes))
         self.run("mkdir -p /etc/scylla/data; chown -Rf scylla /etc/scylla/data || true; systemctl start --no-block scylla-server")
+        if self.cluster.keeps_logging_in and self.logins.ident is None:
+            self.logins.start()
 
     def serves(self, needs_login: bool = True) -> bool:
         """Fails if the server has ended."""
@@ -112,9 +117,9 @@ class Node(Machine):
         self.stop()
         self.start(program)
 
-    def connect(self) -> record.Cql:
-        tls = record.context(self.cluster.folder / "ca.crt") if self.cluster.access else None
-        return record.Cql(self.address, 120, SUPERUSER, tls, self.cluster.client_port)
+    def connect(self, seconds: float = 120) -> record.Cql:
+        tls = record.context(self.cluster.folder / "ca.crt") if self.cluster.has_tls else None
+        return record.Cql(self.address, seconds, SUPERUSER, tls, self.cluster.client_port)
 
     def try_cql(self, statement: str, level: str = "ONE") -> dict[str, Any]:
         link = self.connect()
@@ -149,23 +154,29 @@ class Cluster(Network):
         self.settings: dict[str, Any] = {}
         # The data centres that are far away, by name.
         self.sites: dict[str, Site] = {}
-        self.access: list[str] = []
+        (folder / "password").write_text(SUPERUSER[1] + "\n")
+        self.access = ["--user", SUPERUSER[0], "--password-file", str(folder / "password")]
+        self.has_tls = False
+        # Only a story about the absence of logins may switch them off.
+        self.keeps_logging_in = True
         self.client_port = 9042
         self.shard_mebibytes, self.start_seconds = 800, 600
         # Each machine's firewall then offers its REST API. For pods that stands in for the kubelet's port-forward.
         self.offers_rest = False
 
     def secure(self) -> None:
-        """Gives the nodes a login and TLS."""
-        folder = self.folder
-        self.openssl("req -x509 -newkey rsa:2048 -nodes -subj /CN=authority -keyout ca.key -out ca.crt")
-        (folder / "password").write_text(SUPERUSER[1] + "\n")
-        self.access = ["--user", SUPERUSER[0], "--password-file", str(folder / "password"), "--ca", str(folder / "ca.crt")]
+        """Gives the nodes TLS."""
+        if not self.has_tls:
+            self.openssl("req -x509 -newkey rsa:2048 -nodes -subj /CN=authority -keyout ca.key -out ca.crt")
+            self.access += ["--ca", str(self.folder / "ca.crt")]
+            self.has_tls = True
 
     def __enter__(self) -> "Cluster":
         return self
 
     def __exit__(self, *_: object) -> None:
+        for node in self.nodes:
+            node.logins.ended.set()
         self.close()
 
     def openssl(self, arguments: str) -> None:
@@ -184,16 +195,24 @@ class Cluster(Network):
         first = self.nodes[0]
         copies = ", ".join(f"'{name}': {data_centers.count(name)}" for name in set(data_centers))
         replication = f"replication = {{'class': 'NetworkTopologyStrategy', {copies}}}"
-        if "force_gossip_topology_changes" in about and self.access:
-            first.cql(f"ALTER KEYSPACE system_auth WITH {replication}")
-            for node in self.nodes:
-                job = node.rest("POST", "/storage_service/repair_async/system_auth")
-                node.rest("GET", f"/storage_service/repair_status?id={job}")
+        self.replicate_roles()
         first.cql(f"CREATE KEYSPACE shop WITH {replication}")
         first.cql("CREATE TABLE shop.orders (id int PRIMARY KEY, item text)")
         first.cql("CREATE MATERIALIZED VIEW shop.by_item AS SELECT * FROM shop.orders "
                   "WHERE item IS NOT NULL AND id IS NOT NULL PRIMARY KEY (item, id)")
         first.cql("INSERT INTO shop.orders (id, item) VALUES (1, 'tea')")
+
+    def replicate_roles(self) -> None:
+        """On gossip topology, ScyllaDB's manual gives system_auth a replica on each node."""
+        if not self.settings.keys() & {"force_gossip_topology_changes", "consistent_cluster_management"}:
+            return
+
+        places = [node.data_center for node in self.nodes]
+        copies = ", ".join(f"'{name}': {places.count(name)}" for name in set(places))
+        self.nodes[0].cql(f"ALTER KEYSPACE system_auth WITH replication = {{'class': 'NetworkTopologyStrategy', {copies}}}")
+        for node in self.nodes:
+            job = node.rest("POST", "/storage_service/repair_async/system_auth")
+            node.rest("GET", f"/storage_service/repair_status?id={job}")
 
     def open_to_clients(self) -> None:
         """Lets the story's own connections pass every firewall, on the shard-aware port."""

@@ -46,7 +46,7 @@ class Trial:
     def build(self) -> None:
         cluster, layout = self.user.cluster, self.layout
         cluster.settings |= ON_GOSSIP if layout.is_on_gossip else {}
-        if layout.has_login:
+        if layout.has_tls:
             cluster.secure()
         for data_center, rack in layout.places:
             node = cluster.add(data_center, rack)

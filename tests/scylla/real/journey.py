@@ -16,9 +16,9 @@ PROGRAM = "var/opt/scylla-server"
 ROLES = 200
 
 
-def found(user, count, has_login=True):
+def found(user, count, has_tls=True):
     cluster = user.cluster
-    if has_login:
+    if has_tls:
         cluster.secure()
     cluster.settings |= settings.WITHOUT_RAFT
     for _ in range(count):
@@ -164,7 +164,8 @@ def recover(user, printed, exit_code=0):
 
 def losses(user):
     """The roll is undone once. Then a node is lost during the last restart, and later a majority."""
-    first, cluster = found(user, 4, has_login=False), user.cluster
+    first, cluster = found(user, 4, has_tls=False), user.cluster
+    cluster.replicate_roles()
     first.cql("BEGIN UNLOGGED BATCH " + "".join(f"INSERT INTO shop.rows (id) VALUES ({it});" for it in range(100)) + "APPLY BATCH", "ALL")
     user.record("without-raft", "Founded with consistent_cluster_management: false.")
     assert user.run("ok-to-stop", first.address).returncode == 0

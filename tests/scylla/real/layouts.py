@@ -18,7 +18,7 @@ class Layout:
     def __init__(self, seed: int) -> None:
         self.random = random.Random(seed)
         self.is_on_gossip, self.has_dead_node = seed % 6 == 0, seed % 6 in (3, 4)
-        self.has_login = seed % 6 in (0, 5)
+        self.has_tls = seed % 6 in (0, 5)
         more = 0 if self.is_on_gossip else self.random.randint(1, 2) if seed % 2 else 0
         self.places = [("east", rack) for rack in ["a", "b", "c", *self.random.choices("ab", k=max(more, 2 * (seed % 6 == 3)))]]
         if seed % 6 in (2, 4):

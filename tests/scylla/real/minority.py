@@ -19,11 +19,11 @@ REPLICATION = "replication = {'class': 'NetworkTopologyStrategy', 'dc1': 3}"
 
 
 def story(user, program, is_on_gossip=False):
-    # The cluster has no login. On 2026.1, a login just after a loss can hold the replacement up for an hour.
     cluster = user.cluster
     cluster.settings |= ON_GOSSIP if is_on_gossip else {}
     for _ in range(5):
         cluster.add("dc1", "r1").start(program)
+    cluster.replicate_roles()
 
     witness = cluster.nodes[1]
     witness.cql(f"CREATE KEYSPACE shop WITH {REPLICATION}")

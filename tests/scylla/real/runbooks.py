@@ -17,7 +17,8 @@ def commands(page):
 
 
 def follow(user):
-    first, cluster = journey.found(user, 3, has_login=False), user.cluster
+    first, cluster = journey.found(user, 3, has_tls=False), user.cluster
+    cluster.replicate_roles()
     release = journey.publish(user, user.programs.new)
     journey.use_apt(user)
     options = [it.split() for it in " ".join(user.command("", hosts=[first])).split(" --")[1:]]

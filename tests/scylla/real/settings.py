@@ -19,11 +19,13 @@ WITHOUT_HINTS = {"hinted_handoff_enabled": False}
 NEVER_JOINING = {"error_injections_at_startup": ["crash_before_group0_join"]}
 
 
-def secured(role: str, salted_password: str, certificate: Path) -> dict[str, Any]:
-    """For stories about a login and TLS."""
-    tls = {"enabled": True, "certificate": str(certificate), "keyfile": str(certificate.with_suffix(".key"))}
-    return {"authenticator": "PasswordAuthenticator", "authorizer": "CassandraAuthorizer", "client_encryption_options": tls,
+def authenticated(role: str, salted_password: str) -> dict[str, Any]:
+    return {"authenticator": "PasswordAuthenticator", "authorizer": "CassandraAuthorizer",
             "auth_superuser_name": role, "auth_superuser_salted_password": salted_password}
+
+
+def encrypted(certificate: Path) -> dict[str, Any]:
+    return {"client_encryption_options": {"enabled": True, "certificate": str(certificate), "keyfile": str(certificate.with_suffix(".key"))}}
 
 
 def placed(address: str, seed: str, data: Path) -> dict[str, Any]:

@@ -33,7 +33,7 @@ class User:
     def command(self, name: str, *arguments: str, hosts: list[Node] | None = None) -> list[str]:
         nodes = hosts or [node for node in self.cluster.nodes if node.runs() and node.has_served]
         return [str(self.programs.binaries / "group0-operator"), name, "--hosts", ",".join(it.address for it in nodes),
-                *self.cluster.access, *["--skip-name-check"] * bool(self.cluster.access), *self.ssh, "--timeout", self.timeout, *arguments]
+                *self.cluster.access, *["--skip-name-check"] * self.cluster.has_tls, *self.ssh, "--timeout", self.timeout, *arguments]
 
     def run(self, name: str, *arguments: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(self.command(name, *arguments), capture_output=True, text=True, stdin=subprocess.DEVNULL)

@@ -22,6 +22,7 @@ def leaving(user: User, program: str) -> None:
     cluster.settings |= ON_GOSSIP
     for _ in range(4):
         cluster.add(rack="a").start(program)
+    cluster.replicate_roles()
     first, second, _, last = cluster.nodes
     many_tables(first, 1)
     first.cql("ALTER TABLE ring.t0 ADD filling text")
