@@ -72,10 +72,31 @@ impl Session {
             };
             self.cql.scan(table, ["host_id", "tokens"], 0, note).await?;
         }
+        self.add_leaving(&mut placement).await?;
         if count >= RANGES_MAX {
             return Err(PlacementError::TooMany);
         }
         Ok(placement)
+    }
+
+    /// A host that leaves owns its tokens until it has left the ring, but only its own `system.local` lists them.
+    async fn add_leaving(&mut self, placement: &mut Placement) -> Result<(), CqlFailure> {
+        let note = |[host, state, data_center, rack, tokens, transition]: [Cell<'_>; 6]| {
+            let is_leaving = matches!(state.text(), Some("decommissioning" | "removing"));
+            let Some(host) = host.uuid().filter(|_| is_leaving) else { return };
+            if transition.text() == Some("left token ring") {
+                placement.tokens.insert(host, Vec::new());
+                return;
+            }
+
+            let tokens = tokens.items().filter_map(|it| it.text()?.parse().ok());
+            placement.tokens.insert(host, tokens.take(RANGES_MAX).collect());
+            let place = data_center.text().map(kept).zip(rack.text().map(kept));
+            placement.leaving.extend(place.map(|place| (host, place)));
+        };
+
+        let columns = ["host_id", "node_state", "datacenter", "rack", "tokens", "transition_state"];
+        missing_is_empty(self.cql.scan("system.topology", columns, 0, note).await)
     }
 
     async fn names(&mut self, table: &str, column: &str) -> Result<BTreeSet<String>, CqlFailure> {

@@ -135,6 +135,9 @@ pub struct Placement {
     pub table_names: BTreeSet<String>,
     /// The same for views, which include indexes.
     pub views: BTreeSet<String>,
+    /// The data centre and the rack of each host that leaves or is being removed. `system.peers` lacks such a host.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub leaving: BTreeMap<Uuid, (String, String)>,
 }
 
 /// A table with tablets.
@@ -265,11 +268,19 @@ impl Placement {
                 rings.entry((replication, name == AUDIT)).or_default().push(name);
             }
         }
-        of_tablets.chain(rings.into_iter().map(|((replication, _), keyspaces)| Spread {
+
+        let mut owners = Cow::Borrowed(members);
+        for (host, (data_center, rack)) in &self.leaving {
+            let location = owners.to_mut().entry(*host).or_default();
+            location.data_center = Some(data_center.clone());
+            location.rack = Some(rack.clone());
+        }
+
+        of_tablets.chain(rings.into_iter().map(move |((replication, _), keyspaces)| Spread {
             keyspaces,
             tables: Vec::new(),
             replication,
-            ranges: Cow::Owned(ring::ranges(&self.tokens, members, replication)),
+            ranges: Cow::Owned(ring::ranges(&self.tokens, &owners, replication)),
         }))
     }
 }
