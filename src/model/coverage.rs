@@ -84,7 +84,8 @@ const NO_EXEC: Coverage = Coverage::No("the operator runs no command in a pod");
 const NO_FILES: Coverage = Coverage::No("the operator keeps no files");
 const DRAINED: Coverage =
     Coverage::No("a killed pod leaves no trace. Each has 15 minutes to drain");
-const REPORTED: Coverage = Coverage::Needless("the run ends there, and a condition names them");
+const REPORTED: Coverage =
+    Coverage::Needless("the run ends there, and ReadyForNextRelease stays false");
 
 checks! {
     MachineAccess, "the access to each machine": [
@@ -168,7 +169,7 @@ checks! {
         Needless("use a readiness gate"),
     ],
     Clients, "the errors of clients": [Yes, Yes, NEEDS_ROLLOUT, FOREIGN_STOP],
-    Metadata, "a halt at roles that the move has changed": [Yes, REPORTED, REPORTED, REPORTED],
+    Metadata, "a halt at roles that the move has changed": [Yes, Yes, REPORTED, Yes],
     Views, "built views after a new release": [Yes, Yes, SAME_RELEASE, Yes],
 }
 

@@ -14,7 +14,7 @@ use crate::{
             checks::{preconditions, progress},
             context::{Context, contract::Policy},
             policy::pods,
-            reason::wait::Wait,
+            reason::{Obstacle, wait::Wait},
             steps::{
                 auth::RepairAuth,
                 comparison::CompareMetadata,
@@ -26,16 +26,18 @@ use crate::{
                 verify::Verify,
                 views::AwaitViews,
             },
+            wording::status,
         },
     },
     model::{
         blocker::Blocker,
         crd::Phase,
         finding::{Code, Outcome},
+        journal::Comparison,
         observe::NodeFacts,
         ownership,
         plan::Plan,
-        request::Goal,
+        request::{Goal, Risk},
     },
 };
 use approved_run::ApprovedRun;
@@ -56,12 +58,28 @@ pub(crate) fn ended(input: &PlanInput<'_>, verdict: &Verdict) -> Option<Plan> {
         || (input.spec.dry_run && has_moved)
         || has_nothing_to_move(input)
     {
-        return Some(
-            input.wait(Phase::Complete, preconditions::blockers(verdict.findings.clone())),
-        );
+        let mut blockers = preconditions::blockers(verdict.findings.clone());
+        blockers.extend(changed_roles(input));
+        return Some(input.wait(Phase::Complete, blockers));
     }
 
     None
+}
+
+/// The next release may drop the former tables, which are the only record of the roles before the move.
+fn changed_roles(input: &PlanInput<'_>) -> Option<Blocker> {
+    let Some(difference @ Comparison::Differs(_)) = &input.journal.comparison else { return None };
+
+    let prefix = format!("{}@", Risk::ChangedRoles.name());
+    let mut accepted = input.spec.rollout.iter().flat_map(|rollout| &rollout.accept);
+    if accepted.any(|entry| entry.starts_with(&prefix))
+        || input.observed.reach.hosting.is_on_machines
+    {
+        return None;
+    }
+
+    let wait = Wait::refused(Obstacle::ChangedMetadata(difference.clone()));
+    status::word(input, wait).blockers.pop()
 }
 
 /// Whether pods of a release without a topology on Raft have their schema there, and no roll of
