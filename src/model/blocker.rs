@@ -273,6 +273,9 @@ blockers! {
     /// A step in the recovery of a ScyllaDB cluster has failed, and is not repeated. Ends when a person
     /// has done what the message says.
     RecoveryStepFailed { setback: Setback }: ByRepair => row(setback.to_string()),
+    /// Audit writes of logins wait for a lost ScyllaDB node, and block its replacement. Ends at the
+    /// time that the message states, or when each node that has such writes has restarted.
+    RecoveryAwaitsAuditWrites { why: String }: AsSpecified => row(why.clone()),
     /// The operator waits for the effect of a step in the recovery of a ScyllaDB cluster. Removing
     /// a node or starting a node may take hours. Ends when the nodes show the effect.
     RecoveryStepRunning { step: String }: AsSpecified => row(format!(

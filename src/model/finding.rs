@@ -109,6 +109,9 @@ codes! {
         RunHalted,
         NotCovered,
         SnapshotKept,
+        JoinFailed,
+        LoginsAudited,
+        AuditWritesPending,
     }
 }
 

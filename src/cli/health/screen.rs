@@ -142,7 +142,8 @@ fn cells(member: &Member, outside: &str) -> [String; 5] {
         (_, false) => outside,
     };
     let host = member.host_id.to_string();
-    [member.node.clone(), member.state.name(), role.into(), number(member.lag), host]
+    let state = if member.has_failed_to_join { "failed".into() } else { member.state.name() };
+    [member.node.clone(), state, role.into(), number(member.lag), host]
 }
 
 fn voters(voters: &VoterCount) -> String {

@@ -122,6 +122,9 @@ fn wait(ends: Ends, reason: &str) -> Advice {
         Ends::ByDecision | Ends::ByRepair => {
             "a person has to act: follow the instructions in the reason for the wait"
         }
+        Ends::AsSpecified if reason == "RecoveryAwaitsAuditWrites" => {
+            "wait until the time that the reason states, or restart the nodes at the cost that it names"
+        }
         Ends::AsSpecified => "nothing: this wait is intended",
         Ends::ByItself if explain::may_need_person(reason) => {
             "remove the cause that the reason names. The operator keeps trying meanwhile"

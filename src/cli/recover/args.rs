@@ -88,7 +88,7 @@ pub struct RecoverArguments {
     #[command(flatten)]
     pub(super) hooks: Hooks,
     /// Starts an empty node in the place of the lost $NODE, with replace_node_first_boot: $HOST_ID,
-    /// seeds: $SEEDS and join_ring: $JOIN_RING, on $RELEASE. It runs once for each lost node, also if it fails.
+    /// seeds: $SEEDS and join_ring: $JOIN_RING, in $DC and $RACK, on $RELEASE. It runs once for each lost node, also if it fails.
     #[arg(long, value_name = "COMMAND")]
     pub(super) replace: Option<String>,
     /// Runs nodetool $ARGUMENTS on $NODE, and prints its output. Without --ssh, it is used only if

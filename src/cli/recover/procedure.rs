@@ -11,7 +11,7 @@ use crate::{
         end::{COMPLETE, HALTED, NOT_CONFIRMED, PLANNED, RECOVERY_REFUSED, STOPPED},
         waits::{GIVE_UP_AFTER, Waits},
     },
-    dialect::scylla::recovery::steps::StepKind,
+    dialect::scylla::recovery::{steps::StepKind, text},
     model::{
         blocker::{Approval, Blocker},
         error::Error,
@@ -76,7 +76,7 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
             }
 
             self.watch.name_causes(events, plan, begun);
-            if self.watch.has_failed(events, plan, begun, site).await {
+            if self.watch.has_failed(console, plan, begun, site).await {
                 return Ok(Some(HALTED));
             }
         }
@@ -113,11 +113,12 @@ impl Recovery {
 
     /// Returns `None` if the plan is approved.
     async fn ask(&self, plan: &Plan, console: &mut Console) -> Option<End> {
-        let sections = self.with_remarks(if self.is_brief {
-            &plan.report.terminal.brief
-        } else {
-            &plan.report.terminal.recovery
-        });
+        let brief = &plan.report.terminal.brief;
+        let sections = match brief.first() {
+            _ if !self.is_brief => self.with_remarks(&plan.report.terminal.recovery),
+            Some(first) if first.title == text::CHANGED => brief.clone(),
+            _ => self.with_remarks(brief),
+        };
 
         match dialogue::ask(&mut Terminal { console, sections }, self.terms).await {
             Answer::Approved => None,

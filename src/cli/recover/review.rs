@@ -15,7 +15,10 @@ use crate::{
         cluster::jump::Target,
         recovery::{
             RecoveryPlan, Situation,
-            leader::{choices::afterwards, give_up},
+            leader::{
+                choices::{Files, afterwards},
+                give_up,
+            },
             refusal::Refusal,
             remaining,
         },
@@ -242,7 +245,8 @@ impl Review<'_> {
                 }
             });
 
-            let tasks = afterwards(ended.loss.as_deref(), led, stored.spec.recovery.skip_repair);
+            let (skips_repair, files) = (stored.spec.recovery.skip_repair, Files::after(&ended));
+            let tasks = afterwards(ended.loss.as_deref(), led, skips_repair, &files);
             let tasks = tasks.into_iter().map(Section::text).collect();
             self.events.show(remaining::after(&ended, tasks, &cluster.survey, &commands));
         }

@@ -1,6 +1,7 @@
 //! Tells a step that has failed from one that works, and prints the one command that goes on.
 
 use crate::{
+    cli::driver::console::Console,
     model::{
         blocker::Blocker,
         finding::{Code, Severity},
@@ -15,6 +16,7 @@ use crate::{
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{
     collections::BTreeSet,
+    io::{self, IsTerminal as _},
     time::{Duration, Instant},
 };
 
@@ -26,6 +28,8 @@ const APPEARS_WITHIN: SignedDuration = SignedDuration::from_secs(50);
 
 #[derive(Default)]
 pub(super) struct Watch {
+    /// When this run of the command has first seen the recovery.
+    started_at: Option<Timestamp>,
     /// Since when the plan reports a setback.
     since: Option<Instant>,
     /// When the log of the lost node's machine was last read.
@@ -61,15 +65,18 @@ impl Watch {
     /// Returns whether the command must end, after saying why.
     pub async fn has_failed(
         &mut self,
-        events: &Events,
+        console: &Console,
         plan: &Plan,
         begun: &RecoveryState,
         site: &mut (impl Site + Replacements),
     ) -> bool {
+        let events = &console.events;
+        let started_at = *self.started_at.get_or_insert(site.now());
         let failed_hook = site.failed_hook();
         let setback =
             if let Some(Blocker::RecoveryStepFailed { setback }) = plan.report.blockers.first() {
-                (self.since.get_or_insert_with(Instant::now).elapsed() >= LASTS)
+                let is_final = matches!(setback, Setback::ReplacementFailed { .. });
+                (is_final || self.since.get_or_insert_with(Instant::now).elapsed() >= LASTS)
                     .then(|| setback.clone())
             } else {
                 self.since = None;
@@ -86,6 +93,21 @@ impl Watch {
             Setback::NoRoom { host, .. } => (format!("--replace-host {host}"), None),
         };
         let log = error.map(|error| format!(" Its log says: {error}.")).unwrap_or_default();
+
+        // A script that repeats the command must not wipe a server each time, so --yes does not answer this.
+        let is_of_earlier_run = begun.replacing().is_some_and(|(_, last)| last.at < started_at);
+        if matches!(setback, Setback::ReplacementFailed { .. })
+            && is_of_earlier_run
+            && io::stdin().is_terminal()
+            && console.asks(&format!("{setback} Begin the replacement again?")).await
+        {
+            if let Some(journal) = site.object().status.as_mut().and_then(|it| it.journal.as_mut())
+            {
+                journal.update_recovery(RecoveryState::retry);
+            }
+            self.since = None;
+            return false;
+        }
 
         events.instruct(
             format!("{setback}{log} The recovery has stopped. This command goes on:"),

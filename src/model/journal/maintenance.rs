@@ -104,6 +104,10 @@ pub enum MaintenanceTask {
     Admit { uid: String },
     /// Read a row of each keyspace at `QUORUM`.
     ReadKeyspaces,
+    /// Take `replace_node_first_boot` and the `lost` seeds out of `scylla.yaml`. If no seed is left, write these `seeds`.
+    TidySettings { lost: Vec<String>, seeds: Vec<String> },
+    /// Check that the default superuser has not reappeared `since` this time.
+    CheckSuperuser { since: Timestamp },
     /// Give the row of a peer in `system.peers` its `present` address.
     MovePeer { former: std::net::IpAddr, present: std::net::IpAddr },
 }
@@ -173,6 +177,15 @@ impl MaintenanceTask {
             Self::CompareViews => f.write_str("check that each built view is listed as built"),
             Self::SaveSchema { file } => write!(f, "save the schema in {file}"),
             Self::ReadKeyspaces => f.write_str("read each keyspace at QUORUM"),
+            Self::TidySettings { .. } => {
+                write!(
+                    f,
+                    "take replace_node_first_boot and the lost seeds out of scylla.yaml on {node}"
+                )
+            }
+            Self::CheckSuperuser { .. } => {
+                f.write_str("check that no default superuser has reappeared")
+            }
             Self::MovePeer { former, present } => {
                 write!(f, "tell {node} that its peer {former} has the address {present} now")
             }

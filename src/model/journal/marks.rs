@@ -27,10 +27,20 @@ pub(crate) enum Mark {
         host: HostId,
         started: i64,
     },
+    /// The process that started in this second of Unix time was restarted to end its audit writes.
+    AuditRestart {
+        node: String,
+        started: i64,
+    },
     /// This host was one of the living majority when the replacement of a minority was approved.
     InMajority(HostId),
     /// The replacement of this host was begun.
     Replacement(HostId),
+    /// The newest replacement that ScyllaDB knew before that of this host began, in milliseconds of the servers' clocks.
+    EarlierRequest {
+        host: HostId,
+        millis: i64,
+    },
     /// The new node of this host may have started without `replace_node_first_boot`.
     RevertedKey(HostId),
     Refill {
@@ -58,6 +68,17 @@ pub(crate) enum Mark {
     /// The server has refused to describe the schema.
     UnsavedSchema,
     ReadKeyspaces,
+    /// The `scylla.yaml` of this server names no host to replace, and no lost seed.
+    Tidied {
+        node: String,
+    },
+    /// The file of this server could not be changed, so a person must do that.
+    Untidied {
+        node: String,
+    },
+    /// A range of `system_auth` has lost all its replicas.
+    DamagedRoles,
+    CheckedSuperuser,
     /// A sentence for people on why the cluster is not whole at the end.
     Gap(String),
     /// A text of another release. It is stored again as it is.
@@ -151,6 +172,16 @@ impl Mark {
             ["saved", "schema"] => Self::SavedSchema,
             ["unsaved", "schema"] => Self::UnsavedSchema,
             ["read", "keyspaces"] => Self::ReadKeyspaces,
+            ["request", millis, "before", host] => {
+                Self::EarlierRequest { host: host.parse().ok()?, millis: millis.parse().ok()? }
+            }
+            ["audit", "restart", "of", node, started] => {
+                Self::AuditRestart { node: node.into(), started: started.parse().ok()? }
+            }
+            ["tidied", "file", "of", node] => Self::Tidied { node: node.into() },
+            ["untidied", "file", "of", node] => Self::Untidied { node: node.into() },
+            ["damaged", "roles"] => Self::DamagedRoles,
+            ["checked", "superuser"] => Self::CheckedSuperuser,
             _ => return None,
         })
     }
@@ -178,6 +209,12 @@ impl fmt::Display for Mark {
             Self::SavedSchema => f.write_str("saved schema"),
             Self::UnsavedSchema => f.write_str("unsaved schema"),
             Self::ReadKeyspaces => f.write_str("read keyspaces"),
+            Self::EarlierRequest { host, millis } => write!(f, "request {millis} before {host}"),
+            Self::AuditRestart { node, started } => write!(f, "audit restart of {node} {started}"),
+            Self::Tidied { node } => write!(f, "tidied file of {node}"),
+            Self::Untidied { node } => write!(f, "untidied file of {node}"),
+            Self::DamagedRoles => f.write_str("damaged roles"),
+            Self::CheckedSuperuser => f.write_str("checked superuser"),
             Self::Gap(text) => write!(f, "gap: {text}"),
             Self::Unknown(text) => f.write_str(text),
         }
@@ -220,6 +257,12 @@ mod tests {
             ("saved schema".into(), Mark::SavedSchema),
             ("unsaved schema".into(), Mark::UnsavedSchema),
             ("read keyspaces".into(), Mark::ReadKeyspaces),
+            (format!("request 17 before {id}"), Mark::EarlierRequest { host, millis: 17 }),
+            ("audit restart of a 17".into(), Mark::AuditRestart { node: "a".into(), started: 17 }),
+            ("tidied file of a".into(), Mark::Tidied { node: "a".into() }),
+            ("untidied file of a".into(), Mark::Untidied { node: "a".into() }),
+            ("damaged roles".into(), Mark::DamagedRoles),
+            ("checked superuser".into(), Mark::CheckedSuperuser),
             ("gap: repair".into(), Mark::Gap("repair".into())),
         ] {
             assert_eq!(Mark::read(&stored), mark);

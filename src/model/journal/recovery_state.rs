@@ -25,6 +25,10 @@ const MARKS_MAX: usize = 2_500;
 /// Begins the stored form of the jump.
 const JUMP: &str = "release ";
 
+const DAMAGED_ROLES: &str = "Roles and grants may be missing, because a part of system_auth has lost \
+                             all its replicas. Compare `LIST ROLES` and `LIST ALL PERMISSIONS` with \
+                             your records, and create the missing ones again.";
+
 /// How far an approved recovery is. `ARCHITECTURE.md` draws the phases.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RecoveryPhase {
@@ -334,6 +338,7 @@ impl RecoveryState {
             Mark::Snapshot { .. } => !repeats_snapshots,
             Mark::InMajority(_)
             | Mark::Replacement(_)
+            | Mark::DamagedRoles
             | Mark::Dropped { .. }
             | Mark::Truncated { .. } => true,
             _ => false,
@@ -459,8 +464,11 @@ impl RecoveryState {
     }
 
     pub fn gaps(&self) -> impl Iterator<Item = &str> {
-        self.marks()
-            .filter_map(|mark| if let Mark::Gap(text) = mark { Some(&**text) } else { None })
+        self.marks().filter_map(|mark| match mark {
+            Mark::Gap(text) => Some(text.as_str()),
+            Mark::DamagedRoles => Some(DAMAGED_ROLES),
+            _ => None,
+        })
     }
 
     /// Whether this task is a step of this recovery.
@@ -469,6 +477,8 @@ impl RecoveryState {
             MaintenanceTask::Prepare(work) => work.tag == self.snapshot_tag(),
             MaintenanceTask::SaveSchema { .. }
             | MaintenanceTask::ReadKeyspaces
+            | MaintenanceTask::TidySettings { .. }
+            | MaintenanceTask::CheckSuperuser { .. }
             | MaintenanceTask::MovePeer { .. } => true,
             _ => false,
         }
@@ -491,6 +501,17 @@ impl RecoveryState {
                 if self.jump.is_none() =>
             {
                 self.note(Mark::UnsavedSchema);
+            }
+            (MaintenanceTask::TidySettings { .. }, Ok(())) => {
+                self.note(Mark::Tidied { node: node.into() });
+            }
+            (MaintenanceTask::TidySettings { .. }, Err(Failure::Refused(_))) => {
+                self.note(Mark::Untidied { node: node.into() });
+            }
+            (MaintenanceTask::CheckSuperuser { .. }, Ok(())) => self.note(Mark::CheckedSuperuser),
+            (MaintenanceTask::CheckSuperuser { .. }, Err(Failure::Refused(why))) => {
+                self.note(Mark::CheckedSuperuser);
+                self.note_gap(why);
             }
             (MaintenanceTask::ReadKeyspaces, Ok(())) => self.note(Mark::ReadKeyspaces),
             (MaintenanceTask::ReadKeyspaces, Err(Failure::Refused(why))) => {

@@ -293,6 +293,8 @@ impl RunState {
             MaintenanceTask::CompareMetadata
             | MaintenanceTask::VersionSchema
             | MaintenanceTask::ReadKeyspaces
+            | MaintenanceTask::TidySettings { .. }
+            | MaintenanceTask::CheckSuperuser { .. }
             | MaintenanceTask::MovePeer { .. }
             | MaintenanceTask::Restart { .. }
             | MaintenanceTask::Admit { .. } => {}

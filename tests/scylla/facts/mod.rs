@@ -2,6 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "a panic reports the failure of a test")]
 
+mod replacement;
+
 use serde_json::Value;
 use std::process::Command;
 

@@ -35,7 +35,10 @@ fn a_kill_for_a_barrier_is_allowed_by_its_name() {
 fn a_barrier_beside_a_dead_node_gets_an_hour() {
     let file = format!("{}/barrier-audit.json", super::FOLDER);
     let text = super::scene::run(&["health", "--from", &file]).1;
-    assert!(text.contains("Wait. A write to a dead node"), "{text}");
+    assert!(
+        text.contains("The likely cause is an audit write") && text.contains("time out by 20"),
+        "{text}"
+    );
     assert!(!text.contains("KILL") && !text.contains("replace_node_first_boot"), "{text}");
 }
 

@@ -32,6 +32,7 @@ pages! {
     "operator/reference",
     "operator/steer",
     "operator/troubleshooting",
+    "scylladb/audit",
     "scylladb/clients",
     "scylladb/connect",
     "scylladb/drains",

@@ -15,7 +15,7 @@ use crate::{
         },
         terminal::{self, text_width},
     },
-    dialect::scylla::recovery::pods::is_isolation,
+    dialect::scylla::recovery::{pods::is_isolation, text},
     model::{
         crd::Group0Upgrade,
         outline::{Line, Section},
@@ -46,6 +46,8 @@ impl Dialogue for Question<'_> {
             Line::Command(command) => is_isolation(command) || is_suspension(command),
             Line::Text(_) | Line::Item(_) => true,
         });
+
+        keep_only_changes(&mut change.shown);
 
         terminal::write(&write::announcement(self.object, &change, text_width()));
         self.change = Some(change);
@@ -111,4 +113,17 @@ impl Question<'_> {
 
         Ok(sentences)
     }
+}
+
+/// Of a plan that has changed since its approval, keeps the differences, the commands and the summary.
+fn keep_only_changes(lines: &mut Vec<String>) {
+    let is_title = |line: &String| matches!(Line::read(line), Line::Text(_));
+    let Some(first) = lines.iter().position(|line| line == text::CHANGED) else { return };
+    let Some(summary) = lines.iter().rposition(is_title) else { return };
+
+    let length = lines[first + 1..].iter().position(is_title).unwrap_or_default();
+    let unchanged = (first + 1 + length).min(summary)..summary;
+    lines
+        .extract_if(unchanged, |line| !matches!(Line::read(line), Line::Command(_)))
+        .for_each(drop);
 }

@@ -11,7 +11,7 @@ use crate::{
         journal::{
             Action, DatabaseTask, Journal, LeaderPlan, MaintenanceTask, RecoveryState, Write,
         },
-        observe::{NodeFacts as _, PodName},
+        observe::{HostId, NodeFacts as _, PodName},
     },
 };
 
@@ -49,7 +49,12 @@ pub(super) fn permits_maintenance(
         MaintenanceTask::Prepare(work) => {
             recovery.owns(task) && work.settings.is_empty() && work.command.is_none()
         }
-        MaintenanceTask::SaveSchema { .. } => true,
+        MaintenanceTask::SaveSchema { .. } | MaintenanceTask::CheckSuperuser { .. } => true,
+        MaintenanceTask::TidySettings { lost, seeds } => {
+            let mut members = observed.answers().flat_map(|node| node.facts.member_ids());
+            let have_left = members.all(|host| !recovery.lost.contains(&HostId(host)));
+            have_left && !seeds.is_empty() && seeds.iter().all(|seed| !lost.contains(seed))
+        }
         MaintenanceTask::MovePeer { present, .. } if recovery.jump.is_some() => {
             let leader = recovery.led.as_ref().map(|led| led.leader.0);
             let mut members = observed.answers().flat_map(|node| &node.facts.members);

@@ -63,7 +63,11 @@ pub(in crate::dialect::scylla) fn audit(
                     && observed.answers().all(|it| it.facts.topology == Migration::Raft)
             }
             Task::CompareMetadata | Task::CompareViews => true,
-            Task::Admit { .. } | Task::ReadKeyspaces | Task::MovePeer { .. } => false,
+            Task::Admit { .. }
+            | Task::ReadKeyspaces
+            | Task::TidySettings { .. }
+            | Task::CheckSuperuser { .. }
+            | Task::MovePeer { .. } => false,
             Task::SaveSchema { .. } => has("saveSchema"),
             Task::Prepare(work) => rolls(node).zip(host_of(node)).is_some_and(|(it, host)| {
                 (it.settings(host), &it.changes.prepare) == (&work.settings, &work.command)

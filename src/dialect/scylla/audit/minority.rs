@@ -1,9 +1,11 @@
-//! Checks the tasks that replace or remove a lost minority. None of them may restart a survivor, or
-//! write to its system tables.
+//! Checks the tasks that replace or remove a lost minority. None of them may write to the system tables
+//! of a survivor, or restart one unless that ends its audit writes.
 
 use crate::{
     dialect::scylla::{
+        cluster::survey::Vitals,
         node::{Observation, ScyllaNode},
+        placement::Location,
         procedure::writes::{IGNORE_KEY, REPLACE_KEY},
     },
     model::{
@@ -12,6 +14,7 @@ use crate::{
         observe::{HostId, PodName},
     },
 };
+use uuid::Uuid;
 
 /// Whether this task on this node can do no harm now.
 pub(super) fn is_harmless(
@@ -49,8 +52,9 @@ pub(super) fn is_harmless(
             });
             is_approved && !answers
         }
+        DatabaseTask::RestartPod { .. } if answers => may_restart(observed, node),
         DatabaseTask::RestartPod { uid } => {
-            !answers && recovery.restarted.get(node) == Some(uid) && replaced_here.next().is_some()
+            recovery.restarted.get(node) == Some(uid) && replaced_here.next().is_some()
         }
 
         DatabaseTask::Exclude { hosts } => answers && are_lost(hosts),
@@ -64,6 +68,39 @@ pub(super) fn is_harmless(
 
         DatabaseTask::Write { .. } | DatabaseTask::AddNode { .. } => false,
     }
+}
+
+/// Whether this survivor has audit writes, and the other nodes have a majority of the voters and of each range's replicas.
+fn may_restart(observed: &Observation, node: &PodName) -> bool {
+    let Some(survivor) = observed.nodes.get(node).and_then(|view| view.node.known()) else {
+        return false;
+    };
+    let Some(placement) = observed.answers().find_map(|it| it.details.as_ref()?.placement.as_ref())
+    else {
+        return false;
+    };
+
+    let own = survivor.facts.host_id;
+    let stays =
+        |host: &&Uuid| **host != own && observed.answers().any(|it| it.facts.host_id == **host);
+    let voters = &survivor.facts.voters;
+
+    let location = |(host, data_center, rack): (Uuid, Option<String>, Option<String>)| {
+        (host, Location { data_center, rack, ..Location::default() })
+    };
+    let peers = survivor.facts.peers.iter();
+    let peers = peers.filter_map(|it| Some((it.host_id?, it.data_center.clone(), it.rack.clone())));
+    let itself = (own, Some(survivor.facts.data_center.clone()), survivor.facts.rack.clone());
+    let locations = peers.chain([itself]).map(location).collect();
+
+    let keeps_quorum = |hosts: &Vec<Uuid>| {
+        !hosts.contains(&own) || hosts.iter().filter(stays).count() * 2 > hosts.len()
+    };
+    let mut spreads = placement.spreads(&locations, |name| placement.is_of_users(name));
+
+    survivor.samples.vitals.as_ref().and_then(Vitals::pending_audit_writes) > Some(0)
+        && voters.iter().filter(stays).count() * 2 > voters.len()
+        && spreads.all(|spread| spread.ranges.iter().all(|range| keeps_quorum(&range.replicas)))
 }
 
 /// Whether this node is in the approved group, and most of the voters that it knows answer.

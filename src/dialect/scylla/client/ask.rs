@@ -143,7 +143,8 @@ impl Access {
             if let Some(tls) = &self.tls {
                 stream = tls.handshake(stream, &route.names(self.limit).await, self.limit).await?;
             }
-            Connection::open(stream, credentials, self.limit).await
+            let harmless = Box::pin(self.await_harmless_login(route));
+            Connection::open_after(stream, credentials, self.limit, harmless).await
         };
         let attempt = async || {
             let link = self.connect_cql(route, port).await;

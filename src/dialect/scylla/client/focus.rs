@@ -12,6 +12,7 @@ use crate::{
         node::ScyllaNode,
     },
     model::{
+        blocker::BlockerKind,
         crd::{Group0Upgrade, Phase},
         journal::{DatabaseTask, Journal},
         observe::NodeFacts as _,
@@ -43,8 +44,8 @@ pub struct Focus {
     listeners: Arc<Mutex<Vec<Uuid>>>,
     directory: Directory,
     calm_since: Arc<Mutex<Option<Instant>>>,
-    /// Whether a recovery copies or repairs data, which takes hours.
-    moves_data: Arc<AtomicBool>,
+    /// Whether a recovery copies or repairs data, or waits for audit writes. Each can take hours.
+    is_slow: Arc<AtomicBool>,
     /// See [`pace::hurry`].
     hurry: Arc<Mutex<Option<Duration>>>,
     lost: Arc<Mutex<Vec<Uuid>>>,
@@ -64,7 +65,10 @@ impl Focus {
             lost.iter().map(|host| host.0).collect();
         let leader = active.and_then(|it| it.led.as_ref()).map(|led| led.leader);
         let task = active.and_then(|it| Some(&it.last.as_ref()?.task));
-        self.moves_data.store(task.is_some_and(DatabaseTask::moves_data), Ordering::Relaxed);
+        let reason = object.status.as_ref().and_then(|status| BlockerKind::of(&status.blocked_by));
+        let is_slow = task.is_some_and(DatabaseTask::moves_data)
+            || reason == Some(BlockerKind::RecoveryAwaitsAuditWrites);
+        self.is_slow.store(is_slow, Ordering::Relaxed);
         let rank = |node: &&ScyllaNode| {
             (
                 leader == Some(node.host()),
@@ -146,8 +150,8 @@ impl Focus {
         self.directory.clone()
     }
 
-    pub(super) fn moves_data(&self) -> bool {
-        self.moves_data.load(Ordering::Relaxed)
+    pub(super) fn is_slow(&self) -> bool {
+        self.is_slow.load(Ordering::Relaxed)
     }
 
     pub(super) fn reader(&self) -> Option<Uuid> {

@@ -41,6 +41,9 @@ impl Job {
             Action::Maintain { task: MaintenanceTask::MovePeer { former, present }, .. } => {
                 return access.move_peer(route, *former, *present).await;
             }
+            Action::Maintain { task: MaintenanceTask::CheckSuperuser { since }, .. } => {
+                return access.check_superuser(route, *since).await;
+            }
             Action::Maintain { task: MaintenanceTask::ReadKeyspaces, .. } => {
                 let (access, route) = (access.clone(), route.clone());
                 return self

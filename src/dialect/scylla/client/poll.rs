@@ -152,6 +152,8 @@ struct Poll {
     sampled: Option<Instant>,
     /// Whether the node had to read the replicas at that time.
     was_focus: bool,
+    /// How many members it saw down in the last poll.
+    peers_down: usize,
     /// When its process was last asked in place of CQL.
     probed: Option<Instant>,
     /// Only the node of an idle cluster has one.
@@ -180,7 +182,7 @@ impl Poll {
 
     async fn ask(&mut self) -> Result<ScyllaNode, ReadFailure> {
         // The quick polls of a machine only shorten the restarts, and would slow its streams down.
-        if self.shared.focus.moves_data() {
+        if self.shared.focus.is_slow() {
             sleep(Dialect::ScyllaDb.poll_every().saturating_sub(self.every)).await;
         }
 
@@ -237,6 +239,7 @@ impl Poll {
             samples: Samples::default(),
             sampled: None,
             was_focus: false,
+            peers_down: 0,
             probed: None,
             idle: None,
         }
@@ -432,10 +435,17 @@ impl Poll {
 
         // The plan of a recovery needs the operations as soon as it has the replicas.
         let is_new_focus = is_focus && !self.was_focus;
+        let down = facts.members.iter().filter(|member| !member.up).count();
+        let has_lost_peer = down > std::mem::replace(&mut self.peers_down, down);
+
         if age.is_some_and(|age| age < SAMPLE_EVERY)
-            && self.samples.vitals.is_some()
+            && let Some(vitals) = &mut self.samples.vitals
             && !is_new_focus
         {
+            // A replacement may begin before the next sample.
+            if has_lost_peer {
+                Box::pin(self.shared.access.count_audit_writes(route, vitals)).await;
+            }
             return;
         }
         self.was_focus = is_focus;
@@ -447,6 +457,7 @@ impl Poll {
         let is_up = |host| facts.members.iter().any(|it| it.host_id == Some(host) && it.up);
         let mut vitals =
             session.vitals(facts, api, quorum::count(facts, is_up).is_majority()).await;
+        Box::pin(self.shared.access.add_audit_writes(route, &mut vitals)).await;
         let is_same = earlier.as_ref().is_some_and(|it| {
             (it.history, it.schema_version) == (vitals.history, vitals.schema_version)
         });

@@ -179,7 +179,8 @@ impl<'a> Sampler<'a> {
                 }
             }
             let (at, api) = (Instant::now(), session.api(&facts).await);
-            let vitals = Vitals { unreachable, ..session.vitals(&facts, &api, true).await };
+            let mut vitals = Vitals { unreachable, ..session.vitals(&facts, &api, true).await };
+            Box::pin(self.access.add_audit_writes(route, &mut vitals)).await;
             let heartbeats =
                 session.heard_at.map(|_| gossip::heartbeats(&session.gossip)).unwrap_or_default();
             self.close(route, session);

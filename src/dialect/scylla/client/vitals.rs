@@ -4,6 +4,7 @@ use super::{
     ask::Session,
     error::Error,
     gossip::Endpoint,
+    login_audit,
     topology::{ACTIVE_REPAIRS, JOINING, LEAVING},
 };
 use crate::{
@@ -32,7 +33,8 @@ const STATEMENTS: [&str; 4] = [
 ];
 
 static OPTIONS: LazyLock<String> = LazyLock::new(|| {
-    let names = KEYS.map(cql_string).join(", ");
+    let names = KEYS.into_iter().chain(login_audit::KEYS).map(cql_string);
+    let names = names.collect::<Vec<_>>().join(", ");
     format!("SELECT name, source, value FROM system.config WHERE name IN ({names})")
 });
 
@@ -58,9 +60,9 @@ impl Session {
     /// Reads the vitals of the node that has just reported these facts.
     pub(super) async fn vitals(&mut self, facts: &Facts, api: &Api, with_barrier: bool) -> Vitals {
         let statements: Vec<_> = STATEMENTS.into_iter().chain([OPTIONS.as_str()]).collect();
-        let most = |number| if number < STATEMENTS.len() { 1 } else { KEYS.len() };
+        let most = |number| if number < STATEMENTS.len() { 1 } else { usize::MAX };
         let mut rows = self.cql.select_all(&statements).await.rows(most);
-        let options = rows.pop().and_then(Result::ok).map(|rows| running_options(&rows));
+        let config = rows.pop().and_then(Result::ok);
 
         let cell = |number: usize, column: &str| -> Option<&Value> {
             rows.get(number)?.as_ref().ok()?.first()?.get(column)
@@ -84,7 +86,8 @@ impl Session {
             features: self.features,
             optional_features: self.optional_features.clone(),
             former_addresses: self.former_addresses.clone(),
-            options,
+            options: config.as_deref().map(running_options),
+            login_audit: config.as_deref().and_then(login_audit::of_options),
             down: (!facts.lacks_gossip).then(|| down.collect()),
             joiners: joiners.chain(facts.has_unnamed_joiner.then(Uuid::nil)).collect(),
             ..Vitals::default()

@@ -26,6 +26,9 @@ pub(crate) const START_MAX: SignedDuration = SignedDuration::from_mins(30);
 /// A new member opens its CQL port within this time after its join, unless it is known to wait for data.
 const JOINED_MAX: SignedDuration = SignedDuration::from_mins(1);
 
+/// A new node that its peers see down has failed once they have not heard of it for this time.
+const JOINER_SILENT_MAX: SignedDuration = SignedDuration::from_secs(20);
+
 /// Stands for a data centre or a rack that no node reports.
 pub(crate) const UNKNOWN_PLACE: &str = "?";
 
@@ -99,6 +102,9 @@ pub(crate) struct Member {
     pub heard: Option<Timestamp>,
     #[serde(skip)]
     pub disk: Option<Disk>,
+    /// Whether it was joining, and is down or is being rolled back.
+    #[serde(skip)]
+    pub has_failed_to_join: bool,
 }
 
 impl Member {
@@ -203,6 +209,7 @@ impl<'a> Judge<'a> {
             unseen_by: self.views.unseen_by(host),
             mode: named.and_then(|it| it.api.mode()).or(probed),
             is_witness: self.views.is_witness(host),
+            has_failed_to_join: false,
             // A peer that has restarted since reports its own start.
             heard: news.min().copied(),
             disk: self.survey.disks.known().and_then(|all| all.get(&host).copied()),
@@ -218,7 +225,20 @@ impl<'a> Judge<'a> {
             // It has become a member since the nodes were sought.
             None => State::Joining,
         };
+        member.has_failed_to_join = standing == Standing::Joining && self.has_failed(&member);
         member
+    }
+
+    fn has_failed(&self, joiner: &Member) -> bool {
+        let mut requests = self.survey.activity.iter().flat_map(|activity| &activity.requests);
+        let is_rolled_back =
+            requests.any(|it| it.host == Some(joiner.host_id) && it.error.is_some());
+        let is_down = joiner.liveness == Liveness::Dead
+            && joiner.mode.is_none()
+            && joiner.heard.is_some()
+            && !self.is_within(joiner.heard, JOINER_SILENT_MAX);
+
+        joiner.failure.is_some() && (is_rolled_back || is_down)
     }
 
     fn standing(&self, listed: &Listed, mode: Option<Mode>) -> Standing {

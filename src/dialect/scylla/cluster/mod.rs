@@ -7,6 +7,7 @@
 
 pub(crate) mod addresses;
 pub(crate) mod answer;
+pub(crate) mod audit_writes;
 pub(crate) mod caveats;
 pub(crate) mod details;
 pub(crate) mod disks;

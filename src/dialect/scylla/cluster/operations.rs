@@ -96,6 +96,23 @@ impl View<'_> {
         )
     }
 
+    pub fn failed_joiners(&self) -> Vec<&Member> {
+        self.those(|member| member.has_failed_to_join)
+    }
+
+    pub fn living_joiners(&self) -> Vec<&Member> {
+        self.those(|member| member.state == State::Joining && !member.has_failed_to_join)
+    }
+
+    /// Says what has happened to a node whose join has failed, in ScyllaDB's words if it has any.
+    pub fn join_failure(&self, joiner: &Member) -> String {
+        let request = self.requests().find(|request| request.host == Some(joiner.host_id));
+        match request.and_then(|request| request.error.clone()) {
+            Some(error) => error,
+            None => format!("the other nodes see the new node {} down", joiner.node),
+        }
+    }
+
     /// Whether an operation runs, and has made no step between the samples.
     pub fn stands_still(&self) -> bool {
         let now = (self.now.topology_version, &self.now.transition);

@@ -3,6 +3,7 @@
 
 use super::{
     answer::{Node, ReadFailure},
+    audit_writes::LoginAudit,
     disks::{Disk, Volume},
     fact::Fact,
     facts::Facts,
@@ -114,6 +115,9 @@ pub(crate) struct Vitals {
     /// The options on which a start depends. `None` if they were not read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub options: Option<RunningOptions>,
+    /// `None` unless it is known to audit logins into a table.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub login_audit: Option<LoginAudit>,
 }
 
 /// The result of a read barrier. A time-out proves nothing, and leaves it unread.

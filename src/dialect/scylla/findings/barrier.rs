@@ -13,45 +13,48 @@ use crate::{
     },
     model::finding::Code,
 };
-use k8s_openapi::jiff::SignedDuration;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 
 /// ScyllaDB itself first warns of a barrier after this time.
 const BARRIER_MAX: SignedDuration = SignedDuration::from_mins(5);
-/// The time-out of ScyllaDB's internal statements.
-const OWN_WRITE_MAX: SignedDuration = SignedDuration::from_hours(1);
 
 const LIST_REPAIRS: Remedy = Remedy::Rest("GET", "/storage_service/active_repair/");
 
 impl Cluster<'_> {
     pub(super) fn waiting_barrier(&self, operations: &[Operation]) -> Option<ExplainedFinding> {
-        let survey = self.survey;
-        let since = survey.activity.as_ref().and_then(|it| it.stepped).or(self.now.changed())?;
+        let since = self.last_step()?;
         // A barrier fails at once while a node restarts, and is repeated.
         let has_lasted = self.age(since) >= BARRIER_MAX.min(self.stuck_after)
             && self.stands_still()
             && self.in_state(State::Restarting).is_empty();
         let age = format!("the topology has not changed for {}", self.ago(since));
-        let finding = match survey.vitals.values().filter_map(|it| it.command.as_ref()).max() {
+        let finding = match self.leaders_command() {
             Some(command) => {
                 let hosts = awaited(command);
-                let finding = self.of_awaited(
-                    &self.those(|it| hosts.contains(&it.host_id)),
-                    has_lasted,
-                    self.age(since),
-                    operations,
-                )?;
-                finding.shown_by(format!("{age}; the leader waits for {command}"))
+                let members = self.those(|it| hosts.contains(&it.host_id));
+                let evidence = format!("{age}; the leader waits for {command}");
+                if let Some(finding) = self.audit_barrier() {
+                    return Some(finding.shown_by(evidence));
+                }
+                self.of_awaited(&members, has_lasted, operations)?.shown_by(evidence)
             }
             None => self.of_unnamed(&age)?,
         };
         Some(finding.graded(Grade::certain_if(has_lasted)))
     }
 
+    pub(super) fn last_step(&self) -> Option<Timestamp> {
+        self.survey.activity.as_ref().and_then(|activity| activity.stepped).or(self.now.changed())
+    }
+
+    pub(super) fn leaders_command(&self) -> Option<&String> {
+        self.survey.vitals.values().filter_map(|vitals| vitals.command.as_ref()).max()
+    }
+
     fn of_awaited(
         &self,
         members: &[&Member],
         has_lasted: bool,
-        age: SignedDuration,
         operations: &[Operation],
     ) -> Option<ExplainedFinding> {
         let repairs = |it: &Member| self.vitals(it).and_then(|it| it.repairs.known().copied());
@@ -80,12 +83,6 @@ impl Cluster<'_> {
             );
         }
         finding = finding.on_each(&Remedy::Log);
-        if age < OWN_WRITE_MAX && self.members.iter().any(|it| it.state.is_dead()) {
-            return Some(finding.remedy(
-                "Wait. A write to a dead node, such as the audit row of a login, holds a barrier \
-                 for up to an hour. A restart would take a further node away.",
-            ));
-        }
         if members.iter().any(|it| it.state != State::Up) {
             return Some(finding.remedy("Read its log. Do not stop a node that joins or leaves."));
         } else if members.iter().any(|it| repairs(it).is_none()) {

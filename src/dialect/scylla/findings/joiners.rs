@@ -1,8 +1,8 @@
 //! Findings about hosts that run, but are not in the topology on Raft. One that has joined through
-//! gossip was left out by the move. Any other is about to join.
+//! gossip was left out by the move. Any other is about to join. Also the finding about a join that has failed.
 
 use super::{
-    Cluster,
+    Cluster, about, each,
     finding::{ExplainedFinding, Grade, Remedy},
     if_named, named,
 };
@@ -45,6 +45,17 @@ impl Cluster<'_> {
             finding.nodes.push(own.unwrap_or_else(|| member.peer.to_string()));
         }
         if_named(finding)
+    }
+
+    pub(super) fn failed_joins(&self) -> Option<ExplainedFinding> {
+        let failed = self.failed_joiners();
+        let message = "The new node has failed during its join. Other operations wait until \
+                       ScyllaDB has rolled that back.";
+        let remedy = "Read its log, and remove the cause. The next attempt needs an empty disk. If \
+                      `recover` has begun this one, run the same command again.";
+
+        let finding = about(&failed, Code::JoinFailed, message)?.remedy(remedy);
+        Some(finding.shown_by(each(&failed, |joiner| self.join_failure(joiner))))
     }
 
     fn has_joined(&self, host: &Member) -> bool {

@@ -2,6 +2,7 @@
 //! forbids. A rule stays silent about a table that a node did not return.
 
 mod answers;
+mod audit_writes;
 mod barrier;
 pub(crate) mod finding;
 mod former_addresses;
@@ -68,6 +69,7 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedF
     all.extend(cluster.fleeting_data());
     all.extend(cluster.fragile_logins());
     all.extend(cluster.of_operations());
+    all.extend(cluster.audited_logins(&all));
     all.extend(snapshots::of(view.survey));
     all.extend(rule.iter().flat_map(|rule| cluster.metadata(*rule)));
     all.extend(cluster.would_be_joiners());
@@ -92,6 +94,15 @@ pub(crate) fn of_next_release(view: &View<'_>) -> Vec<ExplainedFinding> {
         cluster.add_hosts(finding);
     }
     all
+}
+
+/// Describes the barrier that audit writes hold now, if there is one.
+pub(crate) fn of_audit_barrier(survey: &Survey) -> Option<String> {
+    survey.vitals.values().find(|vitals| vitals.command.is_some())?;
+
+    let view = View::of(survey)?;
+    let finding = Cluster { view: &view, stuck_after: STUCK_AFTER }.audit_barrier()?;
+    Some(format!("{}: {}", crate::model::text::listed(&finding.nodes), finding.text()))
 }
 
 /// Returns the findings about a cluster of which no node can be read.

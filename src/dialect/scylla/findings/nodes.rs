@@ -66,7 +66,8 @@ impl Cluster<'_> {
             self.unknown(),
             self.unseen(),
             about(&self.in_state(State::Restarting), Code::NodeRestarting, &restarting),
-            about(&self.in_state(State::Joining), Code::NodeJoining, joining),
+            self.failed_joins(),
+            about(&self.living_joiners(), Code::NodeJoining, joining),
             about(
                 &self.in_state(State::Leaving),
                 Code::NodeLeaving,

@@ -90,6 +90,8 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::MixedReleases                               => (Note,    Both,             No,      Yes,     Yes,     Some(R::MixedReleases)),
         // Operations. The gate objects to the operation itself, with or without a finding.
         C::NodeJoining | C::NodeLeaving                => (Note,    As(C::NotNormal), No,      No,      Yes,     None),
+        C::JoinFailed                                  => (Problem, As(C::NotNormal), No,      No,      Yes,     None),
+        C::AuditWritesPending                          => (Risk,    Health,           No,      No,      No,      None),
         C::BarrierStuck | C::TabletMoveSlow            => (Problem, Health,           No,      Lasting, Lasting, None),
         C::OperationSlow                               => (Problem, Health,           No,      Lasting, Lasting, None),
         C::OperationBlocked                            => (Problem, Health,           No,      No,      No,      None),
@@ -99,6 +101,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         // Remarks.
         C::VotersInOneDataCenter | C::VotersInOneRack  => (Risk,    Health,           No,      No,      No,      None),
         C::SharedMachine | C::RecoveryObstacle         => (Risk,    Health,           No,      No,      No,      None),
+        C::LoginsAudited                               => (Risk,    Health,           No,      No,      No,      None),
         C::RunHalted | C::OutdatedPod                  => (Risk,    Both,             No,      No,      No,      None),
         C::RunOpen                                     => (Note,    Both,             No,      No,      No,      None),
         C::NotCovered                                  => (Note,    Health,           No,      No,      No,      None),

@@ -2,7 +2,7 @@
 //! a range without a living replica comes back empty, and ScyllaDB logs nothing about it.
 
 use crate::{
-    dialect::scylla::placement::{AUDIT, Location, Placement, Spread, keyspace_of, percent},
+    dialect::scylla::placement::{AUDIT, AUTH, Location, Placement, Spread, keyspace_of, percent},
     model::{
         journal::{Exposure, LostRange, TableLoss},
         quorum::Quorum,
@@ -40,6 +40,16 @@ pub(super) fn of(
 
     all.sort_by_cached_key(|loss| (loss.ranges[0].exposure, loss.tables.clone()));
     all
+}
+
+/// Whether a range of `system_auth` has no surviving replica.
+pub(super) fn loses_roles(
+    placement: &Placement,
+    members: &BTreeMap<Uuid, Location>,
+    lost: &BTreeSet<Uuid>,
+) -> bool {
+    let mut spreads = placement.spreads(members, |name| name == AUTH);
+    spreads.any(|spread| loss(&spread, members, lost).billionths.contains_key(&Exposure::Lost))
 }
 
 fn loss(

@@ -1,7 +1,7 @@
 //! All that the planner knows: the answers of the nodes, their platform, and what a person has declared.
 
 use super::{
-    pairing, pods,
+    exposure, pairing, pods,
     policy::Policy,
     refusal::Refusal,
     survivors::{self, Details, RecoveryStage, Survivor},
@@ -61,10 +61,12 @@ pub(crate) struct Situation<'a> {
     pub seeds: BTreeSet<String>,
     /// Whether Kubernetes would restart a node that keeps its CQL port closed for long.
     pub has_impatient_probes: bool,
-    /// ScyllaDB's error, if it has rolled back the replacement that was begun last.
+    /// The error of the replacement that was begun last, if that has failed.
     pub rolled_back: Option<String>,
     /// The `scylla.yaml` with which each node would start, by its name, where that is known.
     pub configurations: BTreeMap<String, Arc<Configuration>>,
+    /// Why a restart would not bring a node back as it is, by its name.
+    pub restart_hazards: BTreeMap<String, &'static str>,
 }
 
 /// The choices of the user.
@@ -125,6 +127,7 @@ impl<'a> Situation<'a> {
             has_impatient_probes: false,
             rolled_back: None,
             configurations: BTreeMap::new(),
+            restart_hazards: BTreeMap::new(),
         }
     }
 
@@ -173,6 +176,20 @@ impl<'a> Situation<'a> {
     /// Whether any survivor has forgotten its former group 0.
     pub fn has_forgotten(&self) -> bool {
         self.survivors().iter().any(|node| node.reached >= RecoveryStage::Forgot)
+    }
+
+    /// Whether clients log in with roles of which some may have been only on the lost hosts.
+    pub fn loses_roles(&self) -> bool {
+        let survivors = self.survivors();
+        let has_legacy_roles = |node: &Survivor<'_>| {
+            node.facts.needs_login == Some(true) && node.facts.auth != Migration::Raft
+        };
+        let placement = survivors.iter().find_map(|node| node.details.placement.as_deref());
+
+        survivors.iter().any(has_legacy_roles)
+            && placement.is_some_and(|placement| {
+                exposure::loses_roles(placement, &survivors::members(&survivors), &self.lost)
+            })
     }
 
     /// Whether any node runs with `recovery_leader`.

@@ -51,6 +51,7 @@ pub enum StepKind {
     Done,
     MoveTopology,
     AddNodes,
+    EndAuditWrites,
 }
 
 impl StepKind {
@@ -78,6 +79,7 @@ impl StepKind {
             Self::Done => "Done",
             Self::MoveTopology => "MoveTopology",
             Self::AddNodes => "AddNodes",
+            Self::EndAuditWrites => "EndAuditWrites",
         }
     }
 }
@@ -103,6 +105,9 @@ pub struct RecoveryStep {
     /// What its progress counts, and how many of these are left.
     #[serde(skip)]
     pub left: Option<(String, usize)>,
+    /// Whether its requests have a cost that only a person may accept, so that a program waits instead.
+    #[serde(skip)]
+    pub only_waits: bool,
 }
 
 impl RecoveryStep {
@@ -115,6 +120,7 @@ impl RecoveryStep {
             orders,
             setback: None,
             left: None,
+            only_waits: false,
         }
     }
 

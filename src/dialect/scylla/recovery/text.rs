@@ -20,8 +20,12 @@ use crate::{
     },
 };
 
-const OF_MINORITY: &str =
-    "Group 0 has its majority, and stays. Only the lost nodes change, and no other node restarts.";
+const OF_MINORITY: &str = "Group 0 has its majority, and stays. A survivor restarts only to end audit writes that block \
+     the plan, and only if the pre-stop check allows it.";
+
+/// The title of the section that lists how a plan differs from the approved one.
+pub(crate) const CHANGED: &str =
+    "The plan has changed since its approval. All else stays as approved:";
 
 /// The number of keyspaces in one line. A line of the status has room for so many names of the
 /// maximum length.
@@ -118,6 +122,7 @@ pub(super) fn brief(plan: &RecoveryPlan, remarks: &[Section], is_jump: bool) -> 
         let remark = match step.kind {
             _ if step.is_done() => " [done]".into(),
             StepKind::Isolate => format!(". This step is yours. {}", step.note),
+            StepKind::EndAuditWrites => format!(". {}", step.note),
             _ if Some(index) == no_return => " (the point of no return)".into(),
             StepKind::ForgetGroup if plan.led.is_some() && !is_jump => {
                 ". From now on, a crash of the leader takes the next step".into()
@@ -194,7 +199,8 @@ fn lost(plan: &RecoveryPlan) -> Vec<Section> {
 
     let hosts = plan.lost.iter().map(|(host, address)| {
         let fate = plan.led.as_ref().and_then(|led| led.fates.get(&HostId(*host)));
-        Entry::Item(format!("{host}  {address}{}", fate.map(of_fate).unwrap_or_default()))
+        let fate = fate.map(|fate| format!("  {}", of_fate(fate))).unwrap_or_default();
+        Entry::Item(format!("{host}  {address}{fate}"))
     });
     let mut sections =
         vec![Section::new("These hosts are declared lost, and must never return:", hosts)];
@@ -216,12 +222,12 @@ fn lost(plan: &RecoveryPlan) -> Vec<Section> {
     sections
 }
 
-fn of_fate(fate: &Fate) -> String {
+pub(super) fn of_fate(fate: &Fate) -> String {
     if !fate.is_replaced {
-        return "  is removed".into();
+        return "is removed".into();
     }
 
-    let mut text = "  is replaced".to_owned();
+    let mut text = "is replaced".to_owned();
     if pods::is_pod(&fate.node) {
         text.extend([" in ", &fate.node]);
     }
@@ -249,7 +255,7 @@ fn of_loss(loss: &ReplicaLoss, names: &str) -> Entry {
     ))
 }
 
-fn summary(plan: &RecoveryPlan) -> Section {
+pub(super) fn summary(plan: &RecoveryPlan) -> Section {
     let loss = match &plan.data {
         Some(data) => exposure::summary(data),
         None => "Rows that only the lost nodes had are lost.".into(),

@@ -5,6 +5,7 @@ mod braces;
 mod edit;
 #[cfg(test)]
 mod property;
+pub(crate) mod seeds;
 mod tree;
 pub(crate) mod values;
 
@@ -65,14 +66,29 @@ pub(crate) fn edited_bytes(
     key: &str,
     value: Option<&str>,
 ) -> Result<Vec<u8>, &'static str> {
+    as_text(bytes, |text, is_utf8| {
+        let value =
+            value.map(|value| if is_utf8 { value.into() } else { by_bytes(value.as_bytes()) });
+        edited(text, key, value.as_deref())
+    })
+}
+
+fn by_bytes(bytes: &[u8]) -> String {
+    bytes.iter().copied().map(char::from).collect()
+}
+
+/// Applies `edit` to the text of a file. Unless that is UTF-8, each of its bytes is one character.
+pub(crate) fn as_text(
+    bytes: &[u8],
+    edit: impl FnOnce(&str, bool) -> Result<String, &'static str>,
+) -> Result<Vec<u8>, &'static str> {
     if bytes.contains(&0) {
         return Err("it is UTF-16, or no text; save it as UTF-8");
     } else if let Ok(text) = str::from_utf8(bytes) {
-        return edited(text, key, value).map(String::into_bytes);
+        return edit(text, true).map(String::into_bytes);
     }
     let (mark, body) = bytes.split_at(if bytes.starts_with(b"\xEF\xBB\xBF") { 3 } else { 0 });
-    let by_bytes = |bytes: &[u8]| bytes.iter().copied().map(char::from).collect::<String>();
-    let text = edited(&by_bytes(body), key, value.map(|it| by_bytes(it.as_bytes())).as_deref())?;
+    let text = edit(&by_bytes(body), false)?;
     Ok(mark.iter().copied().chain(text.chars().filter_map(|it| it.try_into().ok())).collect())
 }
 

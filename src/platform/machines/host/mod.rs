@@ -64,6 +64,10 @@ pub(super) struct Successor {
     pub release: String,
     /// The other lost hosts, on a release that cannot exclude them.
     pub ignored: Vec<Uuid>,
+    pub data_center: String,
+    pub rack: String,
+    /// The lines of `scylla.yaml` in which it must agree with the survivors.
+    pub settings: Vec<String>,
 }
 
 #[derive(Clone, Copy)]
@@ -248,6 +252,14 @@ impl<'a> Host<'a> {
         Ok(())
     }
 
+    /// A command of the user sets only whole keys, so it leaves the seeds to a person.
+    pub async fn tidy(self, lost: &[String], seeds: &[String]) -> Result<(), Failure> {
+        match self.editor() {
+            Some(machine) => machine.tidy(lost, seeds).await,
+            None => Err(Failure::Refused("that needs --ssh, and no --configure".into())),
+        }
+    }
+
     /// Asks a shipped script what its install would do.
     pub async fn packages(self, script: Script<'_>, release: &str) -> Result<Packages, String> {
         let (machine, name) = (self.manager().ok_or("add --ssh")?, script.name);
@@ -364,6 +376,8 @@ impl<'a> Host<'a> {
         let mut hook = lasting(command, self.route);
         hook.env("HOST_ID", successor.lost.to_string())
             .env("SEEDS", &successor.seeds)
+            .env("DC", &successor.data_center)
+            .env("RACK", &successor.rack)
             .env("RELEASE", &successor.release)
             .env("JOIN_RING", (!successor.is_arbiter).to_string())
             .env("IGNORE", ignored.join(","));

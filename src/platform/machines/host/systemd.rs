@@ -12,6 +12,8 @@ use crate::{
         },
         wire,
     },
+    dialect::scylla::procedure::writes::{IGNORE_KEY, REPLACE_KEY},
+    dialect::scylla::settings::{as_text, seeds::without_lost},
     model::{
         act::Failure,
         observe::{Configuration, Inspection, Mishap, Service},
@@ -219,11 +221,35 @@ impl Systemd<'_> {
         } else if replaced.is_some_and(|it| !file.has_all(it)) {
             return Err(Failure::Refused(format!("{} was changed meanwhile", file.place)));
         }
+        self.replace_file(&file, &after, &copy).await
+    }
+
+    /// Takes the key of a replacement and the `lost` seeds out of `scylla.yaml`.
+    pub async fn tidy(self, lost: &[String], seeds: &[String]) -> Result<(), Failure> {
+        let file = self.inspect().await?.1.map_err(Failure::Refused)?;
+        let keys = [REPLACE_KEY, IGNORE_KEY].map(|key| (key.to_owned(), None));
+        let without_keys = file.changed(&keys.into()).map_err(Failure::Refused)?;
+
+        let after = as_text(&without_keys, |text, _| without_lost(text, lost, seeds))
+            .map_err(|why| Failure::Refused(format!("{} cannot be changed: {why}", file.place)))?;
+        if after == file.bytes {
+            return Ok(());
+        }
+        self.replace_file(&file, &after, "").await
+    }
+
+    /// Fails if another writer has changed the file since it was read.
+    async fn replace_file(
+        self,
+        file: &Configuration,
+        after: &[u8],
+        copy: &str,
+    ) -> Result<(), Failure> {
         let sum = format!("{:x}", Sha256::digest(&file.bytes));
         let variables = [
             ("file", file.place.as_bytes()),
             ("sum", sum.as_bytes()),
-            ("text", &after),
+            ("text", after),
             ("kept", copy.as_bytes()),
         ];
         succeeded(

@@ -67,6 +67,9 @@ impl Machines {
             Action::Maintain { task: MaintenanceTask::SaveSchema { file }, .. } => {
                 return self.save_schema(&route, file).await;
             }
+            Action::Maintain { task: MaintenanceTask::TidySettings { lost, seeds }, .. } => {
+                return self.tidy(&route, lost, seeds).await;
+            }
             Action::Maintain { task: MaintenanceTask::Prepare(work), .. } => {
                 return Box::pin(self.prepare(&route, work, has_rest, is_told)).await;
             }
@@ -143,6 +146,15 @@ impl Machines {
         }
 
         outcome
+    }
+
+    /// Any failure leaves the file to a person, because ssh may not trust the key of a new server.
+    async fn tidy(&self, route: &Route, lost: &[String], seeds: &[String]) -> Result<(), Failure> {
+        self.host(route).tidy(lost, seeds).await.map_err(|failure| {
+            self.events
+                .say(format!("scylla.yaml of {route} is not changed: {}.", failure.reason()));
+            Failure::Refused(failure.reason().into())
+        })
     }
 
     async fn prepare(
@@ -266,7 +278,17 @@ impl Machines {
             None => Vec::new(),
         };
 
+        let mut peers = survivors.iter().flat_map(|node| &node.facts.peers);
+        let place = peers.find(|peer| peer.host_id == Some(lost));
+
+        let options = self.all.values().find_map(|machine| {
+            machine.follow.last().known()?.samples.vitals.as_ref()?.options.clone()
+        });
+
         Successor {
+            data_center: place.and_then(|peer| peer.data_center.clone()).unwrap_or_default(),
+            rack: place.and_then(|peer| peer.rack.clone()).unwrap_or_default(),
+            settings: options.map(|options| options.shared_by_members()).unwrap_or_default(),
             lost,
             is_arbiter,
             seeds: survivors.iter().filter_map(own_address).collect::<Vec<_>>().join(","),

@@ -3,7 +3,7 @@
 use crate::{
     dialect::scylla::{
         client::route::Route,
-        procedure::{commands::Commands, pods::ignore_setting},
+        procedure::{commands::Commands, pods::ignore_setting, writes::REPLACE_KEY},
     },
     model::{act::Failure, journal::DatabaseTask, progress::Events},
     platform::machines::host::{Host, Successor},
@@ -109,11 +109,7 @@ pub(super) fn instruct(
             lines.push("sudo pkill -HUP -x scylla".into());
         }
         DatabaseTask::Replace { host, .. } => {
-            let Successor { seeds, release, ignored, is_arbiter, .. } = successor(host.0);
-            lines.push(format!("# and with seeds: {seeds}"));
-            lines.extend(ignore_setting(&ignored).map(|setting| format!("# and with {setting}")));
-            lines.extend(is_arbiter.then(|| "# and with join_ring: false".into()));
-            lines.push(format!("# It must run release {release}"));
+            lines = new_node(&successor(host.0));
         }
         _ => {}
     }
@@ -124,6 +120,27 @@ pub(super) fn instruct(
         "Then press Enter"
     };
     events.instruct(format!("To do on {node}. {end}:"), lines);
+}
+
+/// Describes the node that a person must start. Each line is a comment, so that pasting it runs nothing.
+fn new_node(successor: &Successor) -> Vec<String> {
+    let Successor { lost, is_arbiter, seeds, release, ignored, data_center, rack, settings } =
+        successor;
+
+    let mut file = vec![format!("{REPLACE_KEY}: {lost}"), format!("seeds: {seeds}")];
+    file.extend(ignore_setting(ignored));
+    file.extend(is_arbiter.then(|| "join_ring: false".into()));
+    file.extend_from_slice(settings);
+
+    let mut lines = vec![
+        format!("Start ScyllaDB {release} with an empty disk, on this server or on a new one."),
+        "Its scylla.yaml is that of a survivor, with its own addresses, and with:".into(),
+    ];
+    lines.extend(file.iter().map(|setting| format!("  {setting}")));
+    lines.push("Its cassandra-rackdc.properties, or else its snitch, must give:".into());
+    lines.extend([format!("  dc={data_center}"), format!("  rack={rack}")]);
+
+    lines.iter().map(|line| format!("# {}", line.replace(['\n', '\r'], " "))).collect()
 }
 
 pub(super) async fn await_person(task: &DatabaseTask) -> Result<(), Failure> {

@@ -128,7 +128,10 @@ impl<R: Reader> Sampled<R> {
             }
             Task::CompareMetadata => access.compare_metadata(&all()).await?,
             Task::Admit { .. } => return Err(Failure::Refused("only pods have a gate".into())),
-            Task::ReadKeyspaces | Task::MovePeer { .. } => {
+            Task::ReadKeyspaces
+            | Task::TidySettings { .. }
+            | Task::CheckSuperuser { .. }
+            | Task::MovePeer { .. } => {
                 return Err(Failure::Refused("only a recovery does that".into()));
             }
             Task::CompareViews => access.compare_views(&all()).await?,

@@ -126,6 +126,16 @@ impl Connection {
         login: Option<&Login>,
         limit: Duration,
     ) -> Result<Self, CqlFailure> {
+        Self::open_after(stream, login, limit, async {}).await
+    }
+
+    /// The same, but awaits `before_login` if the server asks for the credentials.
+    pub(super) async fn open_after(
+        stream: Stream,
+        login: Option<&Login>,
+        limit: Duration,
+        before_login: impl Future<Output = ()>,
+    ) -> Result<Self, CqlFailure> {
         let mut connection = Self {
             stream: BufReader::new(stream),
             limit,
@@ -136,7 +146,12 @@ impl Connection {
         };
         match connection.call(Envelope::new_req_startup(None, Version::V4)).await? {
             READY => Ok(connection),
-            AUTHENTICATE => connection.log_in(login).await,
+            AUTHENTICATE => {
+                if login.is_some() {
+                    before_login.await;
+                }
+                connection.log_in(login).await
+            }
             other => Err(unexpected(other)),
         }
     }

@@ -97,6 +97,20 @@ impl RunningOptions {
         folders.split(',').next().filter(|folder| folder.starts_with('/'))
     }
 
+    /// Returns the lines of `scylla.yaml` that a new member needs, too. The other keys have their defaults.
+    pub fn shared_by_members(&self) -> Vec<String> {
+        let line = |key| {
+            let value = &self.0.get(key)?.value;
+            let is_plain = value.chars().all(|it| it.is_ascii_alphanumeric() || it == '.');
+            Some(format!(
+                "{key}: {}",
+                if is_plain { value.clone() } else { Value::from(&**value).to_string() }
+            ))
+        };
+
+        ["cluster_name", "endpoint_snitch", "num_tokens"].into_iter().filter_map(line).collect()
+    }
+
     /// Whether the server has taken the address of this file, which therefore is its own.
     pub fn has_address_of(&self, file: &FileOptions) -> bool {
         const KEY: &str = "listen_address";

@@ -13,8 +13,9 @@ use crate::{
         recovery::{Procedure, RecoveryPlan, Situation, exposure, losses, survivors},
     },
     model::{
-        journal::{Fate, LeaderPlan, TableLoss},
+        journal::{Fate, LeaderPlan, Mark, RecoveryState, TableLoss},
         observe::HostId,
+        text::listed,
     },
 };
 use std::{
@@ -22,6 +23,31 @@ use std::{
     net::IpAddr,
 };
 use uuid::Uuid;
+
+const TIDY: &str =
+    "Take replace_node_first_boot and the lost seeds out of scylla.yaml on every node";
+
+/// The servers whose `scylla.yaml` a person must tidy.
+pub(crate) enum Files {
+    All,
+    Of(Vec<String>),
+}
+
+impl Files {
+    pub fn after(recovery: &RecoveryState) -> Self {
+        let mut nodes = Vec::new();
+        let mut was_tried = false;
+
+        for mark in recovery.marks() {
+            was_tried |= matches!(mark, Mark::Tidied { .. } | Mark::Untidied { .. });
+            if let Mark::Untidied { node } = mark {
+                nodes.push(node.clone());
+            }
+        }
+
+        if was_tried { Self::Of(nodes) } else { Self::All }
+    }
+}
 
 impl LeaderRecovery<'_> {
     /// Returns the plan. Once a recovery has begun, its choices and its loss are those of the journal.
@@ -44,7 +70,10 @@ impl LeaderRecovery<'_> {
             Vec::new()
         };
 
-        let mut afterwards = afterwards(data.as_deref(), &led, situation.wishes.skips_repair);
+        let is_tidied = situation.wishes.is_carried_out && !situation.policy.shares_settings;
+        let files = if is_tidied { Files::Of(Vec::new()) } else { Files::All };
+        let mut afterwards =
+            afterwards(data.as_deref(), &led, situation.wishes.skips_repair, &files);
         afterwards.extend(situation.manual_tablet_repair());
 
         RecoveryPlan {
@@ -62,7 +91,7 @@ impl LeaderRecovery<'_> {
             led: Some(led),
             data,
             completion: None,
-            later_steps: Vec::new(),
+            later_steps: is_tidied.then(|| TIDY.into()).into_iter().collect(),
         }
     }
 
@@ -190,6 +219,7 @@ pub(crate) fn afterwards(
     loss: Option<&[TableLoss]>,
     led: &LeaderPlan,
     skips_repair: bool,
+    files: &Files,
 ) -> Vec<String> {
     let unknown = || vec!["Restore from a backup the data whose replicas were all lost.".into()];
     let mut left = loss.map_or_else(unknown, exposure::to_restore);
@@ -208,25 +238,26 @@ pub(crate) fn afterwards(
         );
     }
 
-    let machines: Vec<_> =
-        led.fates.values().filter(|fate| fate.node.parse::<IpAddr>().is_ok()).collect();
-    if machines.iter().any(|fate| fate.is_replaced) {
-        left.push(format!(
-            "Remove {REPLACE_KEY} from scylla.yaml of each new node. A seed does not start with \
-             it."
-        ));
-    }
-
-    if !machines.is_empty() {
-        // A failed replacement has had the address of its lost host.
-        let addresses: BTreeSet<_> = machines.iter().map(|fate| fate.node.as_str()).collect();
-        left.push(format!(
-            "In scylla.yaml of every node, take these out of seeds unless a new node has the \
-             address: {}.",
-            Vec::from_iter(addresses).join(", ")
-        ));
+    match files {
+        Files::All => left.extend(to_tidy(led, "every node")),
+        Files::Of(nodes) if nodes.is_empty() => {}
+        Files::Of(nodes) => left.extend(to_tidy(led, &listed(nodes))),
     }
 
     left.push("Never start a lost node with its old disk.".into());
     left
+}
+
+fn to_tidy(led: &LeaderPlan, nodes: &str) -> Option<String> {
+    // A failed replacement has had the address of its lost host.
+    let lost = led.fates.values().map(|fate| fate.node.as_str());
+    let addresses: BTreeSet<_> = lost.filter(|node| node.parse::<IpAddr>().is_ok()).collect();
+
+    (!addresses.is_empty()).then(|| {
+        format!(
+            "In scylla.yaml of {nodes}, remove any {REPLACE_KEY}, with which a seed does not \
+             start. Take these out of seeds unless a new node has the address: {}.",
+            Vec::from_iter(addresses).join(", ")
+        )
+    })
 }

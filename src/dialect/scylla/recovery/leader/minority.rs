@@ -52,6 +52,7 @@ impl<'a> LeaderRecovery<'a> {
         changes.retain(|step| !step.orders.is_empty());
 
         let mut steps = vec![isolate(&names, policy, has_begun, self.survivors)];
+        steps.extend(self.audit_writes());
         steps.extend(changes.into_iter().map(RecoveryStep::irreversible));
         steps
     }

@@ -4,6 +4,7 @@
 //! [`choices`] decides the fate of each lost host. [`steps`] and [`refill`] list what is left, and
 //! [`objections`] say when a recovery that has begun must wait. A lost [`minority`] needs only the refill.
 
+mod audit_writes;
 pub(crate) mod choices;
 pub(crate) mod give_up;
 pub(super) mod jump;

@@ -8,6 +8,7 @@ use crate::{
             facts::Member,
             liveness::{Liveness, Views},
             states::Standing,
+            view::View,
         },
         placement::{Location, Placement},
         procedure::{
@@ -210,7 +211,7 @@ impl LeaderRecovery<'_> {
 
     /// Only the views of the survivors show that a new node has ended. ScyllaDB rolls one back by itself
     /// until it is normal, and one whose tablets are rebuilt can start again.
-    fn setback(&self) -> Option<Setback> {
+    pub(super) fn setback(&self) -> Option<Setback> {
         let begun = self.journal()?;
         let facts = self.leader.facts;
         let views = Views::of(self.survivors.iter().map(|node| node.facts));
@@ -235,10 +236,13 @@ impl LeaderRecovery<'_> {
         }
 
         let (host, _) = begun.replacing()?;
-        if !awaited.is_empty() || !self.is_member(host.0) {
-            return None;
-        }
-        Some(Setback::ReplacementFailed { host, error: self.situation.rolled_back.clone()? })
+        let failure = self.situation.rolled_back.clone().filter(|_| self.is_member(host.0))?;
+
+        // A failed node stays a member until its rollback ends, which a barrier can delay for an hour.
+        let view = View::of(self.situation.survey)?;
+        let has_failed = |host| view.member(host).is_some_and(|member| member.has_failed_to_join);
+        let is_alone = awaited.iter().all(|member| has_failed(member.host));
+        is_alone.then_some(Setback::ReplacementFailed { host, error: failure })
     }
 
     /// Whether a replacement can come up without the rows of a keyspace. With several nodes lost in its data

@@ -81,7 +81,8 @@ impl LeaderRecovery<'_> {
                 .collect(),
         ));
 
-        let after = self.regroup(led).into_iter().chain(self.refill(led)).chain(self.finish(led));
+        let after = self.regroup(led).into_iter().chain(self.audit_writes());
+        let after = after.chain(self.refill(led)).chain(self.finish(led));
         let after = after.filter(|step| !step.orders.is_empty()).map(RecoveryStep::irreversible);
         before.into_iter().chain(after).collect()
     }

@@ -1,6 +1,7 @@
 //! Follows a plan as far as the spec and a person's approval permit.
 
 use super::{
+    changes,
     context::Context,
     due, ending, hash, minority,
     outcome::Outcome,
@@ -181,7 +182,12 @@ pub(super) fn follow(
                 if plan.keeps_group() { "read which nodes have the replicas" } else { READING };
             input.wait(Phase::Recovering, vec![Blocker::RecoveryStepRunning { step: step.into() }])
         }
-        Standing::Unapproved => proposal.question(&remarks),
+        Standing::Unapproved => {
+            let changes =
+                proposal.active.and_then(|state| changes::between(state, plan, proposal.jump));
+            report.sections.splice(0..0, changes.clone());
+            proposal.question(&remarks, changes)
+        }
         Standing::Approved(group) => {
             let (planned, due) = proposal.carry_out(group);
             report.due = Vec::from_iter(due);
@@ -393,12 +399,15 @@ impl<'a> Proposal<'a> {
         report
     }
 
-    fn question(&self, remarks: &[Section]) -> Plan {
+    fn question(&self, remarks: &[Section], changes: Option<Section>) -> Plan {
         let approved = self.input.spec.recovery.approved_plan_hash.clone();
         let of = Approval::DatabaseRecovery { hash: self.hash.clone(), approved };
 
         let mut asking = self.input.wait(Phase::Recovering, vec![Blocker::AwaitingApproval { of }]);
-        asking.report.terminal.brief = text::brief(self.plan, remarks, self.jump.is_some());
+        asking.report.terminal.brief = match changes {
+            Some(changes) => vec![changes, text::summary(self.plan)],
+            None => text::brief(self.plan, remarks, self.jump.is_some()),
+        };
         asking
     }
 
@@ -424,6 +433,9 @@ impl<'a> Proposal<'a> {
         state.led.clone_from(&plan.led);
         state.completion.clone_from(&plan.completion);
         state.loss = plan.data.as_deref().map(exposure::bounded);
+        if self.situation.loses_roles() {
+            state.note(Mark::DamagedRoles);
+        }
 
         if plan.led.is_none() && self.situation.has_forgotten() {
             state.pass(Milestone::NoReturn);

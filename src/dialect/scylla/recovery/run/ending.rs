@@ -1,6 +1,7 @@
 //! Ends a recovery: reads the keyspaces as a client does, and reports what is missing or left to undo.
 
 use super::{
+    cleanup,
     context::Context,
     due,
     outcome::Outcome,
@@ -14,7 +15,7 @@ use crate::{
         observation::{self, answers},
         recovery::{
             Situation, completion, exposure,
-            leader::choices::afterwards,
+            leader::choices::{Files, afterwards},
             remaining::{self, Kubectl, Remaining},
             steps::StepKind,
             text,
@@ -38,17 +39,18 @@ pub(super) fn after_last_step(context: Context<'_>, situation: &Situation<'_>) -
     if let Err(wait) = gates::reread(context) {
         return Outcome::Recover(upgrade::recovering(context.input, Err(wait)));
     }
-    if let Some(reading) = read_keyspaces(context) {
+    if let Some(reading) = last_task(context) {
         return Outcome::Recover(reading);
     }
 
     end(context.input, situation, Some(context.state.clone()))
 }
 
-/// Returns the plan that reads the keyspaces, unless that is done. `group0-node` stores no rows.
-fn read_keyspaces(Context { input, state }: Context<'_>) -> Option<Plan> {
+/// Returns the plan that reads the keyspaces, and afterwards those of the [`cleanup`]. `group0-node` stores no rows.
+fn last_task(context: Context<'_>) -> Option<Plan> {
+    let Context { input, state } = context;
     if state.has(&Mark::ReadKeyspaces) {
-        return None;
+        return cleanup::next(context).map(|action| upgrade::recovering(input, Ok(action)));
     }
 
     let is_scylla = |name: &&_| input.node(name).is_some_and(|node| !node.facts.is_group0_node());
@@ -81,7 +83,7 @@ pub(super) fn complete(input: &PlanInput<'_>, situation: &Situation<'_>) -> Outc
         Some((_, report)) => {
             ended.note_gap(&format!("The recovery has ended in its step {}.", report.step));
         }
-        None if goes_on && let Some(reading) = read_keyspaces(context) => {
+        None if goes_on && let Some(reading) = last_task(context) => {
             return Outcome::Recover(reading);
         }
         None => {}
@@ -160,7 +162,7 @@ pub(super) fn end(
 fn to_do(input: &PlanInput<'_>, situation: &Situation<'_>, state: &RecoveryState) -> Vec<Section> {
     let loss = state.loss.as_deref();
     if let Some(led) = &state.led {
-        return afterwards(loss, led, situation.wishes.skips_repair)
+        return afterwards(loss, led, situation.wishes.skips_repair, &Files::after(state))
             .into_iter()
             .chain(situation.manual_tablet_repair())
             .map(Section::text)

@@ -110,6 +110,7 @@ mod tests {
             orders: Vec::new(),
             setback: None,
             left: None,
+            only_waits: false,
         };
         let led = RecoveryPlan { steps: vec![restart], ..minority.clone() };
 

@@ -7,6 +7,8 @@
 
 mod absent;
 mod approval;
+mod changes;
+mod cleanup;
 mod context;
 pub(in crate::dialect::scylla) mod due;
 mod ending;
@@ -35,6 +37,7 @@ pub(in crate::dialect::scylla) use outcome::Outcome;
 use super::{Situation, policy::Policy, refusal::Refusal};
 use crate::{
     dialect::scylla::{
+        findings,
         node::{PlanInput, without_strangers},
         observation::{addresses, answers},
     },
@@ -44,6 +47,7 @@ use crate::{
         finding::RefusalCode,
         journal::{Contradiction, Journal, RecoveryState},
         observe::{HostId, NodeFacts},
+        plan::Plan,
         text::listed,
     },
 };
@@ -197,10 +201,22 @@ fn follow_plan(input: &PlanInput<'_>, situation: &Situation<'_>) -> Outcome {
         (Outcome::Recover(waiting), Some(state)) if waiting.actions.is_empty() => {
             let context = Context { input, state };
             let waiting = absent::explained(context, absent::stranded(context).unwrap_or(waiting));
+            let waiting = with_barrier(situation, waiting);
             Outcome::Recover(rescue::plan(context, &situation.lost, waiting))
         }
         (outcome, _) => outcome,
     }
+}
+
+/// Names the audit writes for which a step that seems to run really waits.
+fn with_barrier(situation: &Situation<'_>, mut waiting: Plan) -> Plan {
+    if let Some(reason @ Blocker::RecoveryStepRunning { .. }) = waiting.report.blockers.first_mut()
+        && let Some(why) = findings::of_audit_barrier(situation.survey)
+    {
+        *reason = Blocker::RecoveryAwaitsAuditWrites { why };
+    }
+
+    waiting
 }
 
 fn await_raft(input: &PlanInput<'_>) -> Outcome {

@@ -3,15 +3,21 @@
 use super::{context::Context, due, minority, obstacles, rescue, supervisor};
 use crate::{
     dialect::scylla::{
-        cluster::{states::Work, survey::Survey},
+        cluster::{
+            release::Release,
+            states::Work,
+            survey::{Survey, TopologyRequest},
+            view::View,
+        },
         node::PlanInput,
         observation::answers,
+        procedure::writes::REPLACE_KEY,
         recovery::{Situation, policy::Policy, situation::Wishes, survivors::Details},
     },
     model::{
         consent::Consent,
-        journal::RecoveryState,
-        observe::{Configuration, HostId},
+        journal::{Mark, RecoveryState},
+        observe::{Configuration, Home, HostId, Inspection, PodName},
     },
 };
 use std::{
@@ -33,7 +39,7 @@ pub(super) fn of<'a>(
 
     let rolled_back = begun.as_ref().and_then(|state| {
         let context = Context { input, state };
-        rolled_back(context)
+        rolled_back(context, survey)
             .or_else(|| rescue::unbegun_replacement(context))
             .or_else(|| minority::failed_start(context))
     });
@@ -51,6 +57,7 @@ pub(super) fn of<'a>(
         racks: hosting.racks.clone(),
         rolled_back,
         configurations: configurations(input),
+        restart_hazards: restart_hazards(input),
         ..Situation::new(survey, details(input), lost, Policy::of(hosting))
     };
 
@@ -112,19 +119,78 @@ fn configurations(input: &PlanInput<'_>) -> BTreeMap<String, Arc<Configuration>>
     files
 }
 
-/// Returns ScyllaDB's error, if its newest replacement has failed since the last one was begun.
-fn rolled_back(Context { input, state }: Context<'_>) -> Option<String> {
-    let (_, last) = state.replacing()?;
-    let emptied_at = due::home(input, &last.node.name).and_then(|home| home.emptied_at);
+fn restart_hazards(input: &PlanInput<'_>) -> BTreeMap<String, &'static str> {
+    let homes = input.observed.reach.hosting.homes.iter();
+    let hazard = |(name, home): (&PodName, &Home)| {
+        Some((name.name.clone(), restart_hazard(input, name, home)?))
+    };
 
-    let activities = input.observed.answers().flat_map(|node| &node.samples.activity);
-    let requests = activities.flat_map(|activity| &activity.requests);
-    let newest = requests
-        .filter(|request| Work::read(&request.kind) == Work::Replace)
-        .max_by_key(|request| request.began)?;
+    homes.filter_map(hazard).collect()
+}
 
-    if Some(newest.began) < emptied_at.max(Some(last.at)) {
+fn restart_hazard(input: &PlanInput<'_>, name: &PodName, home: &Home) -> Option<&'static str> {
+    let hosting = &input.observed.reach.hosting;
+    if !hosting.is_on_machines {
+        let is_current = hosting.layout(name).is_some_and(|layout| layout.is_outdated == Ok(false));
+        if !is_current || home.image.changes {
+            return Some("its pod may get a change that no rollout has checked");
+        }
+        if !input.set_of(name.rack).is_ok_and(|set| set.parallel) {
+            return Some("its StatefulSet may not create the pod again beside a lost one");
+        }
+
+        let file = home.inspection.as_ref().and_then(Inspection::file);
+        let has_known_seeds = home.seed_argument.is_some()
+            || file.is_some_and(|file| !file.has("seed_provider", None));
+        if file.is_some_and(|file| !file.has(REPLACE_KEY, None))
+            && (home.is_own_seed || !has_known_seeds)
+        {
+            return Some("it may be its own seed, which does not start during a replacement");
+        }
         return None;
     }
-    newest.error.clone()
+
+    let inspection = home.inspection.as_ref()?;
+    if inspection.file().is_some_and(|file| file.invalid_line.is_some()) {
+        return Some("its scylla.yaml is no valid YAML");
+    }
+
+    let running: Release = input.node(name)?.facts.version.parse().ok()?;
+    let installed: Release = inspection.release.as_ref()?.parse().ok()?;
+    (installed != running).then_some("it would start with another release")
+}
+
+/// Returns the newest request for a replacement that any node knows.
+pub(super) fn newest_replacement<'a>(input: &'a PlanInput<'_>) -> Option<&'a TopologyRequest> {
+    let activities = input.observed.answers().flat_map(|node| &node.samples.activity);
+    let requests = activities.flat_map(|activity| &activity.requests);
+
+    let replacements = requests.filter(|request| Work::read(&request.kind) == Work::Replace);
+    replacements.max_by_key(|request| (request.began, request.error.is_some()))
+}
+
+/// Returns the error of the newest replacement, if that has failed since the last one was begun.
+fn rolled_back(Context { input, state }: Context<'_>, survey: &Survey) -> Option<String> {
+    let (lost, last) = state.replacing()?;
+    let newest = newest_replacement(input)?;
+
+    // Release 0.5 stored no such mark.
+    let earlier = state.marks().find_map(|mark| match mark {
+        Mark::EarlierRequest { host, millis } if *host == lost => Some(*millis),
+        _ => None,
+    });
+    let is_earlier = match earlier {
+        Some(millis) => newest.began.as_millisecond() <= millis,
+        None => newest.began < last.at,
+    };
+    let emptied_at = due::home(input, &last.node.name).and_then(|home| home.emptied_at);
+    if is_earlier || Some(newest.began) < emptied_at {
+        return None;
+    }
+
+    newest.error.clone().or_else(|| {
+        let view = View::of(survey)?;
+        let joiner = view.member(newest.host?).filter(|joiner| joiner.has_failed_to_join)?;
+        Some(view.join_failure(joiner))
+    })
 }

@@ -8,11 +8,13 @@ use crate::sim::{
     },
     world::World,
 };
+use group0_operator::testing::cli::simulation::samples;
 use group0_operator::testing::dialect::scylla::{
     ScyllaNode,
     readiness::facts::{Facts, Table},
     recovery::rehearsal::Rehearsal,
 };
+use serde_json::json;
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -27,6 +29,10 @@ impl World<Leader> {
         }
         let mut answer = self.cluster.answer(of, self.now, false).unwrap().ok()?;
         answer.rehearsal = Some(Rehearsal { is_denied: false, role: None, has_tablets: Ok(true) });
+        let host = &self.cluster.hosts[of];
+        if self.story.audit_writes == Some((host.id, host.process.since)) {
+            answer.samples = samples(json!({"login_audit": {"pending_writes": 3}})).unwrap();
+        }
         if self.story.ending == Some(of) {
             answer.api.mode = Some("DRAINING".into());
         }

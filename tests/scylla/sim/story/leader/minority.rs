@@ -120,3 +120,22 @@ fn a_minority_that_grows_into_a_majority_gets_the_plan_with_a_new_group() {
     assert!(world.file().contains_key("recovery_leader"));
     assert_eq!(world.api.recovery().unwrap().lost.len(), pods - 1);
 }
+
+#[test]
+fn audit_writes_hold_a_replacement_back_until_their_node_has_restarted() {
+    let mut world = whole(Family::V2026_1, 3).next().unwrap();
+    world.lose_pods([0]);
+    let holder = world.survivors().next().unwrap();
+    let (host, since) = (holder.id, holder.process.since);
+    world.story.audit_writes = Some((host, since));
+
+    let message = world.follow(20, |_| false);
+    assert!(message.contains("Only waiting is safe"), "{message}");
+    assert!(world.file().is_empty() && !world.api.recovery().unwrap().is_irreversible);
+    assert!(world.survivors().any(|node| (node.id, node.process.since) == (host, since)));
+
+    let of = world.cluster.hosts.iter().position(|node| node.id == host).unwrap();
+    world.cluster.restart(of, true, 5 * SECOND, world.now);
+    let message = world.follow(300, World::is_refilled);
+    assert!(world.is_refilled(), "{message}");
+}

@@ -139,6 +139,8 @@ pub struct Leader {
     remote: Option<Uuid>,
     /// The progress that was shown during each repair of a new node.
     refills: Vec<Option<Advance>>,
+    /// A host with pending audit writes, and the start of the process that has them.
+    audit_writes: Option<(Uuid, Millis)>,
 }
 
 fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
@@ -172,6 +174,7 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
             ignored: None,
             remote: None,
             refills: Vec::new(),
+            audit_writes: None,
             is_managed: seed % 3 == 2,
         },
         cluster,

@@ -201,7 +201,9 @@ impl World<Upgrade> {
                 );
                 self.story.has_compared_views |= has_moved;
             }
-            MaintenanceTask::ReadKeyspaces => {}
+            MaintenanceTask::ReadKeyspaces
+            | MaintenanceTask::TidySettings { .. }
+            | MaintenanceTask::CheckSuperuser { .. } => {}
             MaintenanceTask::RepairLogins => self.cluster.has_empty_auth = false,
             MaintenanceTask::VersionSchema => self.cluster.lacks_schema_version = false,
             MaintenanceTask::SaveSchema { .. } => {

@@ -4,6 +4,8 @@ use super::gates;
 use crate::{
     dialect::scylla::{
         cluster::release::Behavior,
+        findings::finding::Remedy,
+        observation,
         procedure::{
             request::{NodeRequest, Request},
             writes::REPLACE_KEY,
@@ -13,14 +15,15 @@ use crate::{
                 context::Context,
                 due, interrupted, pacing,
                 progress::{self, Count},
-                repair, safeguard, supervisor,
+                repair, safeguard, situation, supervisor,
                 waits::{self, by_a_person, running},
             },
             steps::{RecoveryStep, StepKind},
         },
-        upgrade::{Step, Wait},
+        upgrade::{self, Step, Wait},
     },
     model::{
+        blocker::Blocker,
         crd::Phase,
         journal::{
             Action, Advance, DatabaseTask, KeyChange, LastTask, Mark, Milestone, RecoveryState,
@@ -56,6 +59,15 @@ impl Step<RecoveryState> for Planned<'_> {
         }
 
         let order = self.order().ok_or_else(|| self.pending())?;
+        if step.only_waits {
+            let mut why = step.note.clone();
+            if order.request == Request::Restart {
+                let commands = observation::commands(context.input);
+                let restart = commands.remedy(&order.node, &Remedy::Restart).join("; ");
+                why = format!("{why} On {}, that is: {restart}", order.node);
+            }
+            return Err(Wait::on(Blocker::RecoveryAwaitsAuditWrites { why }));
+        }
         if step.kind == StepKind::AwaitSurvivors {
             return Err(Wait::on(interrupted::refusal(context.input, step, &order.node)));
         }
@@ -160,6 +172,11 @@ impl<'a> Planned<'a> {
         match &task {
             DatabaseTask::RestartPod { .. } if context.jumps(node) => {
                 supervisor.may_install(context, node)?;
+            }
+            // The plan has judged this very reading of its next start.
+            DatabaseTask::RestartPod { .. } if self.step.kind == StepKind::EndAuditWrites => {
+                let holders = self.step.orders.iter().filter_map(|order| self.node(order).ok());
+                upgrade::reread(context.input, holders.cloned().collect())?;
             }
             DatabaseTask::RestartPod { uid } => self.limit_restarts(node, uid)?,
             DatabaseTask::Repair { .. } if context.placement().is_none() => {
@@ -303,6 +320,16 @@ impl Planned<'_> {
             return;
         }
 
+        // The task is repeated while a person sets the new node up, so its time says nothing about a request.
+        if let DatabaseTask::Replace { host, .. } = *task
+            && state.replacing().is_none_or(|(former, _)| former != host)
+        {
+            let newest = situation::newest_replacement(self.context.input);
+            let millis = newest.map_or(0, |request| request.began.as_millisecond());
+            state.forget(|mark| matches!(mark, Mark::EarlierRequest { .. }));
+            state.note(Mark::EarlierRequest { host, millis });
+        }
+
         if matches!(task, DatabaseTask::Write { write: Write::ForgetMembership, .. }) {
             state.without_group.insert(node.clone());
         }
@@ -319,6 +346,13 @@ impl Planned<'_> {
 
     /// Remembers the pods that a later observation must tell from their successors.
     fn note_restart(&self, node: &PodName, task: &DatabaseTask, state: &mut RecoveryState) {
+        if self.step.kind == StepKind::EndAuditWrites {
+            let vitals = self.context.input.node(node).and_then(|it| it.samples.vitals.as_ref());
+            let started = vitals.and_then(|vitals| vitals.started).unwrap_or_default().as_second();
+            state.note(Mark::AuditRestart { node: node.name.clone(), started });
+            return;
+        }
+
         if self.step.kind == StepKind::ReplaceHosts {
             // This pod has started before its settings named the host to replace.
             if matches!(task, DatabaseTask::Configure { key, value: Some(_) } if key == REPLACE_KEY)
