@@ -71,10 +71,10 @@ class Kubelet:
                     self.start(pod)
 
 
-def plain(user: User, api: Kubernetes) -> str:
+def plain(user: User, api: Kubernetes, container: dict[str, Any]) -> str:
     labels = {"app": "db"}
     mounts = [{"name": "settings", "mountPath": "/etc/scylla"}, data_mount(user.cluster)]
-    pod = {"containers": [{"name": "scylla", "image": "scylla", "volumeMounts": mounts}],
+    pod = {"containers": [{"name": "scylla", "image": "scylla", "volumeMounts": mounts, **container}],
            "volumes": [{"name": "settings", "configMap": {"name": MAP}}]}
     api.kubectl(user.name, "create", "configmap", MAP, f"--from-literal=scylla.yaml={SETTINGS}")
     api.kubectl(user.name, "apply", "-f", "-", given={
@@ -86,6 +86,9 @@ def plain(user: User, api: Kubernetes) -> str:
 
 
 class Story:
+    # Further fields of the server's container.
+    container: dict[str, Any] = {}
+
     def __init__(self, user: User, api: Kubernetes) -> None:
         self.user, self.api, self.shown = user, api, ""
 
@@ -111,7 +114,7 @@ class Story:
         """Puts the healthy cluster into pods."""
         user, api = self.user, self.api
         api.prepare(user.name, user.cluster)
-        name = plain(user, api)
+        name = plain(user, api, self.container)
         self.kubelet = Kubelet(user, api, Loss("", [], {}, {}), name)
         for pod, node in self.kubelet.nodes.items():
             self.kubelet.adopt(pod, node)
