@@ -45,7 +45,7 @@ impl Watch {
     pub fn name_causes(&mut self, events: &Events, plan: &Plan, begun: &RecoveryState) {
         const CAUSES: [Code; 4] =
             [Code::BarrierStuck, Code::TabletMoveSlow, Code::OperationSlow, Code::DiskFull];
-        if !begun.is_irreversible() {
+        if !begun.moves_data() {
             return;
         }
 

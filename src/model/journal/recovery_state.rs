@@ -423,6 +423,11 @@ impl RecoveryState {
         if let DatabaseTask::Replace { host, .. } = last.task { Some((host, last)) } else { None }
     }
 
+    /// Whether its last task copies or repairs data. Only such a task waits at the barriers of the topology.
+    pub fn moves_data(&self) -> bool {
+        self.last.as_ref().is_some_and(|last| last.task.moves_data())
+    }
+
     /// Whether it only replaces or removes a minority. `group` then stays, and its leader founds none.
     pub fn keeps_group(&self) -> bool {
         self.marks().any(|mark| matches!(mark, Mark::InMajority(_)))

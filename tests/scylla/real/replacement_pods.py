@@ -1,6 +1,7 @@
 """The stories of `replacement.py`, in which the operator replaces a pod."""
 import re
 import shlex
+import signal
 import subprocess
 import threading
 import time
@@ -50,6 +51,8 @@ class Story(pods.Story):
         example, command = re.search(r"On (\S+), that is: ([^;]*)", message).groups()
         for pod in re.search("Audit writes of logins on (.*?) wait", message)[1].split(", "):
             count = self.kubelet.started.count(pod)
+            if "--grace-period=1" in command:
+                self.kubelet.nodes[pod].stop(signal.SIGKILL)
             self.person(command.replace(example, pod))
             until("the pod to serve", lambda: self.kubelet.started.count(pod) > count)
 
@@ -99,11 +102,11 @@ def killed(user, api, program, seed):
     throttle(user.cluster.nodes[3])
     killed_at = kill_during_join(user, loss.survivors[0], user.cluster.nodes[3], seed)
 
-    status = told.follow(lambda status: status.get("blockedBy") == "RecoveryStepFailed")
+    status = until("the report", lambda: (it := told.status()) and re.search("has failed|is down", it["message"]) and it)
     user.say(f"reported {time.monotonic() - killed_at:.0f} s after the kill: {status['message']}")
     assert time.monotonic() - killed_at < REPORTED_WITHIN
 
-    [due] = status["recovery"]["due"]
+    [due] = told.follow(lambda status: status.get("blockedBy") == "RecoveryStepFailed" and status["recovery"].get("due"))["recovery"]["due"]
     told.person(due["command"])
     if "confirmDead" in due["command"]:
         told.approve()

@@ -52,6 +52,8 @@ pub(super) struct Restart {
     pub needs_clean_stop: bool,
     /// Whether the node does not serve, so that the user's stop may find no server.
     pub is_down: bool,
+    /// Whether a server that cannot close its CQL port is flushed and killed. systemd would kill it only after 15 minutes.
+    pub ends_hung_stop: bool,
 }
 
 /// The new node in the place of a lost host.
@@ -320,16 +322,39 @@ impl<'a> Host<'a> {
     /// Stops the server, runs `install`, and starts the server. These go on together if this program is killed.
     pub async fn restart(self, order: &Restart, events: &Events) -> Result<(), Failure> {
         let mut restart = Box::pin(self.stop_and_start(order));
-        let report = async {
-            sleep(SLOW_STOP).await;
-            timeout(READING_MAX, self.slow_stop()).await.ok().flatten()
-        };
 
         tokio::select! {
             outcome = &mut restart => return outcome,
-            Some((text, kill)) = Box::pin(report) => events.instruct(text, vec![kill]),
+            () = Box::pin(self.attend_stop(order, events)) => {}
         }
         restart.await
+    }
+
+    /// Explains a stop that takes long, and ends one that hangs.
+    async fn attend_stop(self, order: &Restart, events: &Events) {
+        sleep(SLOW_STOP).await;
+
+        if order.ends_hung_stop
+            && let Some(machine) = self.manager()
+            && machine.hangs_at_clients().await
+        {
+            events.say(format!(
+                "{} still stops, because a login or a request waits for a lost node. If that lasts, \
+                 this command flushes its tables, and ends its process.",
+                self.route
+            ));
+            sleep(SLOW_STOP).await;
+
+            if !machine.hangs_at_clients().await
+                || (self.nodetool("flush").await.is_ok() && machine.end_stop().await.is_ok())
+            {
+                return;
+            }
+        }
+
+        if let Ok(Some((text, kill))) = timeout(READING_MAX, self.slow_stop()).await {
+            events.instruct(text, vec![kill]);
+        }
     }
 
     async fn stop_and_start(self, order: &Restart) -> Result<(), Failure> {

@@ -278,6 +278,17 @@ impl Systemd<'_> {
         Some(self.task("stopping", &[]).await.ok()?.text())
     }
 
+    /// Whether the server stops, and still waits for the requests of its clients.
+    pub async fn hangs_at_clients(self) -> bool {
+        let step = self.stopping().await;
+        step.is_some_and(|line| line.trim_end().ends_with("Shutting down native transport server"))
+    }
+
+    /// Kills the server, unless its stop has ended meanwhile.
+    pub async fn end_stop(self) -> Result<(), Failure> {
+        self.task("end-stop", &[]).await.map(drop)
+    }
+
     /// Returns the last lines with one of these signs, each with some lines before it.
     pub async fn log(self, seconds: &str, signs: &[&str]) -> Result<Output, Failure> {
         self.task("log", &[("seconds", seconds), ("signs", &signs.join("\n"))]).await

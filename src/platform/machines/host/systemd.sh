@@ -224,6 +224,9 @@ stopping)
   # Other lines keep coming while the stop hangs.
   journalctl -u "$unit" --since -60s -o cat | grep -F 'Shutting down' | tail -n 1 || true
   ;;
+end-stop)
+  [ "$(property ActiveState)" != deactivating ] || systemctl kill -s KILL -- "$unit"
+  ;;
 nodetool)
   # shellcheck disable=SC2086
   nodetool -p "$port" $arguments

@@ -223,6 +223,7 @@ impl Machines {
             },
             install: self.install(node, route)?,
             is_down: matches!(service, Some(Service::Ended(_))),
+            ends_hung_stop: true,
             ..Restart::default()
         };
 

@@ -154,6 +154,7 @@ impl<R: Reader> Sampled<R> {
                     let (access, hooks, route) =
                         (access.clone(), self.channels.hooks.clone(), self.route(Some(&node))?);
                     let order = Restart {
+                        ends_hung_stop: false,
                         precondition,
                         install: install.clone(),
                         needs_clean_stop: *needs_clean_stop,

@@ -16,7 +16,7 @@ use crate::{
         procedure::request::{NodeRequest, Request},
         recovery::steps::{RecoveryStep, StepKind},
     },
-    model::{finding::Code, journal::Mark, text::listed},
+    model::{finding::Code, journal::Mark, setback::Setback, text::listed},
 };
 use k8s_openapi::jiff::Timestamp;
 
@@ -44,10 +44,20 @@ impl LeaderRecovery<'_> {
         if !vitals.any(|vitals| vitals.pending_audit_writes() > Some(0))
             || self.new_group().is_none()
             || self.lost_members().is_empty()
-            || self.setback().is_some()
         {
             return None;
         }
+
+        // A pod begins its next attempt as soon as it has an empty disk, so this step comes before that retry.
+        let failure = match self.setback() {
+            None => String::new(),
+            Some(Setback::ReplacementFailed { host, error })
+                if self.situation.policy.keeps_places =>
+            {
+                format!("The replacement of host {host} has failed: {error}. ")
+            }
+            Some(_) => return None,
+        };
 
         let survey = self.survey_with_files();
         let placement = self.placement().ok_or("they are being read");
@@ -59,8 +69,8 @@ impl LeaderRecovery<'_> {
         let holders = view.audit_write_holders();
         let names: Vec<_> = holders.iter().map(|member| &member.node).collect();
         let cause = format!(
-            "Audit writes of logins on {} wait for a lost node. They block every replacement and \
-             removal until they time out {}.",
+            "{failure}Audit writes of logins on {} wait for a lost node. They block every replacement \
+             and removal until they time out {}.",
             listed(&names),
             deadline(view.audit_writes_end(&holders))
         );

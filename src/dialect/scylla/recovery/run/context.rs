@@ -2,7 +2,7 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::jump::Target,
+        cluster::{jump::Target, states::Work, survey::TopologyRequest},
         node::{PlanInput, ScyllaNode},
         placement::Placement,
         recovery::{jump, policy::Policy},
@@ -81,4 +81,13 @@ pub(super) fn placement<'a>(input: &'a PlanInput<'_>) -> Option<&'a Placement> {
 
 pub(super) fn lacks_release(input: &PlanInput<'_>, target: Option<Target>, node: &PodName) -> bool {
     input.node(node).zip(target).is_some_and(|(node, target)| jump::lacks(&node.facts, target))
+}
+
+/// Returns the newest request for a replacement that any node knows.
+pub(super) fn newest_replacement<'a>(input: &'a PlanInput<'_>) -> Option<&'a TopologyRequest> {
+    let activities = input.observed.answers().flat_map(|node| &node.samples.activity);
+    let requests = activities.flat_map(|activity| &activity.requests);
+
+    let replacements = requests.filter(|request| Work::read(&request.kind) == Work::Replace);
+    replacements.max_by_key(|request| (request.began, request.error.is_some()))
 }

@@ -1,6 +1,9 @@
 //! Writes the commands that the operator leaves to a person in Kubernetes.
 
-use super::waits::{self, by_a_person, running};
+use super::{
+    context::newest_replacement,
+    waits::{self, by_a_person, running},
+};
 use crate::{
     dialect::scylla::{
         node::PlanInput,
@@ -134,6 +137,11 @@ pub(super) fn after(input: &PlanInput<'_>, setback: &Setback) -> Option<DueComma
         Setback::ReplacementFailed { .. } => {
             let state = input.journal.active_recovery_state()?;
             let (_, last) = state.replacing()?;
+
+            // A barrier can hold the rollback, and must not catch the next attempt, too.
+            if newest_replacement(input).is_some_and(|request| request.ended.is_none()) {
+                return None;
+            }
             let home = home(input, &last.node.name).filter(|home| !home.claims.is_empty())?;
 
             Some(DueCommand {

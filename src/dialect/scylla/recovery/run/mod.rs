@@ -211,6 +211,7 @@ fn follow_plan(input: &PlanInput<'_>, situation: &Situation<'_>) -> Outcome {
 /// Names the audit writes for which a step that seems to run really waits.
 fn with_barrier(situation: &Situation<'_>, mut waiting: Plan) -> Plan {
     if let Some(reason @ Blocker::RecoveryStepRunning { .. }) = waiting.report.blockers.first_mut()
+        && situation.begun.as_ref().is_some_and(RecoveryState::moves_data)
         && let Some(why) = findings::of_audit_barrier(situation.survey)
     {
         *reason = Blocker::RecoveryAwaitsAuditWrites { why };

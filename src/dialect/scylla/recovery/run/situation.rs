@@ -1,14 +1,12 @@
 //! Turns an observation into the situation of the planner.
 
-use super::{context::Context, due, minority, obstacles, rescue, supervisor};
+use super::{
+    context::{Context, newest_replacement},
+    due, minority, obstacles, rescue, supervisor,
+};
 use crate::{
     dialect::scylla::{
-        cluster::{
-            release::Release,
-            states::Work,
-            survey::{Survey, TopologyRequest},
-            view::View,
-        },
+        cluster::{release::Release, survey::Survey, view::View},
         node::PlanInput,
         observation::answers,
         procedure::writes::REPLACE_KEY,
@@ -158,15 +156,6 @@ fn restart_hazard(input: &PlanInput<'_>, name: &PodName, home: &Home) -> Option<
     let running: Release = input.node(name)?.facts.version.parse().ok()?;
     let installed: Release = inspection.release.as_ref()?.parse().ok()?;
     (installed != running).then_some("it would start with another release")
-}
-
-/// Returns the newest request for a replacement that any node knows.
-pub(super) fn newest_replacement<'a>(input: &'a PlanInput<'_>) -> Option<&'a TopologyRequest> {
-    let activities = input.observed.answers().flat_map(|node| &node.samples.activity);
-    let requests = activities.flat_map(|activity| &activity.requests);
-
-    let replacements = requests.filter(|request| Work::read(&request.kind) == Work::Replace);
-    replacements.max_by_key(|request| (request.began, request.error.is_some()))
 }
 
 /// Returns the error of the newest replacement, if that has failed since the last one was begun.

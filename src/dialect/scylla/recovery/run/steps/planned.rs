@@ -12,10 +12,10 @@ use crate::{
         },
         recovery::{
             run::{
-                context::Context,
+                context::{Context, newest_replacement},
                 due, interrupted, pacing,
                 progress::{self, Count},
-                repair, safeguard, situation, supervisor,
+                repair, safeguard, supervisor,
                 waits::{self, by_a_person, running},
             },
             steps::{RecoveryStep, StepKind},
@@ -62,8 +62,12 @@ impl Step<RecoveryState> for Planned<'_> {
         if step.only_waits {
             let mut why = step.note.clone();
             if order.request == Request::Restart {
+                // A login waits for a new node that has failed, and keeps the server from stopping in order.
+                let has_failed = context.state.retries > 0 || context.state.replacing().is_some();
+                let remedy = if has_failed { Remedy::Kill } else { Remedy::Restart };
+
                 let commands = observation::commands(context.input);
-                let restart = commands.remedy(&order.node, &Remedy::Restart).join("; ");
+                let restart = commands.remedy(&order.node, &remedy).join("; ");
                 why = format!("{why} On {}, that is: {restart}", order.node);
             }
             return Err(Wait::on(Blocker::RecoveryAwaitsAuditWrites { why }));
@@ -324,7 +328,7 @@ impl Planned<'_> {
         if let DatabaseTask::Replace { host, .. } = *task
             && state.replacing().is_none_or(|(former, _)| former != host)
         {
-            let newest = situation::newest_replacement(self.context.input);
+            let newest = newest_replacement(self.context.input);
             let millis = newest.map_or(0, |request| request.began.as_millisecond());
             state.forget(|mark| matches!(mark, Mark::EarlierRequest { .. }));
             state.note(Mark::EarlierRequest { host, millis });
