@@ -34,8 +34,8 @@ def build(user, program, count, copies=3, has_logins=True, watch=lambda: None):
 
 
 def pending_writes(node):
-    text = node.run(f"curl -s 'http://{node.address}:9180/metrics?__name__=storage_proxy_coordinator_background_writes'")
-    return sum(float(it) for it in re.findall(r'"sl:driver".*} (\S+)', text))
+    text = node.run(f"curl -s 'http://{node.address}:9180/metrics?__name__=storage_proxy_coordinator_*'")
+    return sum(float(it) for it in re.findall(r'ground_writes{.*"sl:driver".*} (\S+)', text))
 
 
 def with_filling(user):

@@ -16,7 +16,9 @@ use tokio::time::{sleep, timeout};
 pub(super) const KEYS: [&str; 4] =
     ["audit", "audit_categories", "authenticator", "prometheus_port"];
 
-const PENDING_WRITES: &str = "/metrics?__name__=storage_proxy_coordinator_background_writes";
+/// A login waits for its write in the foreground if a joining node is a pending replica.
+const PENDING_WRITES: [&str; 2] =
+    ["storage_proxy_coordinator_foreground_writes", "storage_proxy_coordinator_background_writes"];
 /// From 2025.4 on, logins run in this group, and the statements of clients in others.
 const OF_LOGINS: &str = r#"scheduling_group_name="sl:driver""#;
 /// A write to a living replica ends within this time.
@@ -90,13 +92,13 @@ impl Access {
         let stream = route.open(port, self.limit / 2).await?;
         let mut link = Connection::start(stream, self.limit).await?.named(route);
 
-        let first = pending_writes(&link.text(Method::GET, PENDING_WRITES).await?);
+        let first = read_writes(&mut link).await?;
         if first.is_none_or(|count| count == 0) {
             return Ok(first);
         }
 
         sleep(WRITE_MAX).await;
-        Ok(first.min(pending_writes(&link.text(Method::GET, PENDING_WRITES).await?)))
+        Ok(first.min(read_writes(&mut link).await?))
     }
 
     /// Waits while this node audits logins, and sees a peer up that does not answer it. Without the REST API, nothing
@@ -106,6 +108,15 @@ impl Access {
             drop(timeout(DETECTION_MAX, await_peers(rest)).await);
         }
     }
+}
+
+async fn read_writes(link: &mut Connection) -> Result<Option<u64>, Error> {
+    let mut metrics = String::new();
+    for family in PENDING_WRITES {
+        metrics += &link.text(Method::GET, &format!("/metrics?__name__={family}")).await?;
+    }
+
+    Ok(pending_writes(&metrics))
 }
 
 async fn await_peers(mut rest: Connection) -> Result<(), Error> {
