@@ -21,7 +21,7 @@ use crate::{
         command_settings::Shell,
         crd::{ClusterRef, ScyllaAccess},
         error::{Error, api_error_text},
-        observe::Webhook,
+        observe::{HostId, Traces, Webhook},
         text::shell_word,
     },
     platform::kubernetes::{
@@ -233,7 +233,6 @@ impl Namespace {
             );
         }
 
-        let mut obstacles = obstacles(&pods, &nodes, &facts, &kubectl);
         let mut remedies = Vec::new();
         for set in &sets {
             let of_owner = scylla_operator::replacement(&self.client, &self.name, set).await;
@@ -244,7 +243,6 @@ impl Namespace {
             }
             remedies.push((set.name_any(), remedy));
         }
-        obstacles.extend(refusal::replaced(remedies));
 
         keep_strangers_out(&mut nodes, &sampler.own_hosts);
         let Found { nodes: mut remote, mut routes, .. } =
@@ -254,9 +252,14 @@ impl Namespace {
                 *why = format!("it has no pod in this namespace, and at its address: {why}");
             }
         }
-        name_hosts(&mut nodes, &mut remote, &network, running);
-        add_remote(&mut nodes, remote);
         routes.extend(pods.iter().map(|pod| (pod.pod.clone(), self.route(&pod.pod))));
+        let traces = self.traces(&nodes, &network, running).await;
+        name_hosts(&mut nodes, &mut remote, &mut routes, &traces);
+
+        let mut obstacles = obstacles(&pods, &nodes, &facts, &kubectl);
+        obstacles.extend(refusal::replaced(remedies));
+
+        add_remote(&mut nodes, remote);
         let container = pods.first().map(|pod| pod.container.clone()).unwrap_or_default();
         let (namespace, options) = (self.name.clone(), self.options.clone());
         self.add_crashes(&mut facts, &nodes, running, &container).await;
@@ -269,6 +272,39 @@ impl Namespace {
             pods: facts,
             config_maps: pods.into_iter().filter_map(|it| Some((it.pod, it.config_map?))).collect(),
         }
+    }
+
+    /// Returns what Kubernetes remembers of the nodes in the silent pods.
+    async fn traces(
+        &self,
+        nodes: &[Node],
+        network: &Network,
+        running: &[Pod],
+    ) -> BTreeMap<String, Traces> {
+        let is_anonymous = |node: &&Node| {
+            node.host_id.is_none() && !matches!(node.answer, Err(ReadFailure::Stranger { .. }))
+        };
+        let mut all = BTreeMap::new();
+        for Node { name, .. } in nodes.iter().filter(is_anonymous) {
+            let pod = running.iter().find(|pod| pod.name_any() == *name);
+            all.insert(name.clone(), network.traces(name, pod));
+        }
+        if all.is_empty() {
+            return all;
+        }
+
+        // Without the permission to read these objects, the addresses are left.
+        let objects = rollouts::list(&self.client, &self.name).await.unwrap_or_default();
+        let members = objects.iter().flat_map(|it| &it.status).flat_map(|it| &it.members);
+        for (name, traces) in &mut all {
+            let in_pod: Vec<_> =
+                members.clone().filter(|member| member.pod_name.as_ref() == Some(name)).collect();
+            if let (None, [member]) = (traces.noted, &in_pod[..]) {
+                traces.noted = member.host_id.parse().ok().map(HostId);
+            }
+        }
+
+        all
     }
 
     async fn facts(
@@ -336,19 +372,28 @@ impl Namespace {
     }
 }
 
-/// Gives each silent pod the host that its traces show. That member is then none without a pod.
-fn name_hosts(nodes: &mut [Node], remote: &mut Vec<Node>, network: &Network, running: &[Pod]) {
-    let silent = nodes.iter().filter(|it| {
-        it.host_id.is_none() && !matches!(it.answer, Err(ReadFailure::Stranger { .. }))
-    });
-    let of = |name: &String| {
-        (name.clone(), network.traces(name, running.iter().find(|it| it.name_any() == *name)))
-    };
-    let traces: BTreeMap<_, _> = silent.map(|it| of(&it.name)).collect();
-    let answers: Vec<_> = nodes.iter().chain(&*remote).flat_map(|it| &it.answer).collect();
+/// Gives each silent pod the host that its traces show. That member is then none without a pod. If it has
+/// answered at its address, the pod gets that answer and that route.
+fn name_hosts(
+    nodes: &mut [Node],
+    remote: &mut Vec<Node>,
+    routes: &mut BTreeMap<String, Route>,
+    traces: &BTreeMap<String, Traces>,
+) {
+    let answers: Vec<_> = nodes.iter().flat_map(|node| &node.answer).collect();
+
     for (name, host) in traced(&answers, traces.iter()) {
-        nodes.iter_mut().filter(|it| it.name == *name).for_each(|it| it.host_id = Some(host));
-        remote.retain(|it| it.host_id != Some(host));
+        let Some(pod) = nodes.iter_mut().find(|node| node.name == *name) else { continue };
+        pod.host_id = Some(host);
+
+        for member in remote.extract_if(.., |member| member.host_id == Some(host)) {
+            if member.answer.is_ok()
+                && let Some(route) = routes.remove(&member.name)
+            {
+                routes.insert(name.clone(), route);
+                *pod = Node { name: name.clone(), ..member };
+            }
+        }
     }
 }
 
@@ -491,6 +536,29 @@ mod tests {
                 refusal.code
             })
             .collect()
+    }
+
+    /// The port-forward to `db-1` fails, while its node answers at the pod's IP.
+    #[test]
+    fn a_pod_whose_node_answers_at_its_address_is_that_member() {
+        let text = include_str!("../../../examples/dead-node.json");
+        let file: Value = serde_json::from_str(text).unwrap();
+        let mut remote: Vec<Node> =
+            serde_json::from_value(file["clusters"][0]["survey"]["nodes"].clone()).unwrap();
+        let first = Node { name: "db-0".into(), ..remote.remove(0) };
+        let living = remote.iter().find(|node| node.answer.is_ok()).unwrap().clone();
+
+        let answer = Err(ReadFailure::Other("no answer".into()));
+        let silent = Node { name: "db-1".into(), host_id: None, answer, ..first.clone() };
+        let traces = Traces { noted: None, addresses: vec![living.name.parse().unwrap()] };
+        let mut routes = [(living.name.clone(), Route::Direct(living.name.clone()))].into();
+
+        let mut nodes = [first, silent];
+        name_hosts(&mut nodes, &mut remote, &mut routes, &[("db-1".into(), traces)].into());
+
+        assert_eq!((nodes[1].host_id, nodes[1].answer.is_ok()), (living.host_id, true));
+        assert!(remote.iter().all(|node| node.host_id != living.host_id));
+        assert_eq!(routes["db-1"].to_string(), living.name);
     }
 
     #[test]

@@ -45,7 +45,7 @@ fn outdated(pod: &PodFacts) -> Option<&Layout> {
     pod.layout.as_ref().filter(|layout| layout.is_outdated == Ok(true))
 }
 
-async fn list(client: &Client, namespace: &str) -> Result<Vec<Group0Upgrade>, String> {
+pub(super) async fn list(client: &Client, namespace: &str) -> Result<Vec<Group0Upgrade>, String> {
     match upgrades::list(client, Some(namespace)).await {
         // The operator does nothing for an object that cannot be read.
         Ok(list) => Ok(list.into_iter().filter_map(|listed| listed.object.ok()).collect()),

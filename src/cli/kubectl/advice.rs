@@ -154,7 +154,8 @@ fn losses(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
         .filter(|host| decide(object, &request(&host.host_id), now).is_ok())
         .take(MAX_LOST);
     let declare = |host: &UnresponsiveHostStatus| {
-        let is_known = !host.pod_name.is_empty();
+        let is_known =
+            !host.pod_name.is_empty() && decide(object, &request(&host.pod_name), now).is_ok();
         let name = if is_known { &host.pod_name } else { &host.host_id };
         let is_successor = |node: &NodeStatus| {
             node.pod_name == host.pod_name

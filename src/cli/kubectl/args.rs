@@ -156,7 +156,7 @@ pub struct RecoverArguments {
     /// The Group0Upgrade. If there is none: the ScyllaCluster, or the StatefulSets with commas. It may be left out
     /// if the namespace has only one.
     pub(super) name: Option<String>,
-    /// The lost pods, or their host ids. Without a majority, the default is all that the survivors see down.
+    /// The lost pods, or their host ids. A pod must mean one host. Without a majority, the default is all that the survivors see down.
     #[arg(long, value_name = "POD", value_delimiter = ',')]
     pub(super) lost: Vec<String>,
     /// Approve without a question.

@@ -170,7 +170,7 @@ pub struct Image {
 /// What Kubernetes remembers of the node in a pod.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Traces {
-    /// The host id that scylla-operator has noted on the pod's Service.
+    /// The host id that scylla-operator has noted on the pod's Service, or else `status.members`.
     pub noted: Option<HostId>,
     /// The addresses of that Service, and of the pod.
     pub addresses: Vec<IpAddr>,

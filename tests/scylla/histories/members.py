@@ -126,7 +126,7 @@ class Members:
             self.keep_volume(int(claim[1]))
             return "keep the volume"
 
-        if (lost := re.search(r"--lost (db-\d)", texts)) and self.damaged is not None:
+        if (lost := re.search(r"--lost (db-\d|[0-9a-f-]{36})", texts)) and self.damaged is not None:
             if others := [it for it in self.wanted() if it != self.damaged and self.stage.is_member(it) and not self.stage.serves(it)]:
                 self.player.set_policy("Parallel")
                 self.player.delete(others[0])

@@ -20,8 +20,16 @@ pub(super) fn confirm_dead(
     now: Timestamp,
 ) -> Result<Change, ChangeRefusal> {
     let spec = &upgrade.object.spec.recovery;
-    let Some(lost) = unresponsive(upgrade, host) else {
-        return Err(not_lost(upgrade, host));
+    let lost = match unresponsive(upgrade, host)[..] {
+        [] => return Err(not_lost(upgrade, host)),
+        [lost] => lost,
+        ref several => {
+            let ids: Vec<_> = several.iter().map(|lost| lost.host_id.as_str()).collect();
+            return Err(ChangeRefusal::Unknown(format!(
+                "several unresponsive hosts have run in {host}, so give one of their ids: {}",
+                ids.join(", ")
+            )));
+        }
     };
     let (id, name) = (&lost.host_id, name_of(lost));
     if is_declared(upgrade.object, id) {
@@ -161,11 +169,11 @@ fn is_restarting(upgrade: &Upgrade<'_>, pod: &str) -> bool {
         && upgrade.status.nodes.iter().any(restarts)
 }
 
-/// The unresponsive host with this id, or the one that was lost with this pod.
-fn unresponsive<'a>(upgrade: &'a Upgrade<'_>, host: &str) -> Option<&'a UnresponsiveHostStatus> {
+/// The unresponsive host with this id, or those that were lost with this pod.
+fn unresponsive<'a>(upgrade: &'a Upgrade<'_>, host: &str) -> Vec<&'a UnresponsiveHostStatus> {
     let is_meant =
         |it: &&UnresponsiveHostStatus| it.host_id == host.to_lowercase() || it.pod_name == host;
-    upgrade.status.silent.iter().filter(|it| !it.given_up).find(is_meant)
+    upgrade.status.silent.iter().filter(|it| !it.given_up).filter(is_meant).collect()
 }
 
 fn not_lost(upgrade: &Upgrade<'_>, host: &str) -> ChangeRefusal {

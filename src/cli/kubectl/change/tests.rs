@@ -157,6 +157,12 @@ fn only_an_unresponsive_host_is_declared_lost() {
     }
     assert!(refusal(&object, &dead("db-0")).starts_with("not now: db-0 shows signs of life"));
     assert!(refusal(&object, &dead("db-7")).contains("these hosts are unresponsive: host 0ba8"));
+
+    let second = json!({"hostID": "second", "podName": "db-1", "since": "2026-07-01T11:59:00Z"});
+    let object = upgrade(json!({}), json!({"silent": [silent[0], second]}));
+    assert!(
+        refusal(&object, &dead("db-1")).contains("several unresponsive hosts have run in db-1")
+    );
 }
 
 #[test]

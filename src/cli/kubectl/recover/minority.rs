@@ -26,7 +26,10 @@ pub(super) fn next(object: &Group0Upgrade, named: &[String]) -> Option<Next> {
         ));
     }
 
-    let hosts = names::hosts(named, status);
+    let hosts = match names::hosts(named, status) {
+        Ok(hosts) => hosts,
+        Err(why) => return Some(Next::Refused(why)),
+    };
     if let Some(next) = next::declaration(object, status, &hosts, false) {
         return Some(next);
     }
@@ -49,8 +52,7 @@ pub(super) fn next(object: &Group0Upgrade, named: &[String]) -> Option<Next> {
 /// Returns further sentences with the command for the members that are down, if there are any.
 pub(super) fn offer(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> String {
     let down = down(status);
-    let names: Vec<_> =
-        down.iter().map(|member| member.pod.unwrap_or(member.host).as_str()).collect();
+    let names: Vec<_> = down.iter().map(|member| member.name(&down)).collect();
     if names.is_empty() {
         return String::new();
     }
@@ -86,16 +88,40 @@ mod tests {
         Group0Upgrade { status: Some(status), ..Group0Upgrade::new("db", spec) }
     }
 
+    fn declared(object: &Group0Upgrade, name: &str) -> Result<String, String> {
+        match next(object, &[name.into()]) {
+            Some(Next::Declare(patch)) => {
+                Ok(patch["recovery"]["confirmDead"][0]["hostID"].to_string())
+            }
+            Some(Next::Refused(why)) => Err(why),
+            other => Err(format!("{other:?}")),
+        }
+    }
+
     #[test]
-    fn only_a_named_pod_without_its_member_is_declared_lost() {
-        let object = with_lost_host();
+    fn only_a_name_that_means_one_host_declares_it_lost() {
+        let mut object = with_lost_host();
+        let offered = |object: &Group0Upgrade| offer(object, object.status.as_ref().unwrap());
 
         assert_eq!(next(&object, &[]), None);
-        assert!(matches!(next(&object, &["db-0".into()]), Some(Next::Refused(_))));
-        assert!(matches!(
-            next(&object, &["db-1".into()]),
-            Some(Next::Declare(patch)) if patch["recovery"]["confirmDead"][0]["hostID"] == "b"
-        ));
+        assert!(declared(&object, "db-0").unwrap_err().contains("no such node down"));
+        assert!(declared(&object, "db-1").unwrap_err().contains("have no known pod: b."));
+        assert_eq!(declared(&object, "b").unwrap(), r#""b""#);
+        assert!(offered(&object).contains("--lost b"));
+
+        let status = object.status.as_mut().unwrap();
+        status.members[1].pod_name = Some("db-1".into());
+        assert_eq!(declared(&object, "db-1").unwrap(), r#""b""#);
+        assert!(offered(&object).contains("--lost db-1"));
+
+        // The replacement of `b` has died in the same pod.
+        let status = object.status.as_mut().unwrap();
+        status.members.push(status.members[1].clone());
+        status.silent.push(status.silent[0].clone());
+        status.members[2].host_id = "c".into();
+        status.silent[1].host_id = "c".into();
+        assert!(declared(&object, "db-1").unwrap_err().contains("have run in this pod: b,c."));
+        assert!(offered(&object).contains("--lost b,c"));
     }
 
     #[test]

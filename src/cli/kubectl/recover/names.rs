@@ -23,24 +23,41 @@ pub(super) fn down(status: &Group0UpgradeStatus) -> Vec<Down<'_>> {
     down
 }
 
-/// Replaces each pod by its lost member, and leaves all other names as they are. All pods without a
-/// known member together mean all members without a known pod, if these are equally many.
-pub(super) fn hosts(named: &[String], status: &Group0UpgradeStatus) -> Vec<String> {
+impl Down<'_> {
+    /// Returns its pod if that means no other member, and otherwise its host id.
+    pub fn name<'a>(&'a self, all: &[Self]) -> &'a str {
+        let sharing = all.iter().filter(|other| other.pod == self.pod).count();
+        self.pod.filter(|_| sharing == 1).unwrap_or(self.host)
+    }
+}
+
+/// Replaces each pod by its member that is down, and leaves all other names as they are. Refuses a pod that
+/// may mean several members, or of which no member is known.
+pub(super) fn hosts(named: &[String], status: &Group0UpgradeStatus) -> Result<Vec<String>, String> {
     let down = down(status);
-    let member_in = |pod: &String| down.iter().find(|member| member.pod == Some(pod));
-    let is_vacant = |pod: &&String| {
-        member_in(pod).is_none()
+    let members_in = |pod: Option<&String>| -> Vec<&str> {
+        let members = down.iter().filter(|member| member.pod == pod);
+        members.map(|member| member.host.as_str()).collect()
+    };
+    let is_vacant = |pod: &String| {
+        status.nodes.iter().any(|node| node.pod_name == *pod)
             && status.members.iter().all(|member| member.pod_name.as_ref() != Some(pod))
     };
+    let homeless = members_in(None);
 
-    let vacant: Vec<_> = status.nodes.iter().map(|node| &node.pod_name).filter(is_vacant).collect();
-    let homeless: Vec<_> = down.iter().filter(|member| member.pod.is_none()).collect();
-    let are_meant = vacant.len() == homeless.len() && vacant.iter().all(|pod| named.contains(pod));
-
-    let host = |name: &String| match (member_in(name), vacant.iter().position(|pod| *pod == name)) {
-        (Some(member), _) => member.host.clone(),
-        (None, Some(position)) if are_meant => homeless[position].host.clone(),
-        (None, _) => name.clone(),
+    let host = |name: &String| match members_in(Some(name))[..] {
+        [host] => Ok(host.to_owned()),
+        [] if is_vacant(name) && !homeless.is_empty() => Err(format!(
+            "--lost {name}: nothing shows which host has run in this pod. These hosts are down, and \
+             have no known pod: {}. Give --lost the ids of those that are permanently lost",
+            homeless.join(",")
+        )),
+        [] => Ok(name.clone()),
+        ref several => Err(format!(
+            "--lost {name}: several hosts that are down have run in this pod: {}. Give --lost the \
+             ids of those that are permanently lost",
+            several.join(",")
+        )),
     };
     named.iter().map(host).collect()
 }

@@ -94,8 +94,12 @@ pub(super) fn of(object: &Group0Upgrade, named: &[String]) -> Next {
         };
     }
 
-    let named = if is_active { named } else { &names::hosts(named, status) };
-    if let Some(next) = declaration(object, status, named, is_active) {
+    let hosts = match names::hosts(named, status) {
+        _ if is_active => named.to_vec(),
+        Ok(hosts) => hosts,
+        Err(why) => return Next::Refused(why),
+    };
+    if let Some(next) = declaration(object, status, &hosts, is_active) {
         return next;
     }
 

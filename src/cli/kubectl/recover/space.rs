@@ -10,7 +10,8 @@ use crate::{
             space::{of_removals, unchecked},
         },
     },
-    model::{crd::Group0Upgrade, outline::Section},
+    dialect::scylla::recovery::refusal::Refusal,
+    model::{crd::Group0Upgrade, finding::RefusalCode, outline::Section, text::listed},
 };
 
 /// Returns sentences for the plan, or a refusal. As on machines, unread disks refuse nothing.
@@ -43,10 +44,33 @@ pub(super) async fn check(
         match situation.plan() {
             Ok(plan) => return of_removals(&source, database, &plan, accepts_little_space).await,
             Err(objections) => {
-                why = objections.into_iter().next().map_or(why, |first| first.message);
+                why = objections.first().map_or(why, cause);
             }
         }
     }
 
     Ok(unchecked(&why))
+}
+
+/// The operator has a plan, so a node that this one reading has missed needs no advice.
+fn cause(refusal: &Refusal) -> String {
+    let nodes = listed(&refusal.nodes);
+
+    match refusal.code {
+        RefusalCode::SurvivorUnreadable
+        | RefusalCode::SurvivorStarting
+        | RefusalCode::NoSurvivor => {
+            format!("this command has got no full answer from {nodes}")
+        }
+        _ if nodes.is_empty() => refusal.message.clone(),
+        _ => format!("{nodes}: {}", refusal.message),
+    }
+}
+
+#[test]
+fn a_missed_answer_is_named_without_advice() {
+    let nodes = vec!["db-0".into()];
+    let refusal = Refusal::new(RefusalCode::SurvivorUnreadable, nodes, "Do not declare them lost.");
+
+    assert_eq!(cause(&refusal), "this command has got no full answer from db-0");
 }

@@ -92,8 +92,14 @@ impl fmt::Display for ReadFailure {
             Self::OtherHost { host, cluster: None } => {
                 write!(f, "its address leads to another member, host {host}")
             }
+            Self::OtherHost { host, cluster: Some(name) } if name.is_empty() => {
+                write!(f, "its address leads to host {host} of another cluster")
+            }
             Self::OtherHost { host, cluster: Some(name) } => {
                 write!(f, "its address leads to host {host} of another cluster, named {name}")
+            }
+            Self::Stranger { host, cluster } if cluster.is_empty() => {
+                write!(f, "it is host {host} of another cluster")
             }
             Self::Stranger { host, cluster } => {
                 write!(f, "it is host {host} of another cluster, named {cluster}")

@@ -79,7 +79,9 @@ pub(crate) fn add_remote(pods: &mut Vec<Node>, remote: Vec<Node>) {
 }
 
 /// Returns the member that belongs to each of these silent pods, where their traces show it. The host that
-/// a Service names wins over an address, which may have gone to another pod.
+/// was noted for a pod wins over an address, which may have gone to another pod.
+///
+/// `answers` are those of the pods. A member that answers only at its address may run in a silent pod.
 pub(crate) fn traced<'a, P: Copy>(
     answers: &[&Facts],
     pods: impl Iterator<Item = (P, &'a Traces)>,

@@ -83,6 +83,9 @@ pub(crate) struct Member {
     pub leader: Option<bool>,
     /// The committed entries that it lacks.
     pub lag: Option<i64>,
+    /// Whether `node` is merely the only pod without a host. No command may have such a name.
+    #[serde(skip)]
+    pub is_name_guessed: bool,
     /// The nodes that see it down.
     #[serde(skip)]
     pub unseen_by: BTreeSet<Uuid>,
@@ -112,6 +115,11 @@ impl Member {
         let (data_center, rack) = (Some(self.data_center.clone()), Some(self.rack.clone()));
         Location { address: self.node.clone(), data_center, rack }
     }
+
+    /// Returns the name by which a printed command means it.
+    pub fn certain_name(&self) -> String {
+        if self.is_name_guessed { self.host_id.to_string() } else { self.node.clone() }
+    }
 }
 
 /// Returns all members, in the order of their places and names.
@@ -133,8 +141,8 @@ struct Judge<'a> {
     nodes: BTreeMap<Uuid, &'a Node>,
     /// The pods that do not answer, and whose hosts are not known.
     anonymous: Vec<&'a Node>,
-    /// The number of members that are none of `nodes`.
-    unmatched: usize,
+    /// Whether one of these pods is left for one member.
+    has_one_pair: bool,
     places: BTreeMap<Uuid, (Option<&'a str>, Option<&'a str>)>,
     views: &'a Views,
     leader: Option<Uuid>,
@@ -164,9 +172,13 @@ impl<'a> Judge<'a> {
         };
         let of_reference = nodes.get(&reference.host_id).and_then(|node| node.api.leader);
         let told = survey.nodes.iter().filter_map(|node| node.api.leader);
+        let anonymous: Vec<_> = survey.nodes.iter().filter(is_silent).collect();
+        let unmatched = reference.member_ids().filter(|it| !nodes.contains_key(it)).count();
         Self {
-            anonymous: survey.nodes.iter().filter(is_silent).collect(),
-            unmatched: reference.member_ids().filter(|it| !nodes.contains_key(it)).count(),
+            has_one_pair: anonymous.len() == 1
+                && unmatched == 1
+                && !survey.may_hide_living_member(),
+            anonymous,
             places: joining.chain(peers).chain(own).collect(),
             leader: of_reference.filter(|it| !it.is_nil()).or_else(|| told.max()),
             applied_before: in_group(&survey.earlier).filter_map(Vitals::changed).max(),
@@ -181,8 +193,8 @@ impl<'a> Judge<'a> {
     fn member(&self, host: Uuid, listed: &Listed) -> Member {
         let node =
             self.nodes.get(&host).or(self.anonymous.iter().min_by_key(|it| &it.name)).copied();
-        let is_named = self.nodes.contains_key(&host) || self.unmatched + self.anonymous.len() == 2;
-        let named = node.filter(|_| is_named);
+        let is_name_guessed = self.has_one_pair && !self.nodes.contains_key(&host);
+        let named = if is_name_guessed { node } else { self.nodes.get(&host).copied() };
         let address = (!listed.peer.is_unspecified()).then(|| listed.peer.to_string());
         let (data_center, rack) = self.places.get(&host).copied().unwrap_or_default();
         let probed = match named.and_then(|it| self.survey.probes.get(&it.name)) {
@@ -206,6 +218,7 @@ impl<'a> Judge<'a> {
             leader: self.leader.map(|leader| leader == host),
             lag: vitals.and_then(|it| Some(self.committed?.saturating_sub(it.commit_index?))),
             liveness: if beats { Liveness::Alive } else { self.views.liveness(host) },
+            is_name_guessed,
             unseen_by: self.views.unseen_by(host),
             mode: named.and_then(|it| it.api.mode()).or(probed),
             is_witness: self.views.is_witness(host),
@@ -320,7 +333,7 @@ impl<'a> Judge<'a> {
             (Some(Mode::Bootstrapping), _) => State::Joining,
             (Some(Mode::Maintenance), _) => State::Down,
             (_, Liveness::Dead) if survey.crash(&member.node).is_some() => State::Down,
-            (_, Liveness::Dead) if survey.emptied_pod(&member.node, member.heard).is_some() => {
+            (_, Liveness::Dead) if !survey.emptied_pods(&member.node, member.heard).is_empty() => {
                 State::Down
             }
             (Some(Mode::Starting), _) if is_prompt && self.is_within(Some(began), START_MAX) => {

@@ -275,20 +275,34 @@ impl Survey {
         self.pods.get(pod)?.crash.as_ref()
     }
 
-    /// Returns the pod of a silent member, if that has got a new claim since the member was last heard.
+    /// Returns the pods that may be those of a silent member, and have got a new PVC since it was last heard.
     /// A member that is known only by its address may belong to any pod without a host.
-    pub(crate) fn emptied_pod(&self, member: &str, heard: Option<Timestamp>) -> Option<&String> {
+    pub(crate) fn emptied_pods(&self, member: &str, heard: Option<Timestamp>) -> Vec<&String> {
         let is_vacant = |pod: &String| {
             self.nodes.iter().any(|node| node.name == *pod && node.host_id.is_none())
         };
         let is_its_place =
             |pod: &String| pod == member || (!self.pods.contains_key(member) && is_vacant(pod));
 
-        let heard = heard?;
-        self.pods.iter().filter(|(pod, _)| is_its_place(pod)).find_map(|(pod, facts)| {
+        let places = self.pods.iter().filter(|(pod, _)| is_its_place(pod));
+        let emptied = places.filter_map(|(pod, facts)| {
             let claimed_at = facts.layout.as_ref()?.storage.as_ref()?.claimed_at?;
-            (claimed_at > heard).then_some(pod)
-        })
+            (claimed_at > heard?).then_some(pod)
+        });
+        emptied.collect()
+    }
+
+    /// Whether a member of the pods' data centre answers, but through none of them. It may run in a pod
+    /// whose port-forward fails, so a pod without a known host cannot be taken for that of a dead member.
+    pub(crate) fn may_hide_living_member(&self) -> bool {
+        let (in_pods, outside): (Vec<_>, Vec<_>) =
+            self.nodes.iter().partition(|node| self.pods.contains_key(&node.name));
+        let data_centers = |nodes: Vec<&Node>| -> BTreeSet<String> {
+            let answers = nodes.into_iter().flat_map(|node| &node.answer);
+            answers.map(|facts| facts.data_center.clone()).collect()
+        };
+
+        !data_centers(in_pods).is_disjoint(&data_centers(outside))
     }
 
     /// Whether an unfinished run has stopped this host, or declared it lost.

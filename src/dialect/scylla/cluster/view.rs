@@ -3,7 +3,7 @@
 
 use super::{
     facts::{Facts, Member as Listed, Migration},
-    liveness::Views,
+    liveness::{Liveness, Views},
     members::{self, Member, State},
     placement::{Location, Placement},
     quorum::Gossip,
@@ -101,6 +101,15 @@ impl<'a> View<'a> {
     /// Whether another node has removed this host from the cluster.
     pub fn is_removed(&self, host: Uuid) -> bool {
         self.facts().any(|by| by.host_id != host && by.removed.contains(&host))
+    }
+
+    /// Says what to do about a host that does not answer. Only its peers can show that it may be lost.
+    pub fn advice_for_silent(&self, host: Uuid) -> String {
+        if self.views.liveness(host) != Liveness::Dead {
+            return "The other nodes do not see it down: check its load, and the way to it.".into();
+        }
+
+        "Bring it back. If it is permanently lost, `recover --lost` replaces it.".into()
     }
 
     pub fn is_arbiter(&self, host: Uuid) -> bool {

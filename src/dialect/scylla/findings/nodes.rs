@@ -20,7 +20,7 @@ use crate::{
         text::{counted, listed},
     },
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// The ways in which a member is dead. Each has its own advice.
@@ -81,6 +81,9 @@ impl Cluster<'_> {
     fn absence(&self, member: &Member) -> Vec<String> {
         let (survey, host) = (self.survey, member.host_id);
         let mut signs: Vec<_> = member.failure.iter().map(ToString::to_string).collect();
+        if member.is_name_guessed {
+            signs.push("its name is a guess: no other node lacks a host id".into());
+        }
         signs.extend(survey.crash(&member.node).cloned());
         if let Some(Probe::Runs { mode, .. }) = survey.probes.get(&member.node) {
             signs.push(format!("its process is in the mode {mode}"));
@@ -126,7 +129,7 @@ impl Cluster<'_> {
                 }
                 (State::Excluded, _) => Absence::LeftBehind,
                 (State::Down, Some(Mode::Maintenance)) => Absence::Maintenance,
-                (State::Down, _) if self.emptied_pod(member).is_some() => Absence::Emptied,
+                (State::Down, _) if !self.emptied_pods(&[member]).is_empty() => Absence::Emptied,
                 (State::Down, _) if self.survey.is_held(member.host_id) => Absence::Held,
                 (State::Down, _) if self.survey.crash(&member.node).is_some() => Absence::Crashed,
                 (State::Down, None) if self.lacks_pod(member) => Absence::WithoutPod,
@@ -142,12 +145,9 @@ impl Cluster<'_> {
         kinds.into_iter().filter_map(|(kind, members)| self.of_absence(kind, &members))
     }
 
-    fn emptied_pod(&self, member: &Member) -> Option<&String> {
-        self.survey.emptied_pod(&member.node, member.heard)
-    }
-
     fn emptied_pods(&self, members: &[&Member]) -> Vec<&String> {
-        members.iter().filter_map(|member| self.emptied_pod(member)).collect()
+        let pods = members.iter().flat_map(|it| self.survey.emptied_pods(&it.node, it.heard));
+        Vec::from_iter(pods.collect::<BTreeSet<_>>())
     }
 
     /// Whether each pod runs another member.
@@ -207,7 +207,7 @@ impl Cluster<'_> {
             ),
             Absence::Emptied => down(
                 &format!(
-                    "The node is down, and {} has had a new volume claim since it last ran.",
+                    "The node is down, and {} has got a new PVC since it last ran.",
                     listed(&self.emptied_pods(members))
                 ),
                 &format!(
@@ -287,10 +287,9 @@ impl Cluster<'_> {
         } else if self.survey.pods.is_empty() {
             "let `group0-operator recover --lost HOST` replace or remove it"
         } else {
-            let name = |member: &&Member| match self.emptied_pod(member) {
-                Some(pod) => pod.clone(),
-                None if self.survey.pods.contains_key(&member.node) => member.node.clone(),
-                None => member.host_id.to_string(),
+            let name = |member: &&Member| {
+                let has_pod = self.survey.pods.contains_key(&member.node);
+                if has_pod { member.certain_name() } else { member.host_id.to_string() }
             };
             let names: Vec<_> = members.iter().map(name).collect();
             &format!("let `kubectl group0 recover --lost {}` replace or remove it", names.join(","))
@@ -395,5 +394,59 @@ impl Cluster<'_> {
         Some(finding.remedy(
             "Check the network between these nodes, their clocks, and `nodetool statusgossip`.",
         ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{
+        dialect::scylla::{
+            cluster::{answer::Node, pod::PodFacts, survey::Survey},
+            findings::{STUCK_AFTER, finding::ExplainedFinding},
+            health::assess,
+        },
+        model::finding::Code,
+    };
+
+    /// Returns a cluster whose living nodes run in pods, beside the silent pod `db-9` without a known host.
+    fn in_pods() -> Survey {
+        let text = include_str!("../../../../examples/dead-node.json");
+        let file: serde_json::Value = serde_json::from_str(text).unwrap();
+        let mut survey: Survey =
+            serde_json::from_value(file["clusters"][0]["survey"].clone()).unwrap();
+
+        for (number, node) in survey.nodes.iter_mut().enumerate() {
+            node.name = format!("db-{number}");
+            if node.answer.is_err() {
+                *node = Node { name: "db-9".into(), host_id: None, ..node.clone() };
+            }
+            survey.pods.insert(node.name.clone(), PodFacts::default());
+        }
+        survey
+    }
+
+    fn node_down(survey: &Survey) -> ExplainedFinding {
+        let mut findings = assess(survey, None, STUCK_AFTER).findings.into_iter();
+        findings.find(|finding| finding.code == Code::NodeDown).unwrap()
+    }
+
+    #[test]
+    fn a_guessed_pod_reaches_no_command() {
+        let finding = node_down(&in_pods());
+        let host = finding.hosts[0].to_string();
+
+        assert_eq!(finding.nodes, ["db-9"]);
+        assert!(finding.remedy.contains(&format!("--lost {host}`")), "{}", finding.remedy);
+        assert!(!finding.operations.is_empty());
+        assert!(finding.operations.iter().all(|(node, _)| *node == host));
+    }
+
+    #[test]
+    fn a_dead_member_gets_no_pod_in_which_a_living_one_may_run() {
+        let mut survey = in_pods();
+        survey.pods.remove("db-1");
+        survey.nodes[1].name = "10.0.0.2".into();
+
+        assert_eq!(node_down(&survey).nodes, ["10.0.0.3"]);
     }
 }

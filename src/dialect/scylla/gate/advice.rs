@@ -150,6 +150,11 @@ impl Gate<'_> {
         notes.retain(|it| !it.is_empty() && seen.insert(it.clone()));
         // The commands are those of ScyllaDB's packages.
         finding.operations.retain(|_| !self.view.reference.is_group0_node());
+        for (node, _) in &mut finding.operations {
+            if let Some(member) = self.view.members.iter().find(|member| member.node == *node) {
+                *node = member.certain_name();
+            }
+        }
         ExplainedFinding { remedy: notes.join(" "), ..finding }
     }
 

@@ -54,6 +54,24 @@ fn await_sight(away: &[&Member], stopping: &BTreeSet<Uuid>) -> Option<String> {
         .then(|| format!("Wait until every node sees {} up", names(away)))
 }
 
+/// Returns the advice for members that are away, if an excluded one is among them.
+fn replace_excluded(away: &[&Member]) -> Option<String> {
+    let (excluded, others): (Vec<_>, Vec<_>) =
+        away.iter().copied().partition(|member| member.state == State::Excluded);
+    if excluded.is_empty() {
+        return None;
+    }
+
+    let mut advice = format!(
+        "First replace or remove {}, which is excluded and cannot return",
+        names(&excluded)
+    );
+    if !others.is_empty() {
+        advice = format!("{advice}, and bring {} back", names(&others));
+    }
+    Some(advice)
+}
+
 /// Whether a member stays, serves clients, and is seen up by every node that stays.
 fn serves(member: &Member, stopping: &BTreeSet<Uuid>) -> bool {
     member.failure.is_none()
@@ -394,8 +412,8 @@ impl Gate<'_> {
             ruling.covers.push(format!("{count} stay, which is a majority."));
         } else {
             let away = view.those(|it| it.voter && !votes(it) && !hosts.contains(&it.host_id));
-            let way = if let Some(wait) = await_sight(&away, hosts) {
-                format!("{wait}.")
+            let way = if let Some(way) = await_sight(&away, hosts).or(replace_excluded(&away)) {
+                format!("{way}.")
             } else if !away.is_empty() {
                 format!("Bring {} back first.", names(&away))
             } else if hosts.len() > 1 {

@@ -134,8 +134,10 @@ impl Gate<'_> {
         }
 
         let away = view.those(|it| !outage.is_up(it.host_id) && !hosts.contains(&it.host_id));
-        let way = if let Some(wait) = super::await_sight(&away, hosts) {
-            wait
+        let way = if let Some(way) =
+            super::await_sight(&away, hosts).or(super::replace_excluded(&away))
+        {
+            way
         } else if !away.is_empty() {
             format!(
                 "These are down, unseen by a node or have a full disk: {}. Bring them back",

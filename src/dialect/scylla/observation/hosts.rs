@@ -2,7 +2,10 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::identity::{belongs, main_cluster, traced},
+        cluster::{
+            facts::Facts,
+            identity::{belongs, main_cluster, traced},
+        },
         node::Observation,
     },
     model::{
@@ -22,7 +25,8 @@ pub(in crate::dialect::scylla) fn record(observed: &Observation, journal: &mut J
     answers.retain(|it| belongs(it, &cluster));
     let members: BTreeSet<_> = answers.iter().flat_map(|it| it.member_ids()).map(HostId).collect();
     // A cluster with fewer members than pods may be the stranger, while ours is silent.
-    if !journal.own_hosts.is_empty() || members.len() >= observed.nodes.len() {
+    let is_ours = !journal.own_hosts.is_empty() || members.len() >= observed.nodes.len();
+    if is_ours {
         let answering = answers.iter().map(|it| it.host_id);
         journal.own_hosts.extend(answering.filter(|host| in_pods.contains(host)));
     }
@@ -30,7 +34,9 @@ pub(in crate::dialect::scylla) fn record(observed: &Observation, journal: &mut J
         observed.nodes.get(name).is_some_and(|it| it.node.known().is_none())
             && journal.node(name).host.is_none_or(|host| !members.contains(&host))
     });
-    for (name, host) in traced(&answers, open.map(|(name, home)| (name, &home.traces))) {
+    let of_pods = observed.answers().map(|node| &node.facts);
+    let of_pods: Vec<_> = of_pods.filter(|facts| belongs(facts, &cluster)).collect();
+    for (name, host) in traced(&of_pods, open.map(|(name, home)| (name, &home.traces))) {
         if journal.pod_of(HostId(host)).is_none() {
             journal.nodes.entry(name.clone()).or_default().host = Some(HostId(host));
             journal.unresponsive.entry(HostId(host)).and_modify(|it| it.pod = Some(name.clone()));
@@ -49,5 +55,18 @@ pub(in crate::dialect::scylla) fn record(observed: &Observation, journal: &mut J
             gone.insert(*host);
         }
     }
+    if is_ours && answers.iter().any(|facts| facts.unread.is_empty()) {
+        gone.extend(strangers(journal, &answers, &cluster));
+    }
     journal.unresponsive.retain(|host, _| !gone.contains(host) || members.contains(host));
+}
+
+/// Returns the unresponsive hosts of which no node of the cluster knows, and that no recovery has lost.
+fn strangers(journal: &Journal, answers: &[&Facts], cluster: &BTreeSet<Uuid>) -> Vec<HostId> {
+    let joiners = answers.iter().flat_map(|facts| &facts.joiners);
+    let mut known: BTreeSet<_> = joiners.filter_map(|joiner| joiner.host_id).map(HostId).collect();
+    known.extend(cluster.iter().copied().map(HostId));
+    known.extend(journal.active_recovery_state().into_iter().flat_map(|state| state.lost));
+
+    journal.unresponsive.keys().copied().filter(|host| !known.contains(host)).collect()
 }

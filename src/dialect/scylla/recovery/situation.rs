@@ -213,7 +213,10 @@ impl<'a> Situation<'a> {
 
         let homeless = self.lost.iter().filter(|host| node_of(host).is_none());
         let hosts: Vec<_> = homeless.filter_map(|host| Some((*host, members.get(host)?))).collect();
-        let vacant = silent.iter().filter(|node| node.host_id.is_none());
+
+        // A plan deletes the PVC of the pod that a lost host gets here.
+        let may_pair = self.begun.is_some() || !self.survey.may_hide_living_member();
+        let vacant = silent.iter().filter(|node| may_pair && node.host_id.is_none());
         let vacant: Vec<_> =
             vacant.map(|node| (node.name.as_str(), self.rack_of(&node.name))).collect();
         let pairs = pairing::pairs(&hosts, &vacant);

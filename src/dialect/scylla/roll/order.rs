@@ -217,9 +217,10 @@ impl<'a> Chooser<'a> {
                 Some(failure) => format!(" ({failure})"),
                 None => String::new(),
             };
+            let advice = self.view.advice_for_silent(turn.host);
             let message = format!(
-                "{} belongs to the roll, and cannot be read{cause}. Bring it back: no other \
-                 node stops before that. If it is permanently lost, `recover --lost` replaces it.",
+                "{} belongs to the roll, and cannot be read{cause}. No other node stops \
+                 meanwhile. {advice}",
                 turn.node
             );
             ruling.object(Ground::Unhealthy, message);

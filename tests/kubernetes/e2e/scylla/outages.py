@@ -12,12 +12,12 @@ MACHINE = ROOT / "tests/support/cluster/machine"
 CRASH = "pkill -KILL -x scylla"
 
 
-def recover(database, *options, interrupt_at=None, answer=None):
+def recover(database, *options, interrupt_at=None, answer=None, hosts=None):
     """Returns the exit code and the screen. With an `answer`, the command has a terminal, and neither `--yes` nor `--lost`."""
     line = [*database.plugin, "recover", *database.access, *options]
     keyboard, terminal = pty.openpty()
     os.write(keyboard, f"{answer}\n".encode())
-    line, given = (line, terminal) if answer else ([*line, "--yes", "--lost", ",".join(database.lost)], subprocess.DEVNULL)
+    line, given = (line, terminal) if answer else ([*line, "--yes", "--lost", hosts or ",".join(database.lost)], subprocess.DEVNULL)
     text = ""
     with subprocess.Popen(["timeout", "1800", *line], stdout=subprocess.PIPE, stdin=given, text=True) as process:
         for printed in process.stdout:
@@ -27,6 +27,10 @@ def recover(database, *options, interrupt_at=None, answer=None):
                 process.terminate()
     os.close(keyboard)
     os.close(terminal)
+
+    # No operator has seen these pods, and they have no IP left.
+    if not hosts and process.returncode == 3 and (listed := re.findall(r"have no known pod: ([0-9a-f,-]+)", text)):
+        return recover(database, *options, interrupt_at=interrupt_at, hosts=listed[-1])
     return process.returncode, text
 
 

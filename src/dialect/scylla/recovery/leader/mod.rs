@@ -21,12 +21,21 @@ use super::{
 };
 use crate::{
     dialect::scylla::cluster::{
-        facts::Migration, jump::Target, quorum::created, release::Behavior,
+        facts::Migration,
+        jump::Target,
+        liveness::{Liveness, Views},
+        quorum::created,
+        release::Behavior,
     },
     model::{finding::RefusalCode, journal::RecoveryState},
 };
 use std::collections::BTreeSet;
 use uuid::Uuid;
+
+/// The advice for a survivor that only this program misses.
+const NOT_SEEN_DOWN: &str = "The recovery needs this survivor, which does not answer here. The \
+                             others do not see it down, so it is not lost. If that lasts, check its \
+                             load, its log and the way to it.";
 
 /// Returns the survivor that must lead: the one with the highest commit index and the newest
 /// history. `None` if no survivor has both, because a node is still applying its log.
@@ -58,8 +67,13 @@ pub(super) fn is_present(
 
     let node = situation.nodes.iter().find(|node| node.host_id == Some(leader));
     let name = node.map_or_else(|| leader.to_string(), |node| node.name.clone());
-    let message = "The leader of the recovery does not answer. Start it, or wait until it has \
-                   started. If it is lost, too, declare that.";
+    let message = match Views::of(survivors.iter().map(|node| node.facts)).liveness(leader) {
+        Liveness::Dead => {
+            "The leader of the recovery is down. Start it, or wait until it has started. If it is \
+             lost, too, declare that."
+        }
+        Liveness::Alive | Liveness::Unknown => NOT_SEEN_DOWN,
+    };
     Err(vec![Refusal::new(RefusalCode::SurvivorStarting, vec![name], message)])
 }
 

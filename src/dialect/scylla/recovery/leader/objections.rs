@@ -1,6 +1,6 @@
 //! The reasons for which a recovery with `recovery_leader` that has begun must not go on now.
 
-use super::{LeaderRecovery, Silent, steps};
+use super::{LeaderRecovery, NOT_SEEN_DOWN, Silent, steps};
 use crate::{
     dialect::scylla::{
         cluster::{
@@ -25,7 +25,8 @@ impl LeaderRecovery<'_> {
             self.living(&views),
             self.unwitnessed(&views),
             self.in_third_group(),
-            self.absent(),
+            self.absent(&views, true),
+            self.absent(&views, false),
             self.of_release(),
         ];
 
@@ -99,7 +100,8 @@ impl LeaderRecovery<'_> {
         unless_empty(Refusal::new(RefusalCode::GroupsDiffer, nodes, message))
     }
 
-    fn absent(&self) -> Option<Refusal> {
+    /// Names the silent survivors that the others see down, or else those that they do not.
+    fn absent(&self, views: &Views, are_down: bool) -> Option<Refusal> {
         // A replacement is silent for hours. It is in the new group 0, or about to join it.
         let facts = self.leader.facts;
         let is_replacement = |host: Uuid| {
@@ -113,13 +115,19 @@ impl LeaderRecovery<'_> {
             is_in_new_group || facts.members.iter().any(joins)
         };
 
-        let away = self.silent().into_iter().filter(|member| !is_replacement(member.host));
+        let away = self.silent().into_iter().filter(|member| {
+            !is_replacement(member.host)
+                && (views.liveness(member.host) == Liveness::Dead) == are_down
+        });
         let nodes = away.map(|Silent { host, name }| format!("{host} ({name})")).collect();
 
-        let message = "A recovery is under way, and this survivor does not answer. Start it. \
-                       If it has forgotten its group 0, it starts only with recovery_leader \
-                       in scylla.yaml, and only while that leader runs. If it is lost, too, \
-                       declare that.";
+        let message = if are_down {
+            "A recovery is under way, and this survivor is down. Start it. If it has forgotten its \
+             group 0, it starts only with recovery_leader in scylla.yaml, and only while that \
+             leader runs. If it is lost, too, declare that."
+        } else {
+            NOT_SEEN_DOWN
+        };
         unless_empty(Refusal::new(RefusalCode::SurvivorStarting, nodes, message))
     }
 

@@ -26,6 +26,7 @@ mod report;
 mod rescue;
 mod safeguard;
 mod seeds;
+mod silence;
 mod situation;
 mod stage;
 mod steps;
@@ -262,6 +263,9 @@ fn refused(
         let waiting = absent::restarting(context, are_all(RefusalCode::NoSurvivor));
         if let Some(waiting) = waiting.or_else(|| absent::first_reading(context)) {
             return Outcome::Recover(waiting);
+        }
+        if let Some(step) = silence::instead_of(context, &objections) {
+            return Outcome::waiting(input, vec![Blocker::RecoveryStepRunning { step }]);
         }
     }
 

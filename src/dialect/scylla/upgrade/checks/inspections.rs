@@ -53,7 +53,11 @@ fn silence(context: Context<'_>, node: &PodName) -> Option<(String, MachineFault
     let error = context.hosting().inspection(node)?.fault.clone()?;
     let answers = context.facts().any(|facts| context.node(facts.host_id) == Some(node));
 
-    (!answers).then(|| (node.name.clone(), MachineFault::Silent(error)))
+    let mut members = context.view.iter().flat_map(|view| &view.members);
+    let is_seen_down =
+        members.any(|member| member.node == node.name && context.is_seen_down(member.host_id));
+
+    (!answers).then(|| (node.name.clone(), MachineFault::Silent { error, is_seen_down }))
 }
 
 /// Fails unless this very observation has the configuration of these nodes, as far as the platform

@@ -184,7 +184,8 @@ impl Machine<'_> {
 
         if let Some(error) = &self.inspection.fault {
             if self.running().is_none() {
-                return Some(MachineFault::Silent(error.clone()));
+                let is_seen_down = self.context.is_seen_down(self.host);
+                return Some(MachineFault::Silent { error: error.clone(), is_seen_down });
             }
             return Some(MachineFault::Unreachable(error.clone()));
         }

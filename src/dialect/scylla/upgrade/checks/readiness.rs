@@ -63,8 +63,19 @@ pub(crate) fn is_emptied(context: Context<'_>, name: &PodName) -> bool {
     view.members.iter().any(|member| {
         let is_wiped = places.is_some_and(|places| places.wiped.contains(&HostId(member.host_id)));
         (is_wiped && member.node == name.name)
-            || view.survey.emptied_pod(&member.node, member.heard) == Some(&name.name)
+            || view.survey.emptied_pods(&member.node, member.heard).contains(&&name.name)
     })
+}
+
+/// Returns the word for `--lost` that means the member of this emptied pod, unless several members may be meant.
+fn lost_name(context: Context<'_>, pod: &PodName) -> Option<String> {
+    let dead = context.view?.those(|member| member.state.is_dead());
+
+    match dead[..] {
+        _ if dead.iter().any(|member| member.certain_name() == pod.name) => Some(pod.name.clone()),
+        [only] => Some(only.host_id.to_string()),
+        _ => None,
+    }
 }
 
 /// Whether each member answers in another pod. The node of this pod has then left, or never joined.
@@ -88,6 +99,7 @@ pub(crate) fn unready(context: Context<'_>) -> Vec<UnreadyPod> {
                 why: why.into(),
                 has_failed: has_failed(context, name),
                 is_emptied: is_emptied(context, name),
+                lost_name: lost_name(context, name),
                 has_no_member: has_no_member(context, name),
             });
         }

@@ -6,7 +6,7 @@ pub(super) mod migration;
 use super::reason::{pod::PodObstacle, wait::Wait};
 use crate::{
     dialect::scylla::{
-        cluster::{facts::Facts, release::Release, view::View},
+        cluster::{facts::Facts, liveness::Liveness, release::Release, view::View},
         node::{PlanInput, ScyllaNode},
         readiness::verdict::Verdict,
         roll::{self, Batch, lack::Returning, options::RollOptions},
@@ -85,6 +85,10 @@ impl<'a> Context<'a> {
 
     pub fn nodes(self, hosts: impl IntoIterator<Item = Uuid>) -> BTreeSet<PodName> {
         hosts.into_iter().filter_map(|host| self.node(host).cloned()).collect()
+    }
+
+    pub fn is_seen_down(self, host: Uuid) -> bool {
+        self.view.is_some_and(|view| view.views.liveness(host) == Liveness::Dead)
     }
 
     pub fn all_nodes(self) -> BTreeSet<PodName> {

@@ -57,7 +57,10 @@ pub(crate) enum CommandObstacle {
         node: String,
         error: String,
     },
-    UncountedClients(String),
+    UncountedClients {
+        node: String,
+        advice: String,
+    },
     BusyServer(PodName),
     IgnoredStop {
         node: String,

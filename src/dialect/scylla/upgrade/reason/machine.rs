@@ -13,7 +13,10 @@ use crate::{
 pub(crate) enum MachineFault {
     Unreachable(String),
     /// The machine cannot be reached, and its node does not answer either.
-    Silent(String),
+    Silent {
+        error: String,
+        is_seen_down: bool,
+    },
     CannotConfigure,
     PackagesWithHooks,
     /// The node answers, although its service has ended with this error.

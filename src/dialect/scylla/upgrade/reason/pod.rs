@@ -54,6 +54,8 @@ pub(crate) struct UnreadyPod {
     pub has_failed: bool,
     /// Whether it has lost the volume of its member.
     pub is_emptied: bool,
+    /// The word for `--lost` that means that member, if one is certain.
+    pub lost_name: Option<String>,
     /// Whether each member of the cluster answers in another pod.
     pub has_no_member: bool,
 }

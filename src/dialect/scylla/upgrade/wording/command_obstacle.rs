@@ -99,10 +99,9 @@ fn text(obstacle: &CommandObstacle) -> String {
         CommandObstacle::HiddenReturn { node, error } => {
             format!("The return of {node} cannot be seen from here: {error}.")
         }
-        CommandObstacle::UncountedClients(node) => format!(
-            "{node} cannot be read, so the errors of clients cannot be judged. Bring it back. If it \
-             is permanently lost, `recover --lost` replaces it."
-        ),
+        CommandObstacle::UncountedClients { node, advice } => {
+            format!("{node} cannot be read, so the errors of clients cannot be judged. {advice}")
+        }
         CommandObstacle::BusyServer(node) => format!(
             "The server of {node} stops or starts, or a command of a roll still runs there."
         ),

@@ -41,11 +41,15 @@ fn text(fault: &MachineFault) -> String {
 
     match fault {
         MachineFault::Unreachable(error) | MachineFault::UneditableFile(error) => error.clone(),
-        MachineFault::Silent(error) => format!(
-            "{}. Its node does not answer either. If the machine is permanently lost, \
-             `recover --lost` replaces it",
-            error.trim_end().trim_end_matches('.')
-        ),
+        MachineFault::Silent { error, is_seen_down } => {
+            let advice = if *is_seen_down {
+                "If the machine is permanently lost, `recover --lost` replaces it"
+            } else {
+                "The other nodes do not see it down, so check the way to it"
+            };
+            let error = error.trim_end().trim_end_matches('.');
+            format!("{error}. Its node does not answer either. {advice}")
+        }
         MachineFault::CannotConfigure => {
             "its scylla.yaml must change. Add --ssh, or give --configure".into()
         }

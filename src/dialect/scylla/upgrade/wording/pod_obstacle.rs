@@ -74,11 +74,15 @@ pub(crate) fn of_pod(obstacle: &PodObstacle, audience: Audience<'_>) -> String {
 pub(super) fn of_unready(pod: &UnreadyPod) -> String {
     let why = &pod.why;
     if pod.is_emptied {
+        let namespace = shell_word(&pod.namespace);
+        let advice = match &pod.lost_name {
+            Some(name) => format!(
+                "If that data is lost, run `kubectl group0 recover -n {namespace} --lost {name}`"
+            ),
+            None => format!("`kubectl group0 health -n {namespace}` has the next step"),
+        };
         return format!(
-            "{why}. It has lost the volume of its node, which no commit cures. If that data is \
-             lost, run `kubectl group0 recover -n {} --lost {}`",
-            shell_word(&pod.namespace),
-            pod.name
+            "{why}. It has lost the volume of its node, which no commit cures. {advice}"
         );
     }
     if !pod.has_failed {

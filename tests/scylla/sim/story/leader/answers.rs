@@ -21,7 +21,7 @@ use uuid::Uuid;
 impl World<Leader> {
     /// Returns the answer of a node, falsified if a guard is taken out.
     pub(super) fn shown(&self, of: usize) -> Option<ScyllaNode> {
-        if self.story.is_cut_off && self.is_lost(of) {
+        if (self.story.is_cut_off && self.is_lost(of)) || self.story.slow == Some(of) {
             return None;
         }
         if self.story.ending == Some(of) && self.story.logged.is_some() {

@@ -8,6 +8,7 @@ mod jumps;
 mod minority;
 mod refills;
 mod reverts;
+mod silence;
 mod tasks;
 
 use super::{Story, assert_harmless, assert_needed};
@@ -121,6 +122,8 @@ pub struct Leader {
     logged: Option<String>,
     /// The node that shuts down, and returns only some of its tables.
     closing: Option<usize>,
+    /// The node whose answers come too late for the operator.
+    slow: Option<usize>,
     /// The pod that the template names as a seed.
     seed: Option<usize>,
     /// The fence that each lost pod still needs.
@@ -165,6 +168,7 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
             ending: None,
             logged: None,
             closing: None,
+            slow: None,
             seed: None,
             fence: None,
             refused_write: None,

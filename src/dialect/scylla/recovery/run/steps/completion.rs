@@ -22,6 +22,7 @@ use crate::{
                 progress::Count,
                 repair,
                 report::Report,
+                silence,
                 waits::{self, by_a_person, running},
             },
             steps::StepKind,
@@ -188,10 +189,12 @@ impl Step<RecoveryState> for Completing<'_> {
             return Err(running("give the repair up"));
         }
         if let Some(nodes) = &cluster.absent {
-            return Err(running(format!(
-                "{nodes} must serve. Let a new node finish its join, and start a node that is \
-                 down. If one is lost, too, declare that"
-            )));
+            let advice = if silence::has_further_loss(cluster.context) {
+                "Start the node that is down. If it is lost, too, declare that"
+            } else {
+                "Let a new node finish its join"
+            };
+            return Err(running(format!("{nodes} must serve. {advice}")));
         }
 
         match self.task {

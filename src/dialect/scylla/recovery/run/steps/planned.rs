@@ -15,7 +15,7 @@ use crate::{
                 context::{Context, newest_replacement},
                 due, interrupted, pacing,
                 progress::{self, Count},
-                repair, safeguard, supervisor,
+                repair, safeguard, silence, supervisor,
                 waits::{self, by_a_person, running},
             },
             steps::{RecoveryStep, StepKind},
@@ -275,8 +275,11 @@ impl<'a> Planned<'a> {
             && let Some(node) =
                 context.input.observed.nodes.keys().find(|node| context.is_missed(node))
         {
+            if !context.surviving_host(node).is_some_and(|host| silence::is_down(context, host)) {
+                return running(silence::awaited(context, &[node]));
+            }
             return running(format!(
-                "{node} has served during this recovery, and does not answer now. Start it. If it \
+                "{node} has served during this recovery, and is down now. Start it. If it \
                  is lost, too, declare that"
             ));
         }

@@ -167,7 +167,8 @@ fn blind_spot(active: ActiveRoll<'_>, needs: &Needs) -> Option<CommandObstacle> 
     if needs.traffic.is_some()
         && let Some(turn) = active.roll.turns.iter().find(|turn| !active.serves(turn.host))
     {
-        return Some(CommandObstacle::UncountedClients(turn.node.clone()));
+        let advice = active.view.advice_for_silent(turn.host);
+        return Some(CommandObstacle::UncountedClients { node: turn.node.clone(), advice });
     }
 
     None

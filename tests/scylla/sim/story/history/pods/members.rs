@@ -282,7 +282,9 @@ impl World<Team> {
             self.note("person: removes the pod that has not joined");
             self.retire_fourth_node();
         } else if let Some(of) = (0..FOUNDERS).find(|of| {
-            says(&format!("--lost db-{of}")) && self.story.servers[*of].data == Data::Lost
+            let names = [format!("db-{of}"), self.cluster.hosts[*of].id.to_string()];
+            names.iter().any(|name| says(&format!("--lost {name}")))
+                && self.story.servers[*of].data == Data::Lost
         }) {
             return self.start_others(of) || self.declare_lost(of);
         } else {
