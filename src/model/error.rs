@@ -13,6 +13,7 @@ pub struct Error {
 enum Cause {
     User,
     Environment,
+    Outage,
 }
 
 impl Error {
@@ -28,11 +29,20 @@ impl Error {
         Self { cause: Cause::Environment, message: message.into() }
     }
 
+    /// Creates a failure of a server that a later attempt may not meet.
+    pub(crate) fn outage(message: impl Into<String>) -> Self {
+        Self { cause: Cause::Outage, message: message.into() }
+    }
+
+    pub(crate) fn is_outage(&self) -> bool {
+        self.cause == Cause::Outage
+    }
+
     /// The exit code of the process.
     pub fn exit_code(&self) -> u8 {
         match self.cause {
             Cause::User => 2,
-            Cause::Environment => 1,
+            Cause::Environment | Cause::Outage => 1,
         }
     }
 }

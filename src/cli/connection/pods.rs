@@ -25,7 +25,8 @@ use crate::{
         text::shell_word,
     },
     platform::kubernetes::{
-        client_of, crashes, credentials,
+        api_server::ApiServer,
+        crashes, credentials,
         kubeconfig::{self, Choice},
         layout::{self, Disks, Rack, Revisions},
         network::Network,
@@ -104,7 +105,7 @@ struct Candidate {
 impl Namespace {
     /// Connects as kubectl does with these options, or with the service account of this pod.
     pub(crate) async fn chosen(choice: &Choice, name: &str) -> Result<Self, Error> {
-        let client = choice.config().await.and_then(client_of);
+        let client = ApiServer::chosen(choice).await.and_then(|server| server.client());
         Ok(Self::new(client.map_err(|why| kubeconfig::missing(&why))?, name, None).by(choice))
     }
 

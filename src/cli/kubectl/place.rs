@@ -8,11 +8,12 @@ use crate::{
         error::{Error, api_error_text},
     },
     platform::kubernetes::{
-        self,
+        api_server::ApiServer,
         kubeconfig::{self, Choice},
         upgrades::{self, Listed},
     },
 };
+use hyper::Request;
 use k8s_openapi::api::authentication::v1::SelfSubjectReview;
 use kube::{Api, Client, ResourceExt as _, api::PostParams};
 use std::time::Duration;
@@ -28,6 +29,8 @@ pub struct Cluster {
     pub namespace: String,
     /// The options that have chosen it, which printed commands repeat.
     pub choice: Choice,
+    /// Makes further clients of the same server and user.
+    pub(super) api_server: ApiServer,
     /// The address of the API server, for messages.
     server: String,
 }
@@ -36,12 +39,16 @@ impl Cluster {
     /// Connects with the chosen kubeconfig and context.
     pub async fn connect(place: &Place) -> Result<Self, Error> {
         let choice = place.choice();
-        let mut config = choice.config().await.map_err(|why| kubeconfig::missing(&why))?;
+        let chosen = ApiServer::chosen(&choice).await;
+        let mut api_server = chosen.map_err(|why| kubeconfig::missing(&why))?;
+
+        let config = &mut api_server.config;
         let server = config.cluster_url.to_string();
         let namespace = place.namespace.clone().unwrap_or_else(|| config.default_namespace.clone());
         config.connect_timeout = Some(CONNECT_MAX);
-        let client = kubernetes::client_of(config).map_err(|why| unreachable(&server, &why))?;
-        Ok(Self { client, namespace, choice, server })
+
+        let client = api_server.client().map_err(|why| unreachable(&server, &why))?;
+        Ok(Self { client, namespace, choice, api_server, server })
     }
 
     /// The upgrades of the namespace.
@@ -97,6 +104,18 @@ impl Cluster {
         })
     }
 
+    /// Whether the API server has finished its start. Before that, it may deny permissions and objects.
+    pub async fn is_ready(&self) -> bool {
+        let Ok(request) = Request::get("/readyz").body(Vec::new()) else { return false };
+
+        match self.client.request_text(request).await {
+            Ok(_) => true,
+            // A proxy may pass only the paths of resources.
+            Err(kube::Error::Api(status)) => matches!(status.code, 403 | 404),
+            Err(_) => false,
+        }
+    }
+
     fn choose(&self, mut found: Vec<Listed>) -> Result<Option<Group0Upgrade>, Error> {
         if found.len() > 1 {
             let names: Vec<_> = found.iter().map(|listed| listed.name.as_str()).collect();
@@ -124,7 +143,7 @@ impl Cluster {
         };
         let object = status.details.as_ref().map(|details| details.name.as_str());
         match (status.code, object.filter(|name| !name.is_empty())) {
-            (401, _) => Error::failure(format!(
+            (401, _) => Error::outage(format!(
                 "the API server {} does not accept your login: log in again, or choose another \
                  context with --context",
                 self.server
@@ -142,6 +161,11 @@ impl Cluster {
                 "the cluster at {} does not know the kind {KIND}: install the chart \
                  group0-operator, or choose another context with --context",
                 self.server
+            )),
+            (429 | 500.., _) => Error::outage(format!(
+                "the API server {} does not serve now: {}",
+                self.server,
+                api_error_text(error)
             )),
             _ => Error::failure(format!(
                 "the API server {} refuses: {}",
@@ -165,7 +189,7 @@ impl Place {
 }
 
 fn unreachable(server: &str, why: &str) -> Error {
-    Error::failure(format!(
+    Error::outage(format!(
         "the API server {server} cannot be reached: {why}. Check the network, or choose another \
          context with --context"
     ))

@@ -6,8 +6,8 @@
 
 use super::{
     FIELD_MANAGER, FORWARD_SILENCE_MAX,
+    api_server::ApiServer,
     caches::{Caches, ClusterCaches},
-    client, client_of,
     lease::{Candidate, Leadership},
     namespace::namespace_of,
     platform::KubernetesPlatform,
@@ -18,7 +18,7 @@ use crate::{
     engine::reconcile::{Operator, Reconciled},
     model::{crd::Group0Upgrade, unique},
 };
-use kube::{Config, ResourceExt as _, runtime::events::Recorder};
+use kube::{ResourceExt as _, runtime::events::Recorder};
 use std::{
     sync::Arc,
     thread::{self, JoinHandle},
@@ -34,8 +34,8 @@ use tokio::{
 const ELECTION_MAX: Duration = Duration::from_secs(15);
 /// No watch reports a change of the spec, so the object is read this often.
 const READ_EVERY: Duration = Duration::from_secs(2);
-/// Single conflicts are normal.
-const FAILURES_MAX: u32 = 5;
+/// Single conflicts are normal. An outage of the API server ends the Lease sooner, and so never counts.
+const FAILURES_MAX: u32 = 15;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum State {
@@ -57,12 +57,12 @@ pub(crate) struct Embedded {
 impl Embedded {
     /// Returns once the status is current. It has a thread of its own, because the question of the
     /// command blocks the caller's.
-    pub async fn start(config: Config, object: Group0Upgrade) -> Self {
+    pub async fn start(server: ApiServer, object: Group0Upgrade) -> Self {
         let (sender, mut state) = watch::channel(State::Starting);
 
         let thread = thread::spawn(move || {
             let result = match Builder::new_current_thread().enable_all().build() {
-                Ok(runtime) => runtime.block_on(Box::pin(run(config, &object, &sender))),
+                Ok(runtime) => runtime.block_on(Box::pin(run(&server, &object, &sender))),
                 Err(error) => Err(error.to_string()),
             };
             sender.send_replace(result.map_or_else(State::Failing, |()| State::Ended));
@@ -85,12 +85,12 @@ impl Embedded {
 
 /// Returns the platform that has the user's permissions, and the count of the changes in its caches.
 pub(super) fn platform(
-    config: Config,
+    server: &ApiServer,
     object: &Group0Upgrade,
 ) -> Result<(KubernetesPlatform, watch::Receiver<u64>), String> {
-    let requests = client_of(config.clone())?;
-    let watches = client(config.clone(), None)?;
-    let forwards = client(config, Some(FORWARD_SILENCE_MAX))?;
+    let requests = server.client()?;
+    let watches = server.client_with(None)?;
+    let forwards = server.client_with(Some(FORWARD_SILENCE_MAX))?;
 
     let namespace = namespace_of(object);
     let caches = Arc::new(Caches::watch(&watches, namespace));
@@ -110,16 +110,16 @@ pub(super) fn platform(
 }
 
 async fn run(
-    config: Config,
+    server: &ApiServer,
     object: &Group0Upgrade,
     state: &watch::Sender<State>,
 ) -> Result<(), String> {
-    let requests = client_of(config.clone())?;
+    let requests = server.client()?;
     let identity = format!("kubectl-group0-{}", unique::id());
     let (mut candidate, leads) =
         Candidate::new(&requests, namespace_of(object), &embedded_lease(object), &identity);
 
-    let (platform, changed) = platform(config, object)?;
+    let (platform, changed) = platform(server, object)?;
     let mut task = Task { platform, changed, state };
     tokio::select! {
         () = candidate.run() => {}

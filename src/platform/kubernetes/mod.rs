@@ -12,6 +12,7 @@
 //! ([`backup`]). It names the other [`writers`] of these objects. Every process serves the
 //! [`webhook`] for drains. Where no such process runs, the plugin has an [`embedded`] operator.
 
+pub(crate) mod api_server;
 mod backup;
 mod caches;
 mod capacity;
@@ -57,12 +58,10 @@ mod volume;
 pub(crate) mod webhook;
 pub(crate) mod writers;
 
-use crate::model::{
-    error::{Error, error_text},
-    unique,
-};
+use crate::model::{error::Error, unique};
+use api_server::ApiServer;
 use clap::Args;
-use kube::{Client, Config, runtime::watcher};
+use kube::{Client, runtime::watcher};
 use lease::{Candidate, Leadership};
 use metrics::Metrics;
 use std::{net::SocketAddr, time::Duration};
@@ -156,11 +155,8 @@ pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
 /// The maximum duration of one watch, in seconds. The operator then begins a new watch. If a
 /// connection dies unnoticed, it is therefore replaced within this time.
 const WATCH_SECONDS: u32 = 30;
-/// The longest wait for an answer of the API server. Without a limit, a request would hang forever
-/// if the API server's machine failed.
-const REQUEST_MAX: Duration = Duration::from_secs(15);
 
-/// The same for a port-forward. A node answers a snapshot, a drain or a removal only at its end. Each
+/// The longest wait for an answer through a port-forward. A node answers a snapshot, a drain or a removal only at its end. Each
 /// other request to a node has a short limit of its own.
 const FORWARD_SILENCE_MAX: Duration = Duration::from_hours(1);
 
@@ -172,32 +168,21 @@ fn watches() -> watcher::Config {
 /// this process runs. The returned client has a timeout for each response, so it cannot be used for
 /// watches.
 pub async fn connect() -> Result<Client, Error> {
-    connect_with(Some(REQUEST_MAX)).await
+    api_server().await?.client().map_err(|why| unreachable(&why))
 }
 
 async fn connect_with(answer_max: Option<Duration>) -> Result<Client, Error> {
-    let failed = |why: String| {
-        Error::failure(format!(
-            "the API server cannot be reached: {why}; run in a pod, or set KUBECONFIG"
-        ))
-    };
-    let config = kubeconfig::Choice::default().config().await.map_err(failed)?;
-    client(config, answer_max).map_err(failed)
+    api_server().await?.client_with(answer_max).map_err(|why| unreachable(&why))
 }
 
-/// Returns a client for the cluster of this configuration. The client has a timeout for each
-/// response, so it cannot be used for watches.
-pub fn client_of(config: Config) -> Result<Client, String> {
-    client(config, Some(REQUEST_MAX))
+async fn api_server() -> Result<ApiServer, Error> {
+    ApiServer::chosen(&kubeconfig::Choice::default()).await.map_err(|why| unreachable(&why))
 }
 
-fn client(mut config: Config, answer_max: Option<Duration>) -> Result<Client, String> {
-    // A budget refuses an eviction with code 429. By default the client would repeat the request
-    // for minutes.
-    config.default_retry = false;
-    config.read_timeout = answer_max;
-    config.reset_reader_on_write = true;
-    Client::try_from(config).map_err(|error| error_text(&error))
+fn unreachable(why: &str) -> Error {
+    Error::failure(format!(
+        "the API server cannot be reached: {why}; run in a pod, or set KUBECONFIG"
+    ))
 }
 
 /// Handles signals from now on. The returned future ends with SIGINT or SIGTERM.

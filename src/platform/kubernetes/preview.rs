@@ -1,7 +1,7 @@
 //! The operator of `kubectl group0 recover --dry-run`. It reads the cluster with the user's permissions,
 //! and keeps its object in memory, so it needs no CRD and stores nothing.
 
-use super::{embedded, platform::KubernetesPlatform};
+use super::{api_server::ApiServer, embedded, platform::KubernetesPlatform};
 use crate::{
     dialect::Observed,
     engine::{act::Platform, reconcile::Operator},
@@ -13,7 +13,6 @@ use crate::{
     },
 };
 use k8s_openapi::jiff::Timestamp;
-use kube::Config;
 
 pub(crate) struct Preview {
     operator: Operator,
@@ -21,8 +20,8 @@ pub(crate) struct Preview {
 }
 
 impl Preview {
-    pub async fn start(config: Config, object: &Group0Upgrade) -> Result<Self, String> {
-        let (platform, _) = embedded::platform(config, object)?;
+    pub async fn start(server: &ApiServer, object: &Group0Upgrade) -> Result<Self, String> {
+        let (platform, _) = embedded::platform(server, object)?;
         platform.begin().await;
 
         Ok(Self { operator: Operator::default(), platform })

@@ -25,13 +25,18 @@ RARE_COLLECTIONS = {"GOGC": "400"}
 
 
 class Plane:
-    def __init__(self, folder: Path, kubeconfig: Path) -> None:
+    def __init__(self, folder: Path, kubeconfig: Path, process_id: int) -> None:
+        self.process_id = process_id
         self.folder, self.kubeconfig, self.program = folder, kubeconfig, str(folder / "group0-operator")
         [self.token] = re.findall(r'token: "(.*?)"', kubeconfig.read_text())
         [self.server] = re.findall(r'server: "https://(.*?)"', kubeconfig.read_text())
         self.certificate = kubeconfig.with_name("apiserver.crt")
         self.tls, self.idle = ssl.create_default_context(cafile=self.certificate), threading.local()
         self.environment = {"PATH": f"{folder}:{TOOLS}:{os.environ['PATH']}", "KUBECONFIG": str(kubeconfig), "HOME": str(folder)} | RARE_COLLECTIONS
+
+    def api_server_command(self) -> list[str]:
+        children = self.run("pgrep", "-P", str(self.process_id), "-x", "kube-apiserver")
+        return Path(f"/proc/{int(children)}/cmdline").read_text().rstrip("\0").split("\0")
 
     def connect(self, timeout: float | None) -> http.client.HTTPSConnection:
         return http.client.HTTPSConnection(self.server, context=self.tls, timeout=timeout)
@@ -89,7 +94,7 @@ def control_plane(program: str) -> Iterator[Plane]:
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=os.environ | RARE_COLLECTIONS) as process:
             kubeconfig = process.stdout and process.stdout.readline().strip()
             assert kubeconfig, "the control plane has not started"
-            plane = Plane(folder, Path(kubeconfig))
+            plane = Plane(folder, Path(kubeconfig), process.pid)
             plane.run("kubectl", "create", "-f", "-", stdin=plane.run(plane.program, "crd"))
             plane.run("kubectl", "wait", "--for=jsonpath={.status.acceptedNames.kind}=Group0Upgrade", "--timeout=120s", "crd/group0upgrades.group0.dev")
             yield plane

@@ -28,10 +28,10 @@ def lose_majority(world: World) -> World:
     return world
 
 
-def run_once(world: World, number: int, *options: str) -> tuple[int, str]:
+def run_once(world: World, number: int, *options: str, **variables: str) -> tuple[int, str]:
     box = world.box
     output = box.plane.folder / f"{box.name}-{number}.txt"
-    process = box.spawn(["kubectl-group0", "-n", box.name, "recover", "--yes", "--lost", "db-0,db-1", *options], output)
+    process = box.spawn(["kubectl-group0", "-n", box.name, "recover", "--yes", "--lost", "db-0,db-1", *options], output, **variables)
     try:
         box.until("the end of recover", lambda: process.poll() is not None, 400)
     finally:
@@ -39,11 +39,11 @@ def run_once(world: World, number: int, *options: str) -> tuple[int, str]:
     return process.returncode, output.read_text()
 
 
-def recover(world: World, codes: tuple[int, ...] = (WAITS,), last_code: int = 0) -> list[str]:
+def recover(world: World, codes: tuple[int, ...] = (WAITS,), last_code: int = 0, **variables: str) -> list[str]:
     """Follows only the printed commands. Returns the output of each run."""
     screens = []
     for number in range(RUNS_MAX):
-        code, screen = run_once(world, number)
+        code, screen = run_once(world, number, **variables)
         screens.append(screen)
         if code == last_code:
             return screens

@@ -24,6 +24,7 @@ import histories  # noqa: E402
 import layout_stories  # noqa: E402
 import manual  # noqa: E402
 import moves  # noqa: E402
+import outages  # noqa: E402
 import protection  # noqa: E402
 import recoveries  # noqa: E402
 import reverts  # noqa: E402
@@ -33,8 +34,8 @@ from plane import Plane, control_plane  # noqa: E402
 from sandbox import Sandbox  # noqa: E402
 
 # The longest stories come first.
-STORIES = (rollouts.STORIES + manual.STORIES + helm.STORIES + histories.STORIES + moves.STORIES + recoveries.STORIES + layout_stories.STORIES
-           + protection.STORIES + evictions.STORIES + roles.STORIES + clouds.STORIES)
+STORIES = (rollouts.STORIES + manual.STORIES + helm.STORIES + histories.STORIES + moves.STORIES + outages.STORIES + recoveries.STORIES
+           + layout_stories.STORIES + protection.STORIES + evictions.STORIES + roles.STORIES + clouds.STORIES)
 KNOWN = STORIES + [it for it in histories.ALL if it not in STORIES] + reverts.STORIES
 # A story needs the most processor time for its setup.
 SECONDS_BETWEEN_STARTS = 4

@@ -36,9 +36,9 @@ impl Run<'_> {
             }
         }
 
-        self.edit(patch).await?;
+        // A change whose answer is lost may have been made.
         self.undo.get_or_insert(undo);
-        Ok(())
+        self.edit(patch).await
     }
 
     pub(super) async fn ask_for_release(&mut self, target: Target) -> Result<(), Error> {

@@ -32,8 +32,8 @@ impl Run<'_> {
         // A stored approval must not begin the recovery, not even in the copy.
         self.object.spec.recovery.approved_plan_hash = None;
 
-        let config = self.cluster.choice.config().await.map_err(Error::failure)?;
-        self.preview = Some(Preview::start(config, &self.object).await.map_err(Error::failure)?);
+        let preview = Preview::start(&self.cluster.api_server, &self.object).await;
+        self.preview = Some(preview.map_err(Error::failure)?);
         self.refresh().await?;
         self.follow().await
     }

@@ -9,6 +9,7 @@ mod names;
 mod next;
 mod object;
 mod operator;
+mod outage;
 mod question;
 mod restart;
 mod setup;
@@ -72,6 +73,7 @@ pub(super) async fn run(cluster: &Cluster, arguments: &RecoverArguments) -> Resu
         advanced_at: Instant::now(),
         has_followed: false,
         has_asked: false,
+        may_replace: true,
         embedded: None,
         preview: None,
         lacks_permissions: false,
@@ -88,7 +90,7 @@ pub(super) async fn run(cluster: &Cluster, arguments: &RecoverArguments) -> Resu
     }
 
     run.ensure_operator(origin == Origin::CreatedWithCrd).await?;
-    let outcome = run.follow().await;
+    let outcome = run.follow_through_outages().await;
     if let Some(embedded) = run.embedded.take() {
         embedded.stop();
     }
@@ -127,6 +129,8 @@ struct Run<'a> {
     /// Whether this command has seen it go on.
     has_followed: bool,
     has_asked: bool,
+    /// Whether `--lost` may still begin the replacement of a minority.
+    may_replace: bool,
     embedded: Option<Embedded>,
     /// The operator of a dry run.
     preview: Option<Preview>,
@@ -137,7 +141,6 @@ struct Run<'a> {
 impl Run<'_> {
     async fn follow(&mut self) -> Result<u8, Error> {
         let lost = &self.arguments.lost;
-        let mut may_replace = true;
         let mut checked_at = Instant::now();
 
         loop {
@@ -148,11 +151,11 @@ impl Run<'_> {
             self.accept_risks().await?;
 
             // After this recovery, the name of a lost pod means its new node.
-            may_replace &= !self.object.status.as_ref().is_some_and(next::is_active);
+            self.may_replace &= !self.object.status.as_ref().is_some_and(next::is_active);
 
             let mut next = next::of(&self.object, lost);
             if matches!(next, Next::Done | Next::NotNeeded)
-                && may_replace
+                && self.may_replace
                 && let Some(replacement) = minority::next(&self.object, lost)
             {
                 next = replacement;

@@ -56,10 +56,9 @@ impl Run<'_> {
         self.say(
             "No operator serves this cluster, so this command does its work. Keep it running.",
         );
-        let config = self.cluster.choice.config().await.map_err(Error::failure)?;
         let attended = object::attend(self.cluster, &self.object).await?;
 
-        self.embedded = Some(Embedded::start(config, attended).await);
+        self.embedded = Some(Embedded::start(self.cluster.api_server.clone(), attended).await);
         self.object = object::attend(self.cluster, &self.object).await?;
         self.advanced_at = Instant::now();
         Ok(())
