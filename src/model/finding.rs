@@ -79,6 +79,9 @@ codes! {
         UnusedAddress,
         NodeDown,
         NodeFrozen,
+        HintsExpired,
+        TombstonesExpired,
+        MigratingToTablets,
         NodeRestarting,
         NodeJoining,
         Group0Halted,
@@ -122,7 +125,7 @@ codes! {
         MissingRights, SurvivorStarting, SurvivorUnstable, SurvivorsApart, UnknownRelease,
         MixedReleases, TopologyDiffers, Tablets, GroupsDiffer, TemplatePending, OrderedPods,
         NodesReplaced, SurvivorUnreadable, NoLeader, UnknownState, NoView,
-        WouldNotStart, NoSeed, WriteRefused,
+        WouldNotStart, NoSeed, WriteRefused, MigratingToTablets,
     }
 }
 

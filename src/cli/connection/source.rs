@@ -27,6 +27,7 @@ use crate::{
             facts::Table,
             rehearsal,
             start::options::FileOptions,
+            survey::Downtime,
         },
         findings::STUCK_AFTER,
         procedure::commands::Commands,
@@ -45,7 +46,7 @@ use crate::{
 use futures::{StreamExt as _, stream};
 use k8s_openapi::jiff::SignedDuration;
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -246,15 +247,22 @@ impl Source {
         survey.volumes.extend(all.into_iter().flatten());
     }
 
-    /// Adds the `scylla.yaml` of each node that answers, as far as ssh reads it without sudo.
-    async fn add_files(&self, Cluster { found, survey, .. }: &mut Cluster) {
+    /// Adds the `scylla.yaml` of each node that answers, as far as ssh reads it without sudo. Returns
+    /// the long absences that systemd remembers.
+    async fn add_files(
+        &self,
+        Cluster { found, survey, .. }: &mut Cluster,
+    ) -> BTreeMap<Uuid, Downtime> {
+        let mut downtimes = BTreeMap::new();
         let hooks = Hooks { only_reads: true, ..Hooks::default() };
         let answering = survey.nodes.iter().filter(|node| node.answer.is_ok());
         let routes = answering.clone().filter_map(|node| found.routes.get_key_value(&node.name));
 
         for (name, seen) in inspections::read(&self.settings.access, &hooks, routes).await {
-            let Some(file) = seen.file().and_then(FileOptions::of_file) else { continue };
             let host = answering.clone().find(|node| node.name == *name).and_then(|it| it.host_id);
+            downtimes.extend(host.zip(seen.downtime.map(|(from, until)| Downtime { from, until })));
+
+            let Some(file) = seen.file().and_then(FileOptions::of_file) else { continue };
             let running = host.and_then(|host| survey.vitals.get(&host)?.options.as_ref());
 
             // Under another unit, or in a container, the server may have another file.
@@ -264,6 +272,9 @@ impl Source {
                 survey.files.insert(name.clone(), file);
             }
         }
+
+        downtimes.retain(|_, it| it.length() >= Downtime::MIN && it.is_recent(survey.at));
+        downtimes
     }
 
     /// Saves the facts, if a file was named.
@@ -317,11 +328,27 @@ impl Source {
                 add_details(sampler.access, &mut cluster).await;
             }
             if self.is_on_machines() && self.reads_files {
-                Box::pin(self.add_files(&mut cluster)).await;
+                let downtimes = Box::pin(self.add_files(&mut cluster)).await;
+                if purpose == Purpose::Health && !downtimes.is_empty() {
+                    Box::pin(add_downtimes(&sampler, &mut cluster, downtimes)).await;
+                }
             }
             clusters.push(cluster);
         }
         Ok(clusters)
+    }
+}
+
+/// The operations are read again, because only now they include the grace periods of the tables.
+async fn add_downtimes(
+    sampler: &Sampler<'_>,
+    Cluster { found, survey, .. }: &mut Cluster,
+    downtimes: BTreeMap<Uuid, Downtime>,
+) {
+    let furthest = survey.furthest().map(|(host, _)| host);
+    if let Some(vitals) = furthest.and_then(|host| survey.vitals.get_mut(&host)) {
+        vitals.downtimes = downtimes;
+        sampler.add_activity(survey, &found.routes).await;
     }
 }
 

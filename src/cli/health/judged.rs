@@ -91,8 +91,13 @@ impl<'a> Judged<'a> {
         if !dead.is_empty() && (view.is_quorum_lost() || view.is_moving()) {
             let survivors: Vec<_> =
                 view.those(|it| it.failure.is_none()).iter().map(|it| it.node.clone()).collect();
-            let text = "First try to start the nodes that are down. If they are permanently lost, \
-                        this shows the recovery and its loss, and changes nothing:";
+            let text = if view.unsafe_to_start().is_empty() {
+                "First try to start the nodes that are down. If they are permanently lost, this \
+                 shows the recovery and its loss, and changes nothing:"
+            } else {
+                "If you give up the nodes that are down, this shows the recovery and its loss, and \
+                 changes nothing:"
+            };
             return Some((text, commands::recovery(&survivors, &dead, false) + " --dry-run"));
         }
         let is_due = view.survey.runs.is_empty()

@@ -5,10 +5,13 @@ use super::{
     change::{self, Request, command, decide},
     explain,
 };
+use crate::dialect::scylla::cluster::absence;
 use crate::model::{
     blocker::{Blocker, Ends},
     crd::{Dialect, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase, UnresponsiveHostStatus},
+    finding::{Code, Severity},
     members::faults,
+    text::listed,
 };
 use k8s_openapi::jiff::Timestamp;
 use serde::Serialize;
@@ -57,7 +60,10 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
         && status.phase != Phase::Recovering
     {
         advice.push(offer(
-            "start the nodes that are down. Only if they are permanently lost, recover",
+            &format!(
+                "start the nodes that are down.{} Only if they are permanently lost, recover",
+                start_warning(&status)
+            ),
             command(object, "recover"),
         ));
     }
@@ -96,6 +102,23 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
         advice.push(offer("see the manual", explain::command(topic, cluster.dialect)));
     }
     advice
+}
+
+/// Returns the hosts that are down, and whose start can bring deleted rows back.
+fn unsafe_to_start(status: &Group0UpgradeStatus) -> impl Iterator<Item = &String> {
+    let findings = status.health.iter().flat_map(|health| &health.findings);
+    let expired = findings.filter(|finding| {
+        finding.code == Code::TombstonesExpired.name()
+            && finding.severity == Severity::Problem.name()
+    });
+
+    expired.flat_map(|finding| &finding.hosts)
+}
+
+/// Returns a further sentence for each advice to start the nodes that are down. It is mostly empty.
+pub(super) fn start_warning(status: &Group0UpgradeStatus) -> String {
+    let hosts: Vec<_> = unsafe_to_start(status).collect();
+    if hosts.is_empty() { String::new() } else { absence::start_warning(&listed(&hosts)) }
 }
 
 fn requires_action(status: &Group0UpgradeStatus) -> bool {
@@ -166,6 +189,8 @@ fn losses(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
                 "a new, empty node runs in {name}. If the data of the former node is gone, \
                  declare that node lost"
             )
+        } else if object.status.iter().flat_map(unsafe_to_start).any(|id| *id == host.host_id) {
+            format!("a start of {name} can bring deleted rows back, so declare it lost")
         } else {
             format!("start {name} again, or declare it lost if it can never return")
         };

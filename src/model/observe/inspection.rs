@@ -33,6 +33,8 @@ pub struct Inspection {
     pub mishap: Option<Mishap>,
     /// Every crash since this time would be a mishap here. A reboot erases the earlier ones.
     pub shows_crashes_since: Option<Timestamp>,
+    /// The last stop of the server and the start after it. A reboot erases them.
+    pub downtime: Option<(Timestamp, Timestamp)>,
     /// The last error in the log of a pod that has failed in a roll.
     pub last_error: Option<String>,
     /// Changes while an install or a start advances.

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a panic reports the failure of a test")]
 
+mod absent;
 mod replacement;
 
 use serde_json::Value;

@@ -84,7 +84,7 @@ STORIES = [
     *group(Job.RECOVERY, S2026_1, S2026_1, "minority minority-on-gossip pods kill-command kill-survivor on-survivor cql-only recovery"),
     *group(Job.RECOVERY, S2026_1, S2026_1, "four-of-seven one-of-two-dcs dc-removed setbacks twice empty false-word"),
     *group(Job.RECOVERY, S2026_1, S2026_1, "waiting-alter failed-start arbiter cdc join-follower join-leader join-no-start"),
-    *group(Job.HEALTH, S2026_1, S2026_1, f"firewall halted troubles leaving waiting full starts-on-gossip calm {seeds('gate', range(1, 7))}"),
+    *group(Job.HEALTH, S2026_1, S2026_1, f"firewall halted troubles leaving waiting full absence starts-on-gossip calm {seeds('gate', range(1, 7))}"),
     *group(Job.HEALTH, S2025_1, S2026_1, "starts"),
     *group(Job.HEALTH, S2026_1, S2026_1, "conditions", Next.SERIES),
     *group(Job.MOVE, S2026_1, S2026_1, "ssh-jump move move-two-dcs obstacles hang changed-roles"),

@@ -3,6 +3,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a panic reports the failure of a test")]
 
+mod absence;
 mod advice;
 mod commands;
 mod contexts;
@@ -14,6 +15,7 @@ mod journey;
 mod large;
 mod liveness;
 mod manual;
+mod migration;
 mod properties;
 mod recover;
 mod roll;

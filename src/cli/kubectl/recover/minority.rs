@@ -5,7 +5,10 @@ use super::{
     next::{self, Next},
 };
 use crate::{
-    cli::kubectl::change::{command, is_declared},
+    cli::kubectl::{
+        advice,
+        change::{command, is_declared},
+    },
     model::crd::{Group0Upgrade, Group0UpgradeStatus},
 };
 
@@ -59,7 +62,8 @@ pub(super) fn offer(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Str
 
     let words = format!("recover --lost {}", names.join(","));
     format!(
-        " Start the nodes that are down. Only if their data is permanently lost, replace them:\n    {}",
+        " Start the nodes that are down.{} Only if their data is permanently lost, replace them:\n    {}",
+        advice::start_warning(status),
         command(object, &words)
     )
 }

@@ -8,7 +8,9 @@ use super::{
 use crate::{
     dialect::scylla::cluster::{
         details::{Details, KEYSPACES, RACK_LISTS},
+        fact::Fact,
         facts::{Answers, Row, Table},
+        placement::INTERNAL,
         rows::{HOSTS_MAX, kept},
         states::{Standing, Work},
         survey::{Activity, TabletKeyspace, TabletMove, TopologyRequest, Vitals, time_of},
@@ -47,6 +49,12 @@ impl Session {
             keyspaces: Details::read(&answers).map_err(CqlFailure::Foreign)?.keyspaces,
             ..Activity::default()
         };
+        if !vitals.heard.is_empty() || !vitals.downtimes.is_empty() {
+            activity.grace_periods = self
+                .grace_periods()
+                .await
+                .map_or_else(|why| Fact::Unread { why: why.to_string() }, Fact::Known);
+        }
         if vitals.topology_version.is_none() {
             return Ok(activity);
         }
@@ -117,6 +125,8 @@ impl Session {
             missing_is_empty(rows.map(|it| activity.has_tablets = !it.is_empty()))?;
         }
 
+        self.add_migration(&mut activity).await?;
+
         // A majority can go between the change of the tablets and that of the topology.
         let lacks_member = vitals.down.as_ref().is_none_or(|down| !down.is_empty());
         if vitals.transition.is_none() && lacks_member && activity.has_tablets {
@@ -126,6 +136,36 @@ impl Session {
             (activity.moves, activity.stepped) = (self.moves().await?, self.last_step().await);
         }
         Ok(activity)
+    }
+
+    /// Finds a migration from vnodes to tablets. Sends no request unless a keyspace could have one.
+    async fn add_migration(&mut self, activity: &mut Activity) -> Result<(), CqlFailure> {
+        const TABLES: &str = "SELECT DISTINCT table_id, keyspace_name FROM system.tablets";
+
+        let has_vnodes = |name: &str| {
+            activity.keyspaces.contains_key(name)
+                && !activity.tablet_keyspaces.contains_key(name)
+                && !INTERNAL.contains(&name)
+        };
+        if !activity.has_tablets || !activity.keyspaces.keys().any(|name| has_vnodes(name)) {
+            return Ok(());
+        }
+
+        let mut note = |[_, keyspace]: [Cell<'_>; 2]| {
+            activity.migrating.extend(keyspace.text().filter(|name| has_vnodes(name)).map(kept));
+        };
+        missing_is_empty(self.cql.each_row(TABLES, &mut note).await)?;
+        if activity.migrating.is_empty() {
+            return Ok(());
+        }
+
+        let note = |[host, mode]: [Cell<'_>; 2]| {
+            if !mode.is_null() && activity.marked_for_migration.len() < HOSTS_MAX {
+                activity.marked_for_migration.extend(host.uuid());
+            }
+        };
+        let columns = ["host_id", "intended_storage_mode"];
+        missing_is_empty(self.cql.scan("system.topology", columns, 0, note).await)
     }
 
     /// `answers` has the replication of all keyspaces.

@@ -40,6 +40,7 @@ pub(crate) mod stillness;
 mod superuser;
 mod tcp;
 pub mod tls;
+mod tombstones;
 pub mod topology;
 mod vitals;
 mod volume;

@@ -20,7 +20,7 @@ use uuid::Uuid;
 const RANGES_MAX: usize = 2_000_000;
 
 /// The most names of tables that are kept: twenty times the tables that ScyllaDB supports.
-const TABLES_MAX: usize = 100_000;
+pub(super) const TABLES_MAX: usize = 100_000;
 /// The stages in which a tablet is read from its new replicas. These have all its rows, and ScyllaDB
 /// finishes the migration even if a former replica is lost.
 const ARRIVED: [&str; 4] = ["write_both_read_new", "use_new", "cleanup", "end_migration"];

@@ -458,8 +458,12 @@ impl Poll {
         let mut vitals =
             session.vitals(facts, api, quorum::count(facts, is_up).is_majority()).await;
         Box::pin(self.shared.access.add_audit_writes(route, &mut vitals)).await;
+        if let Some(earlier) = &earlier {
+            vitals.note_downtimes(earlier, Timestamp::now());
+        }
         let is_same = earlier.as_ref().is_some_and(|it| {
             (it.history, it.schema_version) == (vitals.history, vitals.schema_version)
+                && it.down == vitals.down
         });
         let activity = match self.samples.activity.take() {
             _ if api.leader != Some(facts.host_id) && !is_focus => None,

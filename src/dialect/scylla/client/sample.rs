@@ -355,7 +355,7 @@ impl<'a> Sampler<'a> {
     }
 
     /// Adds the operations, from one node.
-    pub(super) async fn add_activity(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
+    pub async fn add_activity(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
         let opened = self.furthest(survey, routes).await;
         let host = survey.furthest().map(|it| it.0);
         let Some(vitals) = host.and_then(|it| survey.vitals.get_mut(&it)) else { return };

@@ -17,9 +17,6 @@ use uuid::Uuid;
 /// A node that has announced its stop counts as restarting for this time, and then as down.
 pub(crate) const RESTART_MAX: SignedDuration = SignedDuration::from_mins(2);
 
-/// The default of `max_hint_window_in_ms`. No peer keeps the later writes for a node that is down.
-pub(crate) const HINT_WINDOW: SignedDuration = SignedDuration::from_hours(3);
-
 /// A live node may keep its CQL port closed for this time after its start or its join.
 pub(crate) const START_MAX: SignedDuration = SignedDuration::from_mins(30);
 
@@ -325,6 +322,12 @@ impl<'a> Judge<'a> {
         let began = since.unwrap_or(survey.at);
         let is_prompt = liveness == Liveness::Alive
             || member.heard.is_none_or(|at| began.duration_since(at) < RESTART_MAX);
+        // The cause of a crash, such as a full disk, often holds the next start up, too.
+        let has_crashed = liveness == Liveness::Dead
+            && member.heard.is_some()
+            && stopped.is_none()
+            && standing != Standing::Shutdown;
+        let start_max = if has_crashed { RESTART_MAX } else { START_MAX };
         // A node that still joins has not opened its CQL port yet, and sends heartbeats.
         let has_fallen_silent = probe == Some(&Probe::Silent)
             || survey.earlier.contains_key(&host)
@@ -336,7 +339,7 @@ impl<'a> Judge<'a> {
             (_, Liveness::Dead) if !survey.emptied_pods(&member.node, member.heard).is_empty() => {
                 State::Down
             }
-            (Some(Mode::Starting), _) if is_prompt && self.is_within(Some(began), START_MAX) => {
+            (Some(Mode::Starting), _) if is_prompt && self.is_within(Some(began), start_max) => {
                 State::Restarting
             }
             (_, Liveness::Dead) if probe == Some(&Probe::Silent) => State::Frozen,

@@ -3,8 +3,10 @@
 //! [`questions`] has the statements, and [`facts`] reads their [`rows`] into the [`answer`] of one node.
 //! A [`survey`] holds all answers. The [`view`] is made from it: [`members`] with their [`liveness`],
 //! [`voters`], [`operations`], the [`placement`] of the replicas, and [`disks`].
-//! [`start`] says whether a node would start again, and [`storage`] whether it would find its data.
+//! [`start`] says whether a node would start again, [`storage`] whether it would find its data, and
+//! [`absence`] what it has missed.
 
+pub(crate) mod absence;
 pub(crate) mod addresses;
 pub(crate) mod answer;
 pub(crate) mod audit_writes;

@@ -57,6 +57,8 @@ pub(crate) enum Behavior {
     /// A node starts only if everything is on Raft, and never with the state `recovery` (`main.cc`,
     /// and `get_group0_schema_version` in `db/schema_tables.cc`).
     StartConditions,
+    /// `nodetool migrate-to-tablets` exists (`service/storage_service.cc`).
+    MigrationToTablets,
     /// The release is newer than every release whose source was read.
     Untested,
 }
@@ -72,7 +74,7 @@ impl Behavior {
             Self::RecoveryLeaderIsUuid => Release::new(2025, 2, 2),
             Self::ExcludeNode => Release::new(2026, 1, 0),
             Self::StoresSchemaVersion => Release::new(2026, 1, 4),
-            Self::StartConditions => Release::new(2026, 2, 0),
+            Self::StartConditions | Self::MigrationToTablets => Release::new(2026, 2, 0),
             Self::Untested => Release::new(2026, 4, 0),
         }
     }

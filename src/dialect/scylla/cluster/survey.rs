@@ -14,7 +14,7 @@ use crate::{
     dialect::scylla::heartbeats::HeartbeatPair,
     model::{observe::HostId, open_run::OpenRun},
 };
-use k8s_openapi::jiff::Timestamp;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -96,6 +96,10 @@ pub(crate) struct Vitals {
     pub stopped: BTreeMap<Uuid, Timestamp>,
     /// When it last heard of each host that it sees down.
     pub heard: BTreeMap<Uuid, Timestamp>,
+    /// The longest recent absence of each host that has returned. No server keeps that: it comes from
+    /// earlier samples, or from systemd.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub downtimes: BTreeMap<Uuid, Downtime>,
     /// The addresses that it sees down, if it was asked for these in place of all members.
     pub unreachable: Option<BTreeSet<IpAddr>>,
     /// The addresses that join and that leave a topology on gossip. Gossip itself calls a node normal
@@ -118,6 +122,28 @@ pub(crate) struct Vitals {
     /// `None` unless it is known to audit logins into a table.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub login_audit: Option<LoginAudit>,
+}
+
+/// An absence of a node that has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Downtime {
+    pub from: Timestamp,
+    pub until: Timestamp,
+}
+
+impl Downtime {
+    /// A shorter absence is a restart, whatever the settings.
+    pub const MIN: SignedDuration = SignedDuration::from_mins(1);
+    /// Nothing shows that a repair of vnodes has run, so an absence is reported for this time.
+    const KEPT: SignedDuration = SignedDuration::from_hours(24);
+
+    pub fn length(self) -> SignedDuration {
+        self.until.duration_since(self.from)
+    }
+
+    pub fn is_recent(self, now: Timestamp) -> bool {
+        now.duration_since(self.until) < Self::KEPT
+    }
 }
 
 /// The result of a read barrier. A time-out proves nothing, and leaves it unread.
@@ -187,6 +213,16 @@ pub(crate) struct Activity {
     /// The ids of the tables whose `TRUNCATE` waits or runs.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub truncations: BTreeSet<Uuid>,
+    /// The seconds after which each `KEYSPACE.TABLE` may purge a tombstone, unless it waits for a repair or
+    /// never purges one. Read only if a member is or was away.
+    #[serde(skip_serializing_if = "Fact::is_absent")]
+    pub grace_periods: Fact<BTreeMap<String, u32>>,
+    /// The keyspaces with vnodes whose tables have rows in `system.tablets`.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub migrating: BTreeSet<String>,
+    /// The hosts that this migration has marked with an `intended_storage_mode`.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub marked_for_migration: BTreeSet<Uuid>,
 }
 
 /// A keyspace with tablets.
@@ -366,6 +402,21 @@ impl Vitals {
         self.history.and_then(time_of)
     }
 
+    /// Takes over the downtimes of the sample before, and adds those that have ended since.
+    pub fn note_downtimes(&mut self, earlier: &Self, now: Timestamp) {
+        self.downtimes.clone_from(&earlier.downtimes);
+        self.downtimes.retain(|_, downtime| downtime.is_recent(now));
+
+        // The first news of a returning host arrives while it still counts as down.
+        for (host, from) in &earlier.heard {
+            let ended = Downtime { from: *from, until: now };
+            let known = self.downtimes.get(host).map_or(Downtime::MIN, |known| known.length());
+            if self.heard.get(host) != Some(from) && ended.length() >= known {
+                self.downtimes.insert(*host, ended);
+            }
+        }
+    }
+
     /// Returns a key that changes while the node applies its log.
     pub fn position(&self) -> (Option<Timestamp>, Option<Timestamp>, Option<i64>) {
         (self.group.and_then(time_of), self.changed(), self.commit_index)
@@ -376,4 +427,22 @@ impl Vitals {
 pub(crate) fn time_of(id: Uuid) -> Option<Timestamp> {
     let (seconds, nanos) = id.get_timestamp()?.to_unix();
     Timestamp::new(seconds.try_into().ok()?, nanos.try_into().ok()?).ok()
+}
+
+#[test]
+fn a_downtime_outlasts_the_return_and_a_later_restart_for_a_day() {
+    let at = |minutes: i64| Timestamp::from_second(60 * minutes).unwrap();
+    let mut vitals = Vitals::default();
+    let mut sample = |heard: Option<i64>, now| {
+        let heard = heard.map(|minutes| (Uuid::max(), at(minutes))).into_iter().collect();
+        let earlier = std::mem::replace(&mut vitals, Vitals { heard, ..Vitals::default() });
+        vitals.note_downtimes(&earlier, at(now));
+        vitals.downtimes.get(&Uuid::max()).map(|downtime| downtime.length().as_mins())
+    };
+
+    assert_eq!(sample(Some(0), 1), None);
+    assert_eq!(sample(Some(0), 299), None);
+    assert_eq!(sample(Some(300), 300), Some(300));
+    assert_eq!(sample(None, 302), Some(300));
+    assert_eq!(sample(None, 300 + 24 * 60), None);
 }

@@ -3,11 +3,12 @@
 
 use super::{
     facts::{Facts, Member as Listed, Migration},
-    liveness::{Liveness, Views},
+    liveness::Views,
     members::{self, Member, State},
     placement::{Location, Placement},
     quorum::Gossip,
-    survey::{Survey, Vitals},
+    release::Behavior,
+    survey::{Activity, Survey, Vitals},
 };
 use crate::model::text::span;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -103,13 +104,12 @@ impl<'a> View<'a> {
         self.facts().any(|by| by.host_id != host && by.removed.contains(&host))
     }
 
-    /// Says what to do about a host that does not answer. Only its peers can show that it may be lost.
-    pub fn advice_for_silent(&self, host: Uuid) -> String {
-        if self.views.liveness(host) != Liveness::Dead {
-            return "The other nodes do not see it down: check its load, and the way to it.".into();
-        }
+    /// Returns the operations, if these include a migration from vnodes to tablets.
+    pub fn migration(&self) -> Option<&'a Activity> {
+        let activity = self.survey.activity.as_ref()?;
+        let is_possible = self.reference.has(Behavior::MigrationToTablets);
 
-        "Bring it back. If it is permanently lost, `recover --lost` replaces it.".into()
+        (is_possible && !activity.migrating.is_empty()).then_some(activity)
     }
 
     pub fn is_arbiter(&self, host: Uuid) -> bool {

@@ -1,6 +1,7 @@
 //! The rules that say what is wrong in the view of a cluster, and the [`table`] of what each finding
 //! forbids. A rule stays silent about a table that a node did not return.
 
+mod absence;
 mod answers;
 mod audit_writes;
 mod barrier;
@@ -9,6 +10,7 @@ mod former_addresses;
 mod group0;
 mod joiners;
 mod log;
+mod migration;
 mod nodes;
 mod operations;
 mod pods;
@@ -57,6 +59,8 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedF
     let mut all = answers::unanswered(view.survey, Some(view));
     all.extend(view.survey.runs.iter().map(runs::of));
     all.extend(cluster.of_nodes());
+    all.extend(cluster.of_absences());
+    all.extend(cluster.migration_to_tablets());
     all.extend(cluster.releases());
     all.extend(cluster.of_logs());
     let rule = releases::rule(view.survey);
@@ -81,6 +85,7 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedF
     if view.members.iter().any(|it| it.state.is_dead() && view.survey.is_held(it.host_id)) {
         all.iter_mut().for_each(runs::defer);
     }
+    cluster.hold_unsafe_starts(&mut all);
     all
 }
 

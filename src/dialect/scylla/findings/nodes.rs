@@ -11,7 +11,7 @@ use crate::{
         disks::Disk,
         facts::Migration,
         liveness::Liveness,
-        members::{HINT_WINDOW, Member, RESTART_MAX, State},
+        members::{Member, RESTART_MAX, START_MAX, State},
         states::Mode,
         survey::Probe,
     },
@@ -27,6 +27,10 @@ use uuid::Uuid;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Absence {
     Off,
+    /// It is off, and has not announced its stop.
+    Failed,
+    /// It is off, and has missed deletions whose tombstones may be gone.
+    Outdated,
     Starts,
     Crashed,
     /// Its pod has a claim that is newer than its last sign of life.
@@ -48,8 +52,9 @@ impl Cluster<'_> {
     pub(super) fn of_nodes(&self) -> impl Iterator<Item = ExplainedFinding> {
         let restarting = format!(
             "The node stops or starts, which is normal. It counts as down if it has not started \
-             {} min after its stop.",
-            RESTART_MAX.as_mins()
+             {0} min after its stop, or if its start takes {1} min, or {0} after a crash.",
+            RESTART_MAX.as_mins(),
+            START_MAX.as_mins()
         );
         let joining = "The node joins the cluster, which is normal. Do not stop it before it \
                        serves clients: it would have to begin again with an empty disk.";
@@ -133,6 +138,8 @@ impl Cluster<'_> {
                 (State::Down, _) if self.survey.is_held(member.host_id) => Absence::Held,
                 (State::Down, _) if self.survey.crash(&member.node).is_some() => Absence::Crashed,
                 (State::Down, None) if self.lacks_pod(member) => Absence::WithoutPod,
+                (State::Down, None) if !self.purged_tables(member).is_empty() => Absence::Outdated,
+                (State::Down, None) if self.has_failed(member) => Absence::Failed,
                 (State::Down, None) => Absence::Off,
                 (State::Down, Some(Mode::Draining)) => Absence::Drains,
                 (State::Down, Some(Mode::Starting)) => Absence::Starts,
@@ -150,6 +157,14 @@ impl Cluster<'_> {
         Vec::from_iter(pods.collect::<BTreeSet<_>>())
     }
 
+    /// Whether its peers have lost it without a word. A pod has its own signs of a crash.
+    fn has_failed(&self, member: &Member) -> bool {
+        let mut all = self.survey.vitals.values();
+        member.heard.is_some()
+            && self.survey.pods.is_empty()
+            && all.all(|vitals| !vitals.stopped.contains_key(&member.host_id))
+    }
+
     /// Whether each pod runs another member.
     fn lacks_pod(&self, member: &Member) -> bool {
         let pods = &self.survey.pods;
@@ -164,10 +179,11 @@ impl Cluster<'_> {
         } else {
             " Until it is back, no node can join or leave, and no tablet can migrate."
         };
-        let misses_writes = !self.reference.is_group0_node()
-            && members.iter().filter_map(|it| it.heard).any(|at| self.age(at) >= HINT_WINDOW);
-        let repair = if misses_writes {
-            " If it returns, repair it: by default, hints cover only three hours."
+        let doubt = if !self.reference.is_group0_node()
+            && members.iter().any(|member| self.is_stop_forgotten(member))
+        {
+            " All its peers have restarted since, so find out when it has stopped. After the hint \
+             window it needs a repair, and after gc_grace_seconds a start can bring deleted rows back."
         } else {
             ""
         };
@@ -176,7 +192,7 @@ impl Cluster<'_> {
             Some(
                 finding
                     .shown_by(each_with_signs(members, |it| self.absence(it)))
-                    .remedy(format!("{remedy}{repair}"))
+                    .remedy(format!("{remedy}{doubt}"))
                     .on_each(&operation),
             )
         };
@@ -184,13 +200,10 @@ impl Cluster<'_> {
             |message, remedy: &str| Some(about(members, Code::Excluded, message)?.remedy(remedy));
         // While a run replaces or removes the lost hosts, no node shows the recovery any more.
         let is_given_up = matches!(kind, Absence::Excluded | Absence::LeftBehind);
-        let is_recovering = (is_given_up && self.has_open_recovery())
-            || self
-                .facts()
-                .any(|it| it.schema == Migration::Recovery || it.recovery_leader.is_some());
+        let is_recovering = (is_given_up && self.has_open_recovery()) || self.is_recovering();
         let if_lost = self.if_lost(members, is_recovering);
         match kind {
-            Absence::Off if is_recovering => down(
+            Absence::Off | Absence::Failed if is_recovering => down(
                 "The node is down.",
                 &format!("Start it if it is a survivor. If it was declared lost, {if_lost}"),
                 Remedy::Log,
@@ -200,6 +213,16 @@ impl Cluster<'_> {
                 &format!("Start it. If it is permanently lost, {if_lost}"),
                 Remedy::Start,
             ),
+            Absence::Failed => down(
+                "The node is down.",
+                &format!(
+                    "It has announced no stop, so read its log, which also shows a failed start. Then \
+                     start it. If it is permanently lost, {if_lost}"
+                ),
+                Remedy::Log,
+            )
+            .map(|it| it.on_each(&Remedy::Start)),
+            Absence::Outdated => down("The node is down.", "", Remedy::Log),
             Absence::Crashed => down(
                 "The node's server has crashed, although its container runs.",
                 &format!("Read its log. If it is permanently lost, {if_lost}"),
@@ -227,7 +250,7 @@ impl Cluster<'_> {
             Absence::Starts => down(
                 "The node is down, although its process is starting.",
                 "If you have just started it, wait. Otherwise its start hangs or crashes: read \
-                 its log.",
+                 its log, and check whether its disk is full.",
                 Remedy::Log,
             ),
             Absence::Held => down(
@@ -270,8 +293,12 @@ impl Cluster<'_> {
         }
     }
 
+    pub(super) fn is_recovering(&self) -> bool {
+        self.facts().any(|it| it.schema == Migration::Recovery || it.recovery_leader.is_some())
+    }
+
     /// Says what to do if these members are permanently lost.
-    fn if_lost(&self, members: &[&Member], is_recovering: bool) -> String {
+    pub(super) fn if_lost(&self, members: &[&Member], is_recovering: bool) -> String {
         if is_recovering {
             return "keep it off, and continue the recovery.".into();
         }

@@ -61,6 +61,9 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::Excluded | C::CqlClosed | C::NotSeenUp      => (Problem, Both,             No,      No,      Yes,     None),
         C::Group0Halted | C::Group0Behind              => (Problem, Both,             No,      Yes,     Yes,     None),
         C::DiskFull                                    => (Problem, Both,             No,      No,      Yes,     None),
+        // A node was away for long. A restart of a node that is down would start it.
+        C::HintsExpired                                => (Risk,    Health,           No,      No,      No,      None),
+        C::TombstonesExpired                           => (Problem, Health,           Own,     No,      No,      None),
         // A node is not what it should be.
         C::OtherHost | C::Stranger | C::Removed        => (Problem, Both,             No,      No,      Yes,     None),
         C::WouldBeJoiner | C::GhostInGroup0            => (Problem, Both,             No,      No,      Yes,     None),
@@ -95,6 +98,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::BarrierStuck | C::TabletMoveSlow            => (Problem, Health,           No,      Lasting, Lasting, None),
         C::OperationSlow                               => (Problem, Health,           No,      Lasting, Lasting, None),
         C::OperationBlocked                            => (Problem, Health,           No,      No,      No,      None),
+        C::MigratingToTablets                          => (Risk,    Health,           Own,     Yes,     No,      None),
         C::OperationFailed | C::AbandonedRequest       => (Note,    Health,           No,      No,      No,      None),
         // The gate counts the replicas itself, and lets the user ignore a keyspace.
         C::TooFewNodes                                 => (Problem, Health,           No,      No,      No,      None),

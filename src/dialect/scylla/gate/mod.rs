@@ -307,8 +307,9 @@ impl Gate<'_> {
                 Ground::Unhealthy,
                 format!(
                     "A {deed} needs every other node, but these are not up: {}. Start them, or \
-                     {way}.",
-                    names(&needed)
+                     {way}.{}",
+                    names(&needed),
+                    view.start_warning()
                 ),
             );
         }
@@ -415,7 +416,7 @@ impl Gate<'_> {
             let way = if let Some(way) = await_sight(&away, hosts).or(replace_excluded(&away)) {
                 format!("{way}.")
             } else if !away.is_empty() {
-                format!("Bring {} back first.", names(&away))
+                format!("Bring {} back first.{}", names(&away), view.start_warning())
             } else if hosts.len() > 1 {
                 "Stop fewer nodes at a time.".into()
             } else {

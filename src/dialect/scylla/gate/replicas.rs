@@ -140,8 +140,9 @@ impl Gate<'_> {
             way
         } else if !away.is_empty() {
             format!(
-                "These are down, unseen by a node or have a full disk: {}. Bring them back",
-                names(&away)
+                "These are down, unseen by a node or have a full disk: {}.{} Bring them back",
+                names(&away),
+                view.start_warning()
             )
         } else if let Some(cause) = self.replicas_of_former_hosts(placement) {
             cause

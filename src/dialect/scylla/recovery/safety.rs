@@ -45,8 +45,11 @@ pub(super) fn procedure(
     let judge = SafetyChecks { situation, survivors, members, jump: situation.jump(), view };
 
     if survivors.iter().all(|node| node.facts.is_before_raft()) {
-        let message = "The cluster has no group 0 yet. Start the nodes that are down. Replace or \
-                       remove lost nodes in the usual way.";
+        let message = format!(
+            "The cluster has no group 0 yet.{} Start the nodes that are down. Replace or remove \
+             lost nodes in the usual way.",
+            judge.start_warning()
+        );
         return Err(vec![Refusal::new(RefusalCode::NotNeeded, vec![], message)]);
     }
 
@@ -73,6 +76,7 @@ pub(super) fn procedure(
     refusals.extend(situation.obstacles.iter().cloned());
     if procedure.is_ok() {
         refusals.extend(judge.without_return());
+        refusals.extend(judge.migrating(false));
     }
 
     // The checks above have the more exact advice, but none sees a survivor that would not start.
@@ -112,6 +116,7 @@ pub(super) fn of_minority(situation: &Situation<'_>, survivors: &[Survivor<'_>])
     refusals.extend(judge.running());
     refusals.extend(judge.unwitnessed());
     refusals.extend(judge.leaderless());
+    refusals.extend(judge.migrating(true));
     match judge.changing() {
         Some(refusal) => refusals.push(refusal),
         None => refusals.extend(judge.survivors_in_order(false)),
@@ -184,6 +189,11 @@ impl SafetyChecks<'_> {
         .collect()
     }
 
+    /// The view of the witnesses lacks the times and the tables.
+    fn start_warning(&self) -> String {
+        View::of(self.situation.survey).map(|view| view.start_warning()).unwrap_or_default()
+    }
+
     fn has_forgotten(&self) -> bool {
         self.survivors.iter().any(|node| node.reached >= RecoveryStage::Forgot)
     }
@@ -244,11 +254,12 @@ impl SafetyChecks<'_> {
             let why = reasons(&silent);
             let ids: Vec<_> = silent.iter().map(ToString::to_string).collect();
             let message = format!(
-                "These members do not answer{why}, but they may be alive or able to restart. Try \
+                "These members do not answer{why}, but they may be alive or able to restart.{} Try \
                  to bring them back: group 0 works again as soon as a majority of its voters is \
                  up. Declare them lost only if their disks or machines are permanently gone. To \
                  do so, add their host ids to --lost, or to spec.recovery.confirmDead in the \
                  Group0Upgrade: {}",
+                self.start_warning(),
                 ids.join(",")
             );
             let nodes = silent.iter().map(name).collect();
@@ -456,8 +467,9 @@ impl SafetyChecks<'_> {
         let hosts = if dead.is_empty() { "HOST_ID".to_owned() } else { dead.join(",") };
 
         format!(
-            " Start the nodes that are down. If their data is permanently lost, `recover` replaces \
-             or removes them with: --lost {hosts}"
+            "{} Start the nodes that are down. If their data is permanently lost, `recover` \
+             replaces or removes them with: --lost {hosts}",
+            self.start_warning()
         )
     }
 

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::cluster::{
-        answer::ReadFailure, members::HINT_WINDOW, release::Release, view::View,
+        answer::ReadFailure, release::Release, survey::Downtime, view::View,
     },
     model::{
         journal::{Roll, Turn, TurnStage},
@@ -33,16 +33,21 @@ pub(crate) fn release(view: &View<'_>, host: Uuid) -> Option<Release> {
 }
 
 /// Returns the advice for a node that was away for longer than its peers keep hints.
-pub(crate) fn missed_writes(turn: &Turn, started: Option<Timestamp>) -> Option<String> {
-    let away = started?.duration_since(turn.away_since.or(turn.requested_at)?);
-    if away < HINT_WINDOW {
+pub(crate) fn missed_writes(view: &View<'_>, turn: &Turn) -> Option<String> {
+    let away = time_away(turn, process(view, turn.host))?;
+    if away < Downtime::MIN || away <= view.hint_window(turn.host) {
         return None;
     }
 
     Some(format!(
-        "it was away for {} hours, which hints do not cover. Repair it after this run",
-        away.as_hours()
+        "it was away for {} min, which hints do not cover. After this run, repair it with {}",
+        away.as_mins(),
+        view.repair_text()
     ))
+}
+
+fn time_away(turn: &Turn, started: Option<Timestamp>) -> Option<SignedDuration> {
+    Some(started?.duration_since(turn.away_since.or(turn.requested_at)?))
 }
 
 /// A sign that the change does not work on a node.
@@ -260,7 +265,7 @@ impl Fault {
 fn the_hint_window_counts_from_the_first_stop() {
     let at = |hours: i64| Timestamp::from_second(3600 * hours).ok();
     let turn = Turn { requested_at: at(4), ..Turn::default() };
-    assert_eq!(missed_writes(&turn, at(5)), None);
+    assert_eq!(time_away(&turn, at(5)), Some(SignedDuration::from_hours(1)));
     let resumed = Turn { away_since: at(0), ..turn };
-    assert!(missed_writes(&resumed, at(5)).unwrap().contains("away for 5 hours"));
+    assert_eq!(time_away(&resumed, at(5)), Some(SignedDuration::from_hours(5)));
 }

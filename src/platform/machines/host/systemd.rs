@@ -135,8 +135,8 @@ impl Systemd<'_> {
     pub async fn inspect(self) -> Result<(Inspection, Result<Configuration, String>), Failure> {
         let asked_at = Timestamp::now();
         let output = self.task("inspect", &[]).await?;
-        let mut parts = output.bytes.splitn(7, |it| *it == b'\n');
-        let [state, detail, claim, last, path, access] = [(); 6]
+        let mut parts = output.bytes.splitn(8, |it| *it == b'\n');
+        let [state, detail, claim, last, downtime, path, access] = [(); 7]
             .map(|()| String::from_utf8_lossy(parts.next().unwrap_or_default()).into_owned());
         let service = match state.as_str() {
             "active" => Service::Runs(detail),
@@ -155,6 +155,9 @@ impl Systemd<'_> {
             mishap: mishap(&last, asked_at).filter(|_| !claim.is_empty()),
             claim: Some(claim).filter(|it| !it.is_empty()),
             shows_crashes_since: last.strip_prefix("none ").and_then(|age| before(asked_at, age)),
+            downtime: downtime
+                .split_once(' ')
+                .and_then(|(stop, start)| before(asked_at, stop).zip(before(asked_at, start))),
             ..Inspection::default()
         };
         Ok((seen, file))

@@ -126,10 +126,18 @@ mishap() {
   printf '%s\n' "$last"
 }
 
+# Prints the ages in milliseconds of the last stop and of the start after it, if this boot has both.
+downtime() {
+  systemctl show -p InactiveEnterTimestampMonotonic -p InactiveExitTimestampMonotonic -- "$unit" 2>/dev/null |
+    awk -F= -v now="$(cut -d' ' -f1 /proc/uptime)" '/Enter/ { stop = $2 } /Exit/ { start = $2 } END {
+      if (stop > 0 && start > stop) printf "%.0f %.0f", now * 1000 - stop / 1000, now * 1000 - start / 1000
+      print "" }'
+}
+
 case $task in
 inspect)
-  # Prints a line each: the state, its precondition, the claim, the mishap, the path of the file, and its access.
-  # The content of the file follows.
+  # Prints a line each: the state, its precondition, the claim, the mishap, the downtime, the path of the file, and
+  # its access. The content of the file follows.
   settings
   state=busy
   if [ "$(id -u)" != 0 ] || { open_lock; flock -sn 9; }; then state=$(property ActiveState); fi
@@ -137,6 +145,7 @@ inspect)
   if [ "$state" = active ]; then precondition; else echo; fi
   if [ "$state" = busy ]; then echo; else claim; fi
   mishap
+  downtime
   echo "$file"
   real=$(readlink -f -- "$file" || true)
   if [ ! -r "$file" ]; then echo none; exit; elif [ -w "$real" ] && [ -w "${real%/*}/" ]; then echo write; else echo read; fi

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-pub(crate) const KEYS: [&str; 29] = [
+pub(crate) const KEYS: [&str; 31] = [
     "alternator_https_port",
     "alternator_port",
     "alternator_write_isolation",
@@ -28,10 +28,12 @@ pub(crate) const KEYS: [&str; 29] = [
     "enforce_rack_list",
     "experimental_features",
     "force_gossip_topology_changes",
+    "hinted_handoff_enabled",
     "initial_token",
     "join_ring",
     "listen_address",
     "maintenance_mode",
+    "max_hint_window_in_ms",
     "num_tokens",
     "replace_address",
     "replace_address_first_boot",
@@ -89,6 +91,11 @@ impl RunningOptions {
 
         let value = serde_json::from_str(value).unwrap_or_else(|_| value.into());
         self.0.insert(name.into(), RunningValue { source: kept(source), value: plain(&value) });
+    }
+
+    /// Returns `None` for an option that has its default.
+    pub fn value(&self, key: &str) -> Option<&str> {
+        Some(&self.0.get(key)?.value)
     }
 
     /// Returns the first folder for data, if the server has said it.

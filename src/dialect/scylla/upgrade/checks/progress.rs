@@ -70,7 +70,7 @@ fn follow(active: ActiveRoll<'_>) -> (Roll, Vec<Returning>) {
         if turn.stage == TurnStage::Failed {
             context.policy.supervisor.retry(active, turn);
         } else if turn.stage == TurnStage::Done && were_away.contains(&turn.host) {
-            let missed_writes = roll::missed_writes(turn, active.process(turn.host));
+            let missed_writes = roll::missed_writes(view, turn);
             turn.remark = missed_writes.or(job.watch.figures(turn.host));
         }
     }

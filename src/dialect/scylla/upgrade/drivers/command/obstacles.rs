@@ -197,10 +197,11 @@ fn stall(view: &View<'_>) -> Option<Notice> {
 
     let names: Vec<_> = dead.iter().map(|member| &member.node).collect();
     let text = format!(
-        "{effect}, because these nodes are down: {}. Start them, and run this command again. Do \
+        "{effect}, because these nodes are down: {}.{} Start them, and run this command again. Do \
          not remove or replace them. Only if they are permanently lost: switch them off, recover \
          the cluster, and then run this command again. The recovery shows its loss and asks first:",
-        listed(&names)
+        listed(&names),
+        view.start_warning()
     );
     let survivors = view.those(|member| member.failure.is_none());
 
