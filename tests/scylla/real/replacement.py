@@ -86,7 +86,7 @@ class Administrator:
                     self.user.say(text)
                 if event["event"] == "question":
                     os.write(keyboard, b"yes\n")
-                if text.startswith("waiting: Audit writes") and not self.is_patient:
+                if text.startswith("waiting: Audit writes") and "that is: " in text and not self.is_patient:
                     self.restart_holders(text)
 
         os.close(keyboard)

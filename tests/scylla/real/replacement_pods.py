@@ -48,19 +48,25 @@ class Story(pods.Story):
 
     def restart_holders(self, message):
         """Accepts the cost that the status names."""
-        example, command = re.search(r"On (\S+), that is: ([^;]*)", message).groups()
+        example, commands = re.search(r"On (\S+), that is: (.*)", message).groups()
+        [deletion] = re.findall("kubectl delete pod [^;]*", commands)
         for pod in re.search("Audit writes of logins on (.*?) wait", message)[1].split(", "):
-            count = self.kubelet.started.count(pod)
-            if "--grace-period=1" in command:
-                self.kubelet.nodes[pod].stop(signal.SIGKILL)
-            self.person(command.replace(example, pod))
+            count, node = self.kubelet.started.count(pod), self.kubelet.nodes[pod]
+
+            # These two need a kubelet.
+            if "nodetool disablegossip" in commands:
+                node.run("nodetool disablegossip")
+            if "--grace-period=1" in deletion:
+                node.stop(signal.SIGKILL)
+
+            self.person(deletion.replace(example, pod))
             until("the pod to serve", lambda: self.kubelet.started.count(pod) > count)
 
     def follow(self, is_end):
         def step():
             status = self.status()
             holders = [node for node in self.kubelet.nodes.values() if node.has_served and node.runs() and pending_writes(node)]
-            if "Only waiting is safe" in status.get("message", "") and holders:
+            if "that is: " in status.get("message", "") and holders:
                 assert status["blockedBy"] == "RecoveryAwaitsAuditWrites" and re.search(r"time out by \d{4}", status["message"])
                 self.restart_holders(status["message"])
             return status if is_end(status) else None

@@ -100,7 +100,7 @@ impl Cluster<'_> {
         } else {
             "Wait. To go on sooner, kill and start each of these nodes, one after the other."
         };
-        Some(finding.remedy(remedy).on_each(&Remedy::Kill).cured_by(Cure::Interrupt))
+        Some(finding.remedy(remedy).on_each(&Remedy::AnnouncedKill).cured_by(Cure::Interrupt))
     }
 
     /// Whether some data of the users is known to lack a quorum of its replicas.

@@ -80,6 +80,8 @@ pub(crate) enum Remedy {
     Restart,
     /// Restarts a node that would not stop in order.
     Kill,
+    /// The same after the node has told its peers. Otherwise they would send it writes during its start, which it drops.
+    AnnouncedKill,
     Remove(Uuid),
     Exclude(Vec<Uuid>),
     /// Removes an address from its gossip.

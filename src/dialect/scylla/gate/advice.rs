@@ -53,7 +53,7 @@ pub(crate) fn needs_placement(view: &View<'_>, stuck_after: SignedDuration) -> b
 /// Returns the member that an operation takes down.
 fn stopped(view: &View<'_>, (node, remedy): &(String, Remedy)) -> Option<Uuid> {
     match remedy {
-        Remedy::Stop | Remedy::Restart | Remedy::Kill => {
+        Remedy::Stop | Remedy::Restart | Remedy::Kill | Remedy::AnnouncedKill => {
             view.members.iter().find(|it| it.node == *node).map(|it| it.host_id)
         }
         Remedy::Start

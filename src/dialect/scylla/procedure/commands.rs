@@ -148,6 +148,10 @@ impl Commands {
                 // Its pod is unknown.
                 format!("kubectl{options} get pods -n {} -o wide", shell_word(namespace))
             }
+            (Remedy::AnnouncedKill, _) => {
+                let both = [Remedy::Nodetool("disablegossip"), Remedy::Kill];
+                both.map(|remedy| self.remedy(node, &remedy).concat()).join("; ")
+            }
             (Remedy::Restart, _) => return self.restart(&target, None),
             (Remedy::Nodetool(arguments), _) => target.inside("", &target.nodetool(arguments)),
             (Remedy::Cql(statement), _) => {
