@@ -155,7 +155,7 @@ impl OperatorProcess {
             let mut platform = SimPlatform::new(life.mailbox.clone());
             let mut operator = std::mem::take(&mut life.operator);
             life.reconcile = Some(Box::pin(async move {
-                let outcome = operator.reconcile(&mut platform, &run_id).await;
+                let outcome = Box::pin(operator.reconcile(&mut platform, &run_id)).await;
                 (operator, outcome)
             }));
         }

@@ -160,7 +160,7 @@ fn restart_hazard(input: &PlanInput<'_>, name: &PodName, home: &Home) -> Option<
 
 /// Returns the error of the newest replacement, if that has failed since the last one was begun.
 fn rolled_back(Context { input, state }: Context<'_>, survey: &Survey) -> Option<String> {
-    let (lost, last) = state.replacing()?;
+    let (lost, attempt) = state.replacing()?;
     let newest = newest_replacement(input)?;
 
     // Release 0.5 stored no such mark.
@@ -170,9 +170,9 @@ fn rolled_back(Context { input, state }: Context<'_>, survey: &Survey) -> Option
     });
     let is_earlier = match earlier {
         Some(millis) => newest.began.as_millisecond() <= millis,
-        None => newest.began < last.at,
+        None => newest.began < attempt.at,
     };
-    let emptied_at = due::home(input, &last.node.name).and_then(|home| home.emptied_at);
+    let emptied_at = due::home(input, &attempt.node.name).and_then(|home| home.emptied_at);
     if is_earlier || Some(newest.began) < emptied_at {
         return None;
     }
