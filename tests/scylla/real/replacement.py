@@ -44,7 +44,8 @@ def with_filling(user):
     for keyspace in "shop", "ring":
         first.cql(f"CREATE TABLE {keyspace}.large (id int PRIMARY KEY, filling blob)")
         for key in range(40):
-            until("the write", lambda: "rows" in first.try_cql(f"INSERT INTO {keyspace}.large (id, filling) VALUES ({key}, 0x{os.urandom(100_000).hex()})", "ALL"))
+            statement = f"INSERT INTO {keyspace}.large (id, filling) VALUES ({key}, 0x{os.urandom(100_000).hex()})"
+            until("the write", lambda statement=statement: "rows" in first.try_cql(statement, "ALL"))
 
 
 def throttle(node):

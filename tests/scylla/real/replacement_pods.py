@@ -60,7 +60,7 @@ class Story(pods.Story):
                 node.stop(signal.SIGKILL)
 
             self.person(deletion.replace(example, pod))
-            until("the pod to serve", lambda: self.kubelet.started.count(pod) > count)
+            until("the pod to serve", lambda pod=pod, count=count: self.kubelet.started.count(pod) > count)
 
     def follow(self, is_end):
         def step():

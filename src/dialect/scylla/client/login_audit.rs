@@ -3,7 +3,9 @@
 
 use super::{ask::Access, error::Error, rest::Connection, route::Route};
 use crate::dialect::scylla::cluster::{
-    audit_writes::LoginAudit, fact::Fact, facts::Row, survey::Vitals,
+    fact::Fact,
+    facts::Row,
+    survey::{LoginAudit, Vitals},
 };
 use hyper::Method;
 use k8s_openapi::jiff::Timestamp;

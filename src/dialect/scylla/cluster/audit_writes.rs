@@ -4,22 +4,11 @@
 //! connections, each login before the failure detector notices that leaves a pending write. Every topology barrier
 //! waits for those writes, and only their timeout or a restart of their coordinator ends them.
 
-use super::{fact::Fact, members::Member, survey::Vitals, view::View};
+use super::{members::Member, survey::Vitals, view::View};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use serde::{Deserialize, Serialize};
 
 /// The timeout of such a write, and a minute for the failure detector.
 const PENDING_MAX: SignedDuration = SignedDuration::from_mins(61);
-
-/// The facts of a node that audits logins into a table.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct LoginAudit {
-    pub metrics_port: u16,
-    /// The audit writes that wait for a replica. Read only after a failure, and while a barrier waits.
-    #[serde(skip_serializing_if = "Fact::is_absent")]
-    pub pending_writes: Fact<u64>,
-}
 
 impl Vitals {
     /// Returns `None` if the number was not read.

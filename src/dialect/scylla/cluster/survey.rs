@@ -3,7 +3,6 @@
 
 use super::{
     answer::{Node, ReadFailure},
-    audit_writes::LoginAudit,
     disks::{Disk, Volume},
     fact::Fact,
     facts::Facts,
@@ -144,6 +143,16 @@ impl Downtime {
     pub fn is_recent(self, now: Timestamp) -> bool {
         now.duration_since(self.until) < Self::KEPT
     }
+}
+
+/// The facts of a node that audits logins into a table.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct LoginAudit {
+    pub metrics_port: u16,
+    /// The audit writes that wait for a replica. Read only after a failure, and while a barrier waits.
+    #[serde(skip_serializing_if = "Fact::is_absent")]
+    pub pending_writes: Fact<u64>,
 }
 
 /// The result of a read barrier. A time-out proves nothing, and leaves it unread.
