@@ -467,8 +467,8 @@ spec:
                     type: boolean
                   skipSnapshot:
                     description: |-
-                      For ScyllaDB clusters only: take no snapshot before a recovery. A row that ScyllaDB drops during
-                      the recovery is then lost. With toRelease, this field has no effect.
+                      For ScyllaDB clusters only: take no snapshot before a recovery, and load none. A row that ScyllaDB
+                      drops during the recovery is then lost. With toRelease, the snapshot is still taken.
                     type: boolean
                   toRelease:
                     description: |-
@@ -1534,6 +1534,7 @@ spec:
                           - RetryReplacement
                           - DeclareLost
                           - CreatePod
+                          - LoadSnapshot
                           type: string
                         pod:
                           description: The pod that it is about.

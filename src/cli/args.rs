@@ -9,6 +9,7 @@ use super::{
     local::args::LocalCommand,
     recover::args::RecoverArguments,
     roll::args::RollArguments,
+    snapshot::args::SnapshotArguments,
     terminal::{WIDTH, text_width, wrapped},
     upgrade::args::UpgradeArguments,
 };
@@ -20,7 +21,7 @@ use std::path::PathBuf;
 const GROUPS: [(&str, &[&str]); 5] = [
     ("See the health of group 0", &["health", "ok-to-stop", "ok-to-remove", "explain"]),
     ("Move to Raft, and to the next release", &["upgrade", "check", "roll"]),
-    ("Recover a lost majority", &["recover", "recovery-plan"]),
+    ("Recover a lost majority", &["recover", "recovery-plan", "snapshot"]),
     ("In Kubernetes", &["kubectl", "run", "crd"]),
     ("With group0-node", &["local"]),
 ];
@@ -86,6 +87,8 @@ pub enum Command {
     Roll(RollArguments),
     /// Perform the Group0Upgrades of a Kubernetes cluster, from a pod or with KUBECONFIG.
     Run(RunArguments),
+    /// Save the rows of a ScyllaDB cluster in a folder, or load a snapshot and verify it.
+    Snapshot(SnapshotArguments),
     /// Take a ScyllaDB cluster on machines from gossip to Raft, and on to its next release.
     Upgrade(UpgradeArguments),
     /// Write the man pages and the completions, for `make install`.

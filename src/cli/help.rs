@@ -7,7 +7,7 @@ use clap::{Arg, Command};
 type Entry = (&'static str, &'static str, &'static [&'static str]);
 
 #[rustfmt::skip]
-const OPERATOR: [Entry; 13] = [
+const OPERATOR: [Entry; 14] = [
     ("health", "scylladb/health", &["--hosts 10.0.0.1 --ssh", "--context prod --watch", "--context prod --save facts.json"]),
     ("ok-to-stop", "scylladb/health", &["10.0.0.2 --hosts 10.0.0.1 --ssh", "--rack r1 --context prod --wait 10m"]),
     ("ok-to-remove", "scylladb/health", &["10.0.0.3 --hosts 10.0.0.1 --ssh"]),
@@ -17,6 +17,7 @@ const OPERATOR: [Entry; 13] = [
     ("roll", "scylladb/roll", &["--hosts 10.0.0.1 --ssh", "--context prod --set compaction_static_shares=100", "--context prod --rollback"]),
     ("recover", "scylladb/recover", &["--hosts 10.0.0.1 --ssh", "--context prod --lost HOST_ID,HOST_ID --dry-run"]),
     ("recovery-plan", "scylladb/recover-reference", &["--hosts 10.0.0.1 --ssh --lost HOST_ID"]),
+    ("snapshot", "scylladb/snapshots", &["save rows --hosts 10.0.0.1 --ssh", "load rows --hosts 10.0.1.1 --ssh", "load --name SNAPSHOT --table shop.orders --context prod"]),
     ("kubectl", "operator/steer", &["status -n scylla"]),
     ("run", "operator/reference", &["--namespace scylla"]),
     ("crd", "operator/group0upgrade", &["--dir crds"]),
@@ -24,7 +25,7 @@ const OPERATOR: [Entry; 13] = [
 ];
 
 #[rustfmt::skip]
-const PLUGIN: [Entry; 18] = [
+const PLUGIN: [Entry; 19] = [
     ("status", "operator/steer", &["-n scylla --watch"]),
     ("plan", "operator/steer", &["-n scylla"]),
     ("approve", "operator/steer", &["-n scylla"]),
@@ -33,6 +34,7 @@ const PLUGIN: [Entry; 18] = [
     ("cancel", "operator/steer", &["db --dry-run"]),
     ("retry", "operator/steer", &["db"]),
     ("recover", "scylladb/recover-kubernetes", &["-n scylla --credentials-secret login"]),
+    ("snapshot", "scylladb/snapshots", &["save rows -n scylla", "load rows -n scylla-new"]),
     ("confirm-dead", "operator/steer", &["db-2 --reason 'its disk is broken'"]),
     ("confirm-alive", "operator/steer", &["db-2"]),
     ("override", "operator/guards", &["ClockOff --for 30m --reason 'NTP is repaired'"]),
@@ -61,9 +63,10 @@ const HEADINGS: [(&str, &[&str]); 9] = [
 
 /// The options that `-h` shows for a command that reads a cluster.
 #[rustfmt::skip]
-const USUAL: [&str; 21] = [
+const USUAL: [&str; 24] = [
     "to", "install", "set", "rack", "lost", "shrink", "replace", "fail-on", "dry-run", "yes", "rollback", "resume",
     "stop-before-last", "wait", "context", "hosts", "ssh", "namespace", "credentials-secret", "user", "password-file",
+    "name", "table", "node",
 ];
 
 /// Begins the last line of a command's help.

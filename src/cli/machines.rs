@@ -124,7 +124,9 @@ async fn ended_server(
         shell_word(hooks.unit())
     ));
 
-    let way_on = recovery.map(snapshot::from_net).unwrap_or_default();
+    let way_on = recovery
+        .map(|state| snapshot::from_net(state, &source.commands(cluster)))
+        .unwrap_or_default();
     if !way_on.is_empty() {
         text += ".\n";
         text += terminal::plan(&Section::lines(&way_on), "", WIDTH).trim_end();

@@ -17,6 +17,7 @@ mod recover;
 pub mod roll;
 #[cfg(feature = "simulation")]
 pub mod simulation;
+mod snapshot;
 #[cfg(test)]
 mod stored_names;
 pub mod terminal;

@@ -12,7 +12,7 @@ use crate::{
         line, local,
         local::args::{LocalCommand, LocalOther},
         recover::recover,
-        roll,
+        roll, snapshot,
         upgrade::upgrade,
     },
     model::{crd, error::Error, manual},
@@ -66,6 +66,7 @@ pub fn main() -> ExitCode {
         }
         Command::Recover(arguments) => wait_for(recover(&arguments)).map(ExitCode::from),
         Command::Roll(arguments) => wait_for(roll::run(&arguments)).map(ExitCode::from),
+        Command::Snapshot(arguments) => wait_for(snapshot::run(&arguments)).map(ExitCode::from),
         Command::Upgrade(arguments) => wait_for(upgrade(&arguments)).map(ExitCode::from),
         Command::Kubectl(plugin) => run_plugin(&plugin),
         Command::Local(command) => run_local(command).map(done),

@@ -40,6 +40,9 @@ pub(crate) struct CommandSettings {
     pub upgrade: Option<String>,
     /// The systemd unit of the server, if the user has named one.
     pub unit: Option<String>,
+    /// The options by which `group0-operator` has logged in, as words of a shell with a blank before
+    /// each. `None` in the operator and the plugin.
+    pub own_options: Option<String>,
 }
 
 /// The options of `cqlsh`. Paths are absolute.

@@ -112,6 +112,7 @@ codes! {
         RunHalted,
         NotCovered,
         SnapshotKept,
+        RowsOnlyInSnapshot,
         JoinFailed,
         LoginsAudited,
         AuditWritesPending,

@@ -1,13 +1,57 @@
 //! Describes how this command has reached a cluster, for the commands that it prints.
 
-use super::{settings::Settings, source::Cluster};
+use super::{
+    args::{CQL_PORT, CheckArguments},
+    settings::Settings,
+    source::Cluster,
+};
 use crate::{
     dialect::scylla::procedure::commands::{Commands, has_open_api},
-    model::command_settings::{CommandSettings, CqlOptions, Role},
+    model::{
+        command_settings::{CommandSettings, CqlOptions, Role},
+        crd::ScyllaAccess,
+        text::shell_word,
+    },
 };
 use std::path::PathBuf;
 
-pub(super) fn of(settings: &Settings, Cluster { found, survey, .. }: &Cluster) -> Commands {
+/// Returns those options of a command that say how it logs in, each with a blank before it.
+pub(super) fn options(arguments: &CheckArguments) -> String {
+    let path =
+        |path: &Option<PathBuf>| path.as_ref().map(|path| path.to_string_lossy().into_owned());
+    let port = |port: u16, usual| (port != usual).then(|| port.to_string());
+
+    let values = [
+        ("ssh-user", arguments.ssh_user.clone()),
+        ("ssh-config", path(&arguments.ssh_config)),
+        ("cqlshrc", path(&arguments.cqlshrc)),
+        ("user", arguments.user.clone()),
+        ("password-file", path(&arguments.password_file)),
+        ("credentials-secret", arguments.credentials_secret.clone()),
+        ("ca", path(&arguments.ca)),
+        ("cert", path(&arguments.cert)),
+        ("key", path(&arguments.key)),
+        ("key-password-file", path(&arguments.key_password_file)),
+        ("server-name", arguments.server_name.clone()),
+        ("cql-port", port(arguments.cql_port, CQL_PORT)),
+        ("api-port", port(arguments.api_port, ScyllaAccess::default().api_port)),
+    ];
+
+    let mut words = String::new();
+    for (name, value) in values {
+        words.extend(value.map(|value| format!(" --{name}={}", shell_word(&value))));
+    }
+    if arguments.skip_name_check {
+        words += " --skip-name-check";
+    }
+    words
+}
+
+pub(super) fn of(
+    settings: &Settings,
+    own_options: Option<String>,
+    Cluster { found, survey, .. }: &Cluster,
+) -> Commands {
     let absolute = |path: &PathBuf| std::path::absolute(path).unwrap_or_else(|_| path.clone());
     let access = &settings.access;
     let in_file = access.login.as_ref().map(|login| Role::InCqlshrc(login.user.clone()));
@@ -32,5 +76,6 @@ pub(super) fn of(settings: &Settings, Cluster { found, survey, .. }: &Cluster) -
         claims: claims.collect(),
         upgrade: None,
         unit: None,
+        own_options,
     })
 }

@@ -18,3 +18,4 @@ pub(crate) mod search;
 mod settings;
 pub(crate) mod source;
 pub(crate) mod ssh;
+mod unloaded;

@@ -19,7 +19,7 @@ use crate::{
     },
     model::{
         command_settings::Shell,
-        crd::{ClusterRef, ScyllaAccess},
+        crd::{ClusterRef, Group0Upgrade, ScyllaAccess},
         error::{Error, api_error_text},
         observe::{HostId, Traces, Webhook},
         text::shell_word,
@@ -103,6 +103,11 @@ struct Candidate {
 }
 
 impl Namespace {
+    /// Returns the `Group0Upgrade`s that the user may read.
+    pub(super) async fn upgrades(&self) -> Vec<Group0Upgrade> {
+        super::rollouts::list(&self.client, &self.name).await.unwrap_or_default()
+    }
+
     /// Connects as kubectl does with these options, or with the service account of this pod.
     pub(crate) async fn chosen(choice: &Choice, name: &str) -> Result<Self, Error> {
         let client = ApiServer::chosen(choice).await.and_then(|server| server.client());

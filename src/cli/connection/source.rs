@@ -10,6 +10,7 @@ use super::{
     saved,
     settings::Settings,
     ssh::{self, Warnings},
+    unloaded,
 };
 use crate::{
     dialect::scylla::{
@@ -85,6 +86,8 @@ pub(crate) struct Source {
     place: Place,
     gap: Duration,
     save: Option<PathBuf>,
+    /// The options of the login and the ports, for printed commands. `None` in the plugin.
+    own_options: Option<String>,
 }
 
 impl Source {
@@ -130,6 +133,7 @@ impl Source {
             own_hosts: BTreeSet::new(),
             lost: BTreeSet::new(),
             save: None,
+            own_options: Some(commands::options(arguments)),
         }
         .saving(arguments.save.as_deref())
     }
@@ -157,6 +161,7 @@ impl Source {
             own_hosts: BTreeSet::new(),
             lost: BTreeSet::new(),
             save: None,
+            own_options: None,
         }
     }
 
@@ -192,7 +197,7 @@ impl Source {
 
     /// Returns the writer of commands for the nodes of this cluster.
     pub fn commands(&self, cluster: &Cluster) -> Commands {
-        commands::of(&self.settings, cluster)
+        commands::of(&self.settings, self.own_options.clone(), cluster)
     }
 
     pub async fn read(&mut self, purpose: Purpose) -> Result<Vec<Cluster>, Error> {
@@ -277,6 +282,20 @@ impl Source {
         downtimes
     }
 
+    async fn add_unloaded(&self, cluster: &mut Cluster) {
+        if !unloaded::is_possible(cluster) {
+            return;
+        }
+
+        let journals = match &self.place {
+            Place::Namespace(namespace) => namespace.upgrades().await,
+            Place::Hosts(_) | Place::File(_) => {
+                Vec::from_iter(cluster.copies().last_recovery().await)
+            }
+        };
+        unloaded::add(&self.settings.access, cluster, &journals).await;
+    }
+
     /// Saves the facts, if a file was named.
     pub fn write(&self, clusters: &[Cluster]) -> Result<(), Error> {
         self.save.as_deref().map_or(Ok(()), |path| saved::write(path, clusters))
@@ -320,9 +339,10 @@ impl Source {
             if purpose == Purpose::Health || (purpose == Purpose::Check && has_silent_node) {
                 cluster.survey.runs = Box::pin(cluster.copies().open_runs()).await;
             }
-            // A node walks through its folders for this list, which a watch must not repeat.
+            // A node walks through its folders for this list, so a watch seldom repeats it.
             if purpose == Purpose::Health && self.lists_snapshots {
                 Box::pin(add_snapshots(sampler.access, &mut cluster)).await;
+                Box::pin(self.add_unloaded(&mut cluster)).await;
             }
             if purpose == Purpose::Recovery || self.save.is_some() {
                 add_details(sampler.access, &mut cluster).await;

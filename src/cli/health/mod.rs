@@ -19,12 +19,15 @@ use args::{HealthArguments, HealthOptions, RemoveArguments, StopArguments};
 use gate::Question;
 use judged::Judged;
 use std::{
+    collections::BTreeMap,
     io::{self, IsTerminal as _},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 /// The pause between two readings of `--watch`.
 const WATCH_EVERY: Duration = Duration::from_secs(2);
+/// A node walks through its folders for the list of its snapshots.
+const LIST_SNAPSHOTS_EVERY: Duration = Duration::from_mins(5);
 
 /// Runs `health`. Returns exit code 0 without a problem, 1 with one, and 2 if it cannot tell.
 pub async fn run(HealthArguments { cluster, options }: &HealthArguments) -> Result<u8, Error> {
@@ -50,10 +53,24 @@ pub(crate) async fn show(
 ) -> Result<u8, Error> {
     let is_redrawn = options.watch && output == Output::Text && io::stdout().is_terminal();
     source.stuck_after = options.stuck_after();
-    source.lists_snapshots = !options.watch;
+    let mut listed_at = None::<Instant>;
+    let mut unloaded = BTreeMap::new();
     let (mut screen, mut shown) = (Screen::default(), None);
     loop {
-        let clusters = source.read(Purpose::Health).await?;
+        source.lists_snapshots = listed_at.is_none_or(|at| at.elapsed() >= LIST_SNAPSHOTS_EVERY);
+        let mut clusters = source.read(Purpose::Health).await?;
+
+        // A watch shows only the rows that are missing, and remembers them between two lists.
+        for cluster in clusters.iter_mut().filter(|_| options.watch) {
+            let known = unloaded.entry(cluster.title()).or_insert_with(Vec::new);
+            if source.lists_snapshots {
+                known.clone_from(&cluster.survey.unloaded);
+                listed_at = Some(Instant::now());
+            }
+            cluster.survey.unloaded.clone_from(known);
+            cluster.survey.snapshots.clear();
+        }
+
         let judged = clusters.iter().map(|it| Judged::new(it, source.commands(it), options));
         let judged: Vec<_> = judged.collect();
         let text = match output {

@@ -6,6 +6,7 @@ use crate::{
         health::args::{GATE_EXIT_CODES, HEALTH_EXIT_CODES, HealthOptions, Remove, Stop, formats},
         help,
         recover::args::risks,
+        snapshot::args::SnapshotTarget,
         terminal::{Output, WIDTH},
     },
     model::{crd::Dialect, request},
@@ -79,6 +80,8 @@ pub enum PluginCommand {
     Retry(ChangeArguments),
     /// Recover a ScyllaDB cluster that has permanently lost a node, or its majority.
     Recover(RecoverArguments),
+    /// Save the rows of a ScyllaDB cluster in a folder, or load a snapshot and verify it.
+    Snapshot(SnapshotTarget),
     /// Declare that a host is permanently lost. It can then never return.
     ConfirmDead(ConfirmDeadArguments),
     /// Withdraw the declaration that a host is permanently lost.

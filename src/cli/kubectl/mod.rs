@@ -24,6 +24,7 @@ pub mod write;
 
 use super::{
     health::gate::Question,
+    snapshot::{self, args::SnapshotTarget},
     terminal::{self, Layout},
 };
 use crate::model::{error::Error, manual};
@@ -111,6 +112,11 @@ pub async fn run(plugin: &Plugin) -> Result<u8, Error> {
         }
         PluginCommand::Recover(arguments) => {
             return Box::pin(recover::run(cluster, arguments)).await;
+        }
+        PluginCommand::Snapshot(SnapshotTarget { options, upgrade }) => {
+            let object = check::object(cluster, &Target { name: upgrade.clone() }).await?;
+            let source = check::source(cluster, object.as_ref()).await?;
+            return Box::pin(snapshot::of_source(source, options)).await;
         }
         PluginCommand::Report(arguments) => return report::run(cluster, arguments).await,
         PluginCommand::Approve(arguments) => {

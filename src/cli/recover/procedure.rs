@@ -16,7 +16,7 @@ use crate::{
         blocker::{Approval, Blocker},
         error::Error,
         finding::RefusalCode,
-        journal::{Action, MaintenanceTask, RecoveryOutcome, RecoveryState},
+        journal::{Action, DatabaseTask, MaintenanceTask, RecoveryOutcome, RecoveryState},
         outline::{Entry, Section},
         plan::Plan,
         progress::{End, Events},
@@ -231,10 +231,18 @@ fn refused(events: &Events, plan: &Plan, begun: Option<&RecoveryState>) -> Optio
     }
 }
 
-/// Words the failure of a download, a snapshot or the copy of the schema.
+/// Words the failure of a download, a snapshot, its load, or the copy of the schema.
 fn failed_safeguard(plan: &Plan, begun: &RecoveryState) -> Option<String> {
     let failed = plan.journal.failed_action.as_ref().filter(|failed| !failed.is_running)?;
     plan.actions.iter().find(|action| action.request() == failed.action)?;
+
+    if let Action::RecoverDatabase { task: DatabaseTask::Load { .. }, .. } = &failed.action {
+        return Some(format!(
+            "Could not {}: {}. The repair waits for the load. Remove the cause, and run this \
+                 command again. With --accept no-snapshot, it gives these rows up.",
+            failed.action, failed.error
+        ));
+    }
 
     let is_safeguard = match &failed.action {
         Action::Maintain { task: MaintenanceTask::Prepare(_), .. } => true,

@@ -248,7 +248,7 @@ impl Review<'_> {
             let (skips_repair, files) = (stored.spec.recovery.skip_repair, Files::after(&ended));
             let tasks = afterwards(ended.loss.as_deref(), led, skips_repair, &files);
             let tasks = tasks.into_iter().map(Section::text).collect();
-            self.events.show(remaining::after(&ended, tasks, &cluster.survey, &commands));
+            self.events.show(remaining::after(&ended, tasks, &commands));
         }
 
         NOT_NEEDED

@@ -10,6 +10,7 @@ use crate::{
     dialect::{
         group0::guard::Guard,
         scylla::{
+            client::load::folder::Manifest,
             cluster::{details::Details, placement::Placement, survey::Survey},
             eviction::Grant,
             recovery::refusal::Refusal,
@@ -52,6 +53,8 @@ fn today() -> Names {
     trace::<Details>("facts.details", &mut names);
     trace::<Placement>("facts.placement", &mut names);
     trace::<Refusal>("facts.obstacles", &mut names);
+
+    trace::<Manifest>("snapshotFolder", &mut names);
 
     // `spec.overrides` and the journal name guards.
     names.insert("guard".into(), Guard::ALL.iter().map(|guard| guard.name()).collect());

@@ -105,6 +105,14 @@ impl Configuration {
         first.or_else(|| self.keys.get("workdir")?.as_str())
     }
 
+    /// Returns the folder with the keyspaces, if the file says where that is.
+    pub(crate) fn keyspaces_folder(&self) -> Option<String> {
+        let first = self.keys.get("data_file_directories").and_then(|folders| folders[0].as_str());
+        first
+            .map(str::to_owned)
+            .or_else(|| Some(format!("{}/data", self.keys.get("workdir")?.as_str()?)))
+    }
+
     /// Returns the path of its copy from before the roll with this tag.
     pub(crate) fn copy(&self, tag: &str) -> String {
         format!("{}.before-group0-{tag}", self.place)

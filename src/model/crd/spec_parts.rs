@@ -353,8 +353,8 @@ pub struct Recovery {
     /// For ScyllaDB clusters only: leave the final repair to another tool, such as ScyllaDB Manager.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub skip_repair: bool,
-    /// For ScyllaDB clusters only: take no snapshot before a recovery. A row that ScyllaDB drops during
-    /// the recovery is then lost. With toRelease, this field has no effect.
+    /// For ScyllaDB clusters only: take no snapshot before a recovery, and load none. A row that ScyllaDB
+    /// drops during the recovery is then lost. With toRelease, the snapshot is still taken.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub skip_snapshot: bool,
     /// For ScyllaDB clusters only: carry the plan out on a release that is newer than this operator

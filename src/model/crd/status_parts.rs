@@ -250,11 +250,18 @@ pub enum DueKind {
     DeclareLost,
     #[serde(alias = "DeletePod")]
     CreatePod,
+    LoadSnapshot,
 }
 
 impl DueKind {
     pub(crate) const fn is_run_by_plugin(self) -> bool {
-        matches!(self, Self::HideJob | Self::RestartWithLeader | Self::RestartWithoutLeader)
+        matches!(
+            self,
+            Self::HideJob
+                | Self::RestartWithLeader
+                | Self::RestartWithoutLeader
+                | Self::LoadSnapshot
+        )
     }
 }
 
@@ -285,6 +292,10 @@ impl DueCommand {
             }
             DueKind::CreatePod => {
                 format!("create the pod {pod}, which its StatefulSet holds back behind a lost one")
+            }
+            DueKind::LoadSnapshot => {
+                "load the dropped rows from the snapshot; that needs pods/exec, and can take hours"
+                    .into()
             }
             DueKind::DeclareLost => format!("if the new node in {pod} has ended, declare it lost"),
         }

@@ -404,6 +404,7 @@ fn write_task(f: &mut fmt::Formatter<'_>, node: &PodName, task: &DatabaseTask) -
         }
         DatabaseTask::AddNode { .. } => write!(f, "start a new node with an empty disk in {node}"),
         DatabaseTask::Refill { .. } => write!(f, "repair all vnodes of the new node {node}"),
+        DatabaseTask::Load { .. } => f.write_str("load the dropped rows from the snapshot"),
         DatabaseTask::Repair { tablets: true } => {
             write!(f, "repair all tablets, by a request to {node}")
         }

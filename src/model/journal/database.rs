@@ -77,6 +77,16 @@ pub enum DatabaseTask {
     Refill {
         /// The addresses of the lost hosts that are still members.
         ignore: Vec<IpAddr>,
+        /// The keyspaces that are left out, because their snapshot is not loaded yet.
+        #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+        except: BTreeSet<String>,
+    },
+    /// Load the tables that have lost a last replica from the snapshots of all survivors.
+    Load {
+        /// The tag under which the journal lists these tables.
+        tag: String,
+        /// Their number. With a further table, it is another task.
+        tables: usize,
     },
     /// Give the pod of a removed host an empty disk, so that a new node joins.
     AddNode {

@@ -60,6 +60,10 @@ pub(crate) enum Mark {
         tag: String,
         table: String,
     },
+    /// Each table that is dropped under this tag has been loaded again.
+    Loaded {
+        tag: String,
+    },
     /// A `TRUNCATE` empties the table, so no snapshot may fill it again.
     Truncated {
         table: String,
@@ -110,6 +114,7 @@ impl Mark {
                 Some(Self::setting(node, key, value.as_deref()))
             }
             DatabaseTask::Refill { .. } => Some(Self::Refill { node: node.into() }),
+            DatabaseTask::Load { tag, .. } => Some(Self::Loaded { tag: tag.clone() }),
             DatabaseTask::Repair { tablets }
             | DatabaseTask::RepairTable { tablets, is_last: true, .. } => {
                 Some(Self::repair(node, *tablets))
@@ -168,6 +173,7 @@ impl Mark {
                 Self::Snapshot { tag: Some(tag.into()), node: node.into() }
             }
             ["dropped", tag, ..] => Self::Dropped { tag: tag.into(), table: words[2..].join(" ") },
+            ["loaded", tag] => Self::Loaded { tag: tag.into() },
             ["truncated", ..] => Self::Truncated { table: words[1..].join(" ") },
             ["saved", "schema"] => Self::SavedSchema,
             ["unsaved", "schema"] => Self::UnsavedSchema,
@@ -205,6 +211,7 @@ impl fmt::Display for Mark {
             Self::Snapshot { tag: None, node } => write!(f, "snapshot of {node}"),
             Self::Snapshot { tag: Some(tag), node } => write!(f, "snapshot {tag} of {node}"),
             Self::Dropped { tag, table } => write!(f, "dropped {tag} {table}"),
+            Self::Loaded { tag } => write!(f, "loaded {tag}"),
             Self::Truncated { table } => write!(f, "truncated {table}"),
             Self::SavedSchema => f.write_str("saved schema"),
             Self::UnsavedSchema => f.write_str("unsaved schema"),
@@ -253,6 +260,7 @@ mod tests {
                 Mark::Snapshot { tag: Some("t".into()), node: "db-0".into() },
             ),
             ("dropped t a.b".into(), Mark::Dropped { tag: "t".into(), table: "a.b".into() }),
+            ("loaded t".into(), Mark::Loaded { tag: "t".into() }),
             ("truncated a.b".into(), Mark::Truncated { table: "a.b".into() }),
             ("saved schema".into(), Mark::SavedSchema),
             ("unsaved schema".into(), Mark::UnsavedSchema),

@@ -45,7 +45,8 @@ pub use recovery::{
     plan_hash,
 };
 pub(crate) use recovery_state::{
-    Milestone, RecoveryOutcome, RecoveryPhase, RecoveryState, snapshot_tag,
+    Milestone, RecoveryOutcome, RecoveryPhase, RecoveryState, SnapshotLoad, loaded_name,
+    minority_tag, snapshot_tag,
 };
 pub use roll::Roll;
 pub(crate) use roll::{Turn, TurnStage};

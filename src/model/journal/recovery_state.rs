@@ -3,7 +3,7 @@
 
 use super::{
     Advance, Completion, Contradiction, DatabaseRecovery, DatabaseTask, Exposure, Journal,
-    LastTask, LeaderPlan, MaintenanceTask, Mark, TableLoss,
+    LastTask, LeaderPlan, MaintenanceTask, Mark, TableLoss, snapshot_name,
 };
 use crate::model::{
     act::Failure,
@@ -313,7 +313,7 @@ impl RecoveryState {
 
         let has_failed_repair =
             self.completion.as_ref().is_some_and(|work| work.repair_error.is_some());
-        if has_failed_repair || self.gaps().next().is_some() || !self.dropped_tables().is_empty() {
+        if has_failed_repair || self.gaps().next().is_some() || !self.unloaded_tables().is_empty() {
             Some(RecoveryOutcome::Incomplete)
         } else {
             Some(RecoveryOutcome::Complete)
@@ -340,6 +340,7 @@ impl RecoveryState {
             | Mark::Replacement(_)
             | Mark::DamagedRoles
             | Mark::Dropped { .. }
+            | Mark::Loaded { .. }
             | Mark::Truncated { .. } => true,
             _ => false,
         };
@@ -367,7 +368,7 @@ impl RecoveryState {
                     .extend(loss.tables.iter().filter(|name| !loss.views.contains(name)).cloned());
             }
         }
-        tables.extend(self.dropped_tables().into_values().flatten().map(str::to_owned));
+        tables.extend(self.unloaded_tables());
 
         tables
     }
@@ -538,10 +539,43 @@ pub(crate) fn snapshot_tag(former_group: Uuid) -> String {
     format!("before-recovery-{:08x}", former_group.as_fields().0)
 }
 
+/// The same before the replacement of these hosts. Their group stays, so its id would name the
+/// snapshot of an earlier replacement.
+pub(crate) fn minority_tag(lost: impl Iterator<Item = Uuid>) -> String {
+    let start = lost.fold(0, |all, host| all ^ host.as_u128());
+    let [first, second, third, fourth] = [0, 32, 64, 96].map(|bits| (start >> bits) & 0xFFFF_FFFF);
+
+    format!("before-replacement-{:08x}", first ^ second ^ third ^ fourth)
+}
+
+/// Returns the name that the snapshot of a table gets once it is loaded.
+pub(crate) fn loaded_name(snapshot: &str) -> String {
+    format!("{snapshot}-loaded")
+}
+
+/// The tables that get rows back from one snapshot.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct SnapshotLoad {
+    /// The tag in the marks of these tables.
+    pub tag: String,
+    /// The name by which a server knows the snapshot.
+    pub snapshot: String,
+    pub tables: Vec<String>,
+    /// The survivors that have taken the snapshot.
+    pub nodes: Vec<String>,
+    pub is_done: bool,
+}
+
 /// The snapshots, and the rows that need them.
 impl RecoveryState {
+    /// The replacement of a minority keeps its tag when a further host is lost.
     pub fn snapshot_tag(&self) -> String {
-        snapshot_tag(self.group.0)
+        if !self.keeps_group() {
+            return snapshot_tag(self.group.0);
+        }
+
+        let taken = self.snapshots().into_keys().next();
+        taken.unwrap_or_else(|| minority_tag(self.lost.iter().map(|host| host.0)))
     }
 
     /// Returns the nodes that have each snapshot, by its tag. The loss of a new group 0 adds a tag.
@@ -567,21 +601,63 @@ impl RecoveryState {
 
     /// Records that the survivors lose rows of this table, which they had at their snapshot.
     pub fn note_dropped(&mut self, table: String) {
+        let tag = self.snapshot_tag();
+        let mark = Mark::Dropped { tag: tag.clone(), table };
+        if self.has(&mark) {
+            return;
+        }
+
         if self.marks.len() < MARKS_MAX {
-            self.note(Mark::Dropped { tag: self.snapshot_tag(), table });
+            self.marks.remove(&Mark::Loaded { tag });
+            self.note(mark);
         } else {
             self.note_gap("Further tables have lost rows that a survivor had. Compare all tables.");
         }
     }
 
-    pub fn truncated_tables(&self) -> impl Iterator<Item = &str> {
+    fn truncated_tables(&self) -> impl Iterator<Item = &str> {
         self.marks().filter_map(|mark| {
             if let Mark::Truncated { table } = mark { Some(&**table) } else { None }
         })
     }
 
-    /// Returns the tables with rows that only a snapshot has, by its tag.
-    pub fn dropped_tables(&self) -> BTreeMap<&str, Vec<&str>> {
+    /// Returns the load of each snapshot that has rows which ScyllaDB has dropped.
+    pub fn loads(&self) -> Vec<SnapshotLoad> {
+        let snapshots = self.snapshots();
+        let fates = self.led.iter().flat_map(|led| led.fates.values());
+        let lost_nodes: BTreeSet<_> = fates.map(|fate| fate.node.as_str()).collect();
+        let mut loads = Vec::new();
+
+        for (tag, tables) in self.dropped_tables() {
+            // A former release has given its snapshots another tag.
+            let taken = snapshots.get_key_value(tag).or(snapshots.first_key_value());
+            let nodes = taken.into_iter().flat_map(|(_, nodes)| nodes);
+
+            loads.push(SnapshotLoad {
+                tag: tag.into(),
+                snapshot: snapshot_name(taken.map_or(tag, |(taken, _)| taken)),
+                tables: tables.into_iter().map(Into::into).collect(),
+                nodes: nodes
+                    .filter(|node| !lost_nodes.contains(*node))
+                    .map(|node| (*node).into())
+                    .collect(),
+                is_done: self.has(&Mark::Loaded { tag: tag.into() }),
+            });
+        }
+
+        loads
+    }
+
+    pub fn load_of(&self, tag: &str) -> Option<SnapshotLoad> {
+        self.loads().into_iter().find(|load| load.tag == tag)
+    }
+
+    fn unloaded_tables(&self) -> Vec<String> {
+        self.loads().into_iter().filter(|load| !load.is_done).flat_map(|load| load.tables).collect()
+    }
+
+    /// Returns the tables that have lost a last surviving replica, by the tag of their snapshot.
+    fn dropped_tables(&self) -> BTreeMap<&str, Vec<&str>> {
         let truncated: BTreeSet<_> = self.truncated_tables().collect();
         let mut tables = BTreeMap::<_, Vec<_>>::new();
 

@@ -17,6 +17,7 @@ use crate::{
                 copying::{Copying, METRICS_PORT},
                 focus::Focus,
                 job::Job,
+                load::Transfer,
                 poll::{self, Refuses, Shared},
                 route::Route,
             },
@@ -30,7 +31,7 @@ use crate::{
     model::{
         act::Failure,
         crd::{ClusterRef, Group0Upgrade, MAX_NODES, Phase, ScyllaAccess},
-        journal::{Action, MaintenanceTask, Preparation},
+        journal::{Action, MaintenanceTask, Preparation, SnapshotLoad},
         observe::{Copied, HostId, Hosting, Part, PodName, Reach, RemoteNode},
         report_details::Needs,
         request::Risk,
@@ -306,6 +307,23 @@ impl Nodes {
             access.await_hints(&route, &work, accept).await
         };
         self.job.follow(action, requests).await
+    }
+
+    /// Asks the nodes whether the plugin has carried this load out.
+    pub async fn await_load(
+        &mut self,
+        action: &Action,
+        load: Option<SnapshotLoad>,
+    ) -> Result<(), Failure> {
+        let load =
+            load.ok_or_else(|| Failure::Refused("the journal lists no table to load".into()))?;
+        let access = self.access.clone().map_err(Failure::Refused)?;
+        let answering =
+            self.followed.all().filter(|follower| follower.follow.last().known().is_some());
+        let routes = answering.map(|follower| follower.way.route.clone()).collect();
+
+        let transfer = Transfer::of_recovery(access, Arc::new(drop));
+        self.job.follow(action, transfer.await_load(routes, load)).await
     }
 
     /// Takes the measurements that a plan has asked for.

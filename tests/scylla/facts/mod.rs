@@ -37,6 +37,21 @@ fn the_plan_names_the_rows_that_a_lowering_drops() {
         "{text}"
     );
     assert!(text.contains("nodetool snapshot -t group0-before-recovery-505826d0"), "{text}");
+    assert!(
+        text.contains("Rows of shop.rows are missing until the plan has loaded them"),
+        "{text}"
+    );
+
+    let load = text.find("snapshot load --name group0-before-recovery-505826d0 --table shop.rows");
+    assert!(load.is_some() && load < text.find("nodetool cluster repair"), "{text}");
+}
+
+#[test]
+fn a_cluster_is_not_healthy_while_only_a_snapshot_has_rows() {
+    let (code, text) = judged("health", "recovery-left-rows-to-load");
+
+    assert_eq!(code, 1, "{text}");
+    assert!(text.contains("RowsOnlyInSnapshot") && text.contains("snapshot load --name"), "{text}");
 }
 
 #[test]
@@ -59,5 +74,8 @@ fn an_index_on_tablets_in_one_rack_forbids_the_next_release() {
 
     let (code, text) = judged("recovery-plan", "views-one-rack-quorum-lost");
     assert_eq!(code, 2, "{text}");
-    assert!(!text.contains("--to") && text.contains("*/*/snapshots/group0-copy)"), "{text}");
+    assert!(
+        !text.contains("--to") && text.contains("group0-operator snapshot save rows --hosts"),
+        "{text}"
+    );
 }

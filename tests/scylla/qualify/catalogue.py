@@ -80,6 +80,8 @@ STORIES = [
     *group(Job.RECOVERY, S6_0, S2026_1, "on-gossip"),
     *group(Job.RECOVERY, S6_0, S2025_1, "snapshot dc-given-up dc-rebuilt"),
     *group(Job.RECOVERY, S2025_2, S2026_3, "two-of-five"),
+    *group(Job.RECOVERY, S6_0, S6_2, "new-cluster"),
+    *group(Job.RECOVERY, S2026_1, S2026_1, "new-cluster left-rows minority-dropped object-storage"),
     *group(Job.RECOVERY, S2026_1, S2026_1, "replace-3 replace-3-quiet replace-5 replace-rf5 kill-new-1 pods-replace-3 pods-kill-new-1 leaving-survivor lost-roles"),
     *group(Job.RECOVERY, S2026_1, S2026_1, "minority minority-on-gossip pods kill-command kill-survivor on-survivor cql-only recovery"),
     *group(Job.RECOVERY, S2026_1, S2026_1, "four-of-seven one-of-two-dcs dc-removed setbacks twice empty false-word"),

@@ -93,15 +93,15 @@ def begin(operation, leader, subject, program):
     return subject if operation in ("join", "decommission", "removal") else None
 
 
-def migrate(leader, source):
-    """Moves a tablet away from this node."""
+def migrate(leader, source, target=None):
+    """Moves a tablet away from this node, to the host `target` or to any other."""
     own, hosts = source.host_id(), {it.host_id() for it in leader.cluster.nodes}
     for [row] in leader.cql("SELECT JSON last_token, replicas FROM system.tablets WHERE keyspace_name = 'shop' ALLOW FILTERING"):
         tablet = json.loads(row)
         shards = dict(tablet["replicas"])
         if own in shards:
             path = (f"/storage_service/tablets/move?ks=shop&table=rows&token={tablet['last_token']}&src_host={own}&src_shard={shards[own]}"
-                    f"&dst_host={min(hosts - shards.keys())}&dst_shard=0")
+                    f"&dst_host={target or min(hosts - shards.keys())}&dst_shard=0")
             in_background(lambda path=path: leader.rest("POST", path))
             return source
     raise AssertionError("the node has no tablet")
@@ -133,13 +133,12 @@ class Administrator:
         self.options = options
         self.user, self.loss, self.agent = user, loss, Agent(user, loss)
         self.folder = user.cluster.folder
-        self.place = f"set -e; cd {self.folder}; DATA=/etc/scylla/data/data\n"
         self.later = []
 
     def node(self, text):
         return next(it for it in self.user.cluster.nodes if re.search(rf"{it.address}\b", text))
 
-    def recover(self):
+    def recover(self, kills_at=None):
         options = ["--lost", ",".join(self.loss.lost), "--journal", str(self.folder / "recovery.json"), "--yes", *self.agent.options(), *self.options]
         line = ["timeout", str(PATIENCE), *self.user.command("recover", *options, hosts=self.loss.survivors)]
         text = ""
@@ -149,6 +148,8 @@ class Administrator:
                 text += printed
                 with open(self.folder / "recover.txt", "a") as log:
                     log.write(printed)
+                if kills_at and re.match(rf"[\d:]+ .*{kills_at}", printed):
+                    process.terminate()
                 if "systemctl kill" in printed:
                     node, advice = re.findall(r"(\S+) still stops(.*?)A\s+large", text, re.DOTALL)[-1]
                     if "native transport server." in " ".join(advice.split()):
@@ -160,9 +161,10 @@ class Administrator:
         """Saves the rows of the node that the refusal names, if it asks for that, and declares it lost."""
         node = self.node(re.search(r"^- .*", text, re.MULTILINE)[0])
         if "These steps keep the rows" in text:
-            saving, loading = text.split("\n2. ")
-            self.user.shell(self.place + "\n".join(commands_in(saving)), node)
-            self.later = commands_in(loading)
+            save, load = commands_in(text.partition("These steps keep the rows")[2])
+            self.user.say(self.user.shell_here(save))
+            self.later.append(load)
+            self.options += ("--skip-repair",)
         else:
             assert "stop it, and then declare it lost" in " ".join(text.split()), text
 
@@ -173,7 +175,8 @@ class Administrator:
             self.loss.survivors.remove(node)
         until("it to be seen down", lambda: all(node.address not in it.rest("GET", "/gossiper/endpoint/live/") for it in self.loss.survivors))
 
-    def finish(self, hosts):
+    def finish(self, hosts, clears=True):
+        """Returns the ending."""
         for _ in range(RUNS_MAX):
             code, text = self.recover()
             if "Left to do" in text:
@@ -184,20 +187,18 @@ class Administrator:
             raise AssertionError(f"{RUNS_MAX} runs have not ended the recovery")
         self.agent.shutdown()
 
-        ending = text.partition("Left to do")[2]
-        loads = [line for line in commands_in(ending) if "${TABLE:?}" not in line]
-        assert (code, bool(loads)) in [(0, False), (2, True)], text[-3000:]
-        self.user.say(f"exit code {code}; the plan has {'' if 'will DELETE' in text else 'not '}foreseen dropped rows")
+        assert code == 0, text[-3000:]
+        self.user.say(f"the plan has {'' if 'will DELETE' in text else 'not '}foreseen dropped rows")
 
-        for line in loads:
-            self.user.shell(line, self.node(line.rpartition("#")[2]))
-        if self.later:
-            survivor = self.loss.survivors[0]
-            self.user.shell(f"{self.place}NEW={survivor.address}\n" + "\n".join(self.later), survivor)
+        for line in self.later:
+            self.user.say(self.user.shell_here(line, NODE=self.loss.survivors[0].address))
 
-        for node in self.loss.survivors:
-            self.user.shell(re.search(r"`(nodetool clearsnapshot[^`]*)`", " ".join(ending.split()))[1], node)
-            assert not [it for it in node.rest("GET", "/storage_service/snapshots") if "recovery" in it["key"]]
+        ending = " ".join(text.partition("Left to do")[2].split())
+        for node in self.loss.survivors if clears else []:
+            for line in re.findall(r"`(nodetool clearsnapshot[^`]*)`", ending):
+                self.user.shell(line, node)
+            assert not [it for it in node.rest("GET", "/storage_service/snapshots") if it["key"].startswith("group0-before")]
+        return ending
 
 
 def story(user, program, seed):

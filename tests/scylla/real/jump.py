@@ -4,6 +4,7 @@ import re
 import subprocess
 import time
 
+import new_cluster
 import upgrade
 from cluster import until
 from health import healthy
@@ -206,28 +207,18 @@ def moved_leader(user):
 
 def snapshot(user):
     """The jump is given up after the leader's restart. Its snapshot and its schema then fill a new cluster."""
-    cluster = user.cluster
     survivor, *rest = found(user, 3)
     recovery = Recovery(user, lose(user, user.programs.old, TABLES, rest))
     recovery.choose_release()
     recovery.run(lambda event: "exclude" in event.get("text", "") and recovery.process.terminate())
 
-    place = f"set -e; cd {cluster.folder}; DATA=/etc/scylla/data/data\n"
     survivor.stop()
     printed = subprocess.run(user.command("recover", *recovery.options, hosts=[survivor]), capture_output=True, text=True).stderr
-    [pack] = re.findall(r"^    (\(cd .*tar.*)", printed, re.MULTILINE)
-    user.shell(f"{place}cp recovery.json.schema-*.cql schema.cql\n{pack}", survivor)
-    survivor.switch_off()
+    save, load = re.findall(r"^    (group0-operator snapshot .*)", printed, re.MULTILINE)
+    user.say(user.shell_here(f"{save} && cp recovery.json.schema-*.cql rows/schema.cql"))
 
-    new = [cluster.add("dc1", "r1") for _ in range(3)]
-    for node in new:
-        node.own["seeds"] = new[0].address
-        node.start(user.programs.old)
-    create, *load = re.findall(r"^    (.*)", printed.split("\n3. ")[1], re.MULTILINE)
-    login = f"SSL_VALIDATE=false cqlsh --ssl -u {cluster.access[1]} -p \"$(cat password)\""
-    user.shell(f"{place}NEW={new[0].address}\n{create.replace('cqlsh', login)}", new[0])
-
-    user.say(user.shell(place + "\n".join(load), new[0]))
+    new = new_cluster.found_anew(user, user.programs.old, 3)
+    user.say(user.shell_here(load, NODE=new[0].address))
     assert new[-1].cql("LIST ALL PERMISSIONS OF clerk")
     assert all(read(new[-1], table) == recovery.loss.tokens[table] for table in TABLES)
 

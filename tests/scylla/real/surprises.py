@@ -1,10 +1,11 @@
 """Recoveries in which ScyllaDB does something that the plain procedure does not expect. The administrator does only what is printed."""
 import re
 
+import new_cluster
 import upgrade
 from cluster import until
 from health import health, healthy
-from in_flight import Administrator, commands_in, in_background, replication
+from in_flight import Administrator
 from interrupted import set_key
 from loss import ROWS, Loss, fill, lose, read, start, write
 from starts import refusal
@@ -18,26 +19,6 @@ def one_line(text):
 
 def hosts_of(nodes):
     return {node: node.host_id() for node in nodes}
-
-
-def waiting_alter(user, program):
-    """Without an injection, one lowering has begun, and another waits on the survivor. It holds the stop, and both drop replicas."""
-    nodes = start(user, program, ["dc1"] * 3)
-    tables, hosts = fill(user, {"shop": "'dc1': 3", "queued": "'dc1': 3"}), hosts_of(nodes)
-    survivor, second, third = nodes
-
-    first_loss = lose(user, program, tables, [third])
-    in_background(lambda: survivor.try_cql(f"ALTER KEYSPACE shop WITH {replication(2)}"))
-    until("the transitions", lambda: any(stage for [stage] in survivor.cql("SELECT stage FROM system.tablets")))
-    in_background(lambda: survivor.try_cql(f"ALTER KEYSPACE queued WITH {replication(2)}"))
-    until("the request", lambda: [False] in survivor.cql("SELECT done FROM system.topology_requests"))
-    loss = lose(user, program, [], [second])
-    loss.lost.update(first_loss.lost)
-
-    Administrator(user, loss).finish(hosts)
-    printed = one_line((user.cluster.folder / "recover.txt").read_text())
-    assert "still stops" in printed and "will DELETE" in printed and "NOT complete" in printed
-    assert {table: read(survivor, table) for table in tables} == first_loss.tokens
 
 
 def failed_start(user, program):
@@ -142,15 +123,6 @@ def index(user):
     user.say(refused.stdout)
     assert refused.returncode == 2 and "There is no plan" in refused.stdout, refused
 
-    save, load = ("\n".join(commands_in(part)) for part in refused.stdout.split("\n3. "))
-    place = f"set -e; cd {cluster.folder}; DATA=/etc/scylla/data/data\n"
-    user.shell(place + save, survivor)
-    survivor.switch_off()
-
-    new = [cluster.add("dc1", "r1") for _ in range(3)]
-    for node in new:
-        node.own["seeds"] = new[0].address
-        node.start(old)
-    user.shell(f"{place}NEW={new[0].address}\n{load}", new[0])
+    new = new_cluster.follow(user, refused.stdout, old)
     assert read(new[-1], "shop.rows").keys() == set(range(ROWS, ROWS + 20))
     healthy(user)

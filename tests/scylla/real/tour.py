@@ -1,8 +1,8 @@
 """Stories for a further release: its health and its gates, and the way by snapshot where it has no recovery."""
 import json
-import re
 import signal
 
+import new_cluster
 from cluster import Node, until
 from health import follow, health, healthy, named
 from loss import ROWS, fill, lose, read, start
@@ -49,15 +49,7 @@ def snapshot(user: User, program: str) -> None:
     refused = user.run("recover", "--lost", ",".join(loss.lost), "--journal", str(cluster.folder / "journal.json"), "--yes")
     user.say(refused.stdout)
     assert refused.returncode == 2
-    save, load = ("\n".join(re.findall(r"^    (.*)", part, re.MULTILINE)) for part in refused.stdout.split("\n3. "))
-    place = f"set -e; cd {cluster.folder}; DATA=/etc/scylla/data/data\n"
-    user.shell(place + save, survivor)
-    survivor.switch_off()
-    new = [cluster.add("dc1", "r1") for _ in range(3)]
-    for node in new:
-        node.own["seeds"] = new[0].address
-        node.start(program)
-    user.say(user.shell(f"{place}NEW={new[0].address}\n{load}", new[0]))
+    new = new_cluster.follow(user, refused.stdout, program)
     assert all(read(new[-1], table) == loss.tokens[table] for table in tables)
     until("the view", lambda: len(read(new[-1], "ring.by_id")) == ROWS, 120)
     healthy(user)

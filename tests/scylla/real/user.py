@@ -1,5 +1,6 @@
 """An administrator, who runs `group0-operator` and then the commands that it prints."""
 import json
+import os
 import re
 import subprocess
 import time
@@ -71,5 +72,13 @@ class User:
         node = node or next(it for it in self.cluster.nodes if it.runs())
         result = subprocess.run(node.inside("bash", "-c", line), text=True,
                                 input=SUPERUSER[1] + "\n", capture_output=True, start_new_session=True)
+        assert result.returncode == 0, f"{line}\n{result.stdout}{result.stderr}"
+        return result.stdout
+
+    def shell_here(self, line: str, **variables: str) -> str:
+        """Runs a printed command of this program on the administrator's computer."""
+        path = f"{self.programs.binaries}:{os.environ['PATH']}"
+        result = subprocess.run(["bash", "-c", line], cwd=self.cluster.folder, env=os.environ | variables | {"PATH": path},
+                                text=True, stdin=subprocess.DEVNULL, capture_output=True)
         assert result.returncode == 0, f"{line}\n{result.stdout}{result.stderr}"
         return result.stdout

@@ -35,7 +35,7 @@ fn each_failed_replacement_ends_with_the_command_that_goes_on() {
 }
 
 #[test]
-fn an_unforeseen_loss_of_a_last_replica_ends_with_the_commands_that_load_it() {
+fn after_an_unforeseen_loss_of_a_last_replica_the_repair_waits_for_the_load() {
     tell("dropped");
 }
 

@@ -28,6 +28,8 @@ def time_id():
 class Cluster:
     def __init__(self, net):
         self.net, self.recorded = net, replay.load(SCENES / "2026.1.11/healthy-3-a.json.gz", net, False)["tables"]
+        columns = [[it, "text"] for it in ("snapshot_name", "keyspace_name", "table_name")] + [["live", "bigint"]]
+        self.recorded["system.snapshots"] = {f"{net}.1": [None, {"columns": columns, "rows": [["", "shop", "a", 0]]}]}
         self.player = replay.Replay({"ports": {"cql": {}, "rest": {f"{net}.250": ["open"]}, "metrics": {}}}, 0)
         self.lock, self.nodes, self.former, self.founded, self.history = threading.RLock(), {}, time_id(), None, time_id()
         self.excluded, self.requests, self.harm, self.writes, self.repairs = [], [], [], [], {}
@@ -88,7 +90,8 @@ class Cluster:
             "topology_requests": self.requests, "raft": [{"group_id": it} for it in node.logs],
             "raft_state": [{"group_id": node.group, "server_id": it} for it in in_group],
             "keyspaces": [{"keyspace_name": it, "replication": {"dc1": "2"}, "replication_v2": None} for it in ("shop", "ring")],
-            "tables": [{"keyspace_name": "ring", "table_name": it} for it in TABLES],
+            "tables": [{"keyspace_name": keyspace, "table_name": it} for keyspace in ("ring", "shop") for it in TABLES],
+            "snapshots": [{"snapshot_name": it} for it in node.snapshots],
             "tablets": [{"table_id": str(uuid.UUID(int=number)), "keyspace_name": "shop", "table_name": table, "last_token": 2**63 - 1,
                          "replicas": [[it, 0] for it in self.tablets[number]]} for number, table in enumerate(TABLES)],
             "load_per_node": [{"node": it.host, "storage_capacity": 1000 * GB, "effective_capacity": 1000 * GB, "storage_load": self.used * GB}
@@ -153,7 +156,8 @@ class Cluster:
         return 404 if body is None else 200, body
 
     def delete(self, node, path, given):
-        self.demand(path.endswith("/snapshots") and given.get("tag") and node.stored == self.former, "a needed snapshot is deleted")
+        is_untouched = node.stored == self.former if self.former else not self.excluded
+        self.demand(path.endswith("/snapshots") and given.get("tag") and is_untouched, "a needed snapshot is deleted")
         node.snapshots.discard(given.get("tag"))
         return 200, None
 

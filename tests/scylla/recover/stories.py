@@ -109,15 +109,24 @@ def room():
 
 
 def dropped():
-    """Nothing announces that the new group drops the survivor from the tablet of shop.a."""
+    """Nothing announces that the new group drops the survivor from the tablet of shop.a. Without ssh, a person loads it."""
     cluster.after_exclusion = lambda: cluster.tablets[0].remove(cluster.hosts[0])
-    code, events = run([*RECOVER, "--skip-repair"])
+    first, early = cluster.nodes[FIRST], []
 
-    ending = "\n".join(events[-1]["lines"])
-    loads = [it for it in events[-1]["lines"] if " sh shop/a " in it]
-    [tag] = cluster.nodes[FIRST].snapshots
-    assert code == 2 and "last surviving replica of some rows of shop.a." in ending, code
-    assert len(loads) == 2 and all(f"/snapshots/{tag};" in it for it in loads) and f"clearsnapshot -t {tag}`" in ending
+    def load():
+        early.extend(count("repair"))
+        for node in cluster.members():
+            node.snapshots = {f"{it}-loaded" for it in node.snapshots}
+
+    def on_write(write):
+        if write[1] == "replace" and count("replace").total() == 3:
+            cluster.later(25, load)
+
+    code, events = run(RECOVER, on_write)
+    [loaded] = first.snapshots
+    assert code == 0 and count("repair") and not early, (code, early)
+    assert f"snapshot load --name {loaded.removesuffix('-loaded')} --table shop.a --hosts" in str(events)
+    assert f"clearsnapshot -t {loaded}`" in str(events[-1]) and "snapshot load" not in str(events[-1])
 
 
 def late_answer():
@@ -155,7 +164,7 @@ def minority():
     # Scripts for release 0.5 pass these options.
     for options in [], ["--add-nodes", "--accept", "living-majority"]:
         code, events = run([*line, *options, "--dry-run"])
-        assert code == 0 and "no other node restarts" in str(events) and "is removed" not in str(events) and not cluster.writes, code
+        assert code == 0 and "Group 0 has its majority, and stays" in str(events) and "is removed" not in str(events) and not cluster.writes, code
 
     code, events = run([*line, "--shrink", "--dry-run"])
     assert code == 0 and "is removed" in str(events) and not cluster.writes, code
@@ -166,6 +175,7 @@ def minority():
     assert code == 0 and len(cluster.members()) == 4 and "Restore shop.b" in str(events[-1]), code
     assert {it[1] for it in cluster.writes} == {"exclude_node", "replace", "remove_node", "repair"}
     assert count("replace").total() == 1 and run(line)[0] == 1
+    assert [len(it.snapshots) for it in cluster.members()] == [1, 1, 1, 0]
 
 
 def late_shrink():

@@ -47,6 +47,7 @@ pages! {
     "scylladb/rollback",
     "scylladb/runs",
     "scylladb/safety-checks",
+    "scylladb/snapshots",
     "scylladb/ssh",
     "scylladb/start-conditions",
     "scylladb/upgrade",

@@ -4,6 +4,7 @@
 
 mod declaration;
 mod dry_run;
+mod load;
 mod minority;
 mod names;
 mod next;
@@ -30,7 +31,7 @@ use crate::{
     },
     model::{
         blocker::BlockerKind,
-        crd::{DueCommand, Group0Upgrade, Group0UpgradeStatus},
+        crd::{DueCommand, DueKind, Group0Upgrade, Group0UpgradeStatus},
         error::Error,
         journal::{RecoveryOutcome, RecoveryState},
         outline::{Entry, Section},
@@ -224,6 +225,10 @@ impl Run<'_> {
                 let end =
                     recovery.expected_end.map(|end| format!("; expected end at {:.0}", end.0));
                 self.say(&format!("{}: {work}{}", recovery.step, end.unwrap_or_default()));
+            }
+            Next::Restart(due) if due.kind == DueKind::LoadSnapshot => {
+                self.say(&format!("{}: {}", recovery.step, due.text()));
+                Box::pin(load::run(self.cluster, &self.object, &due)).await?;
             }
             Next::Restart(due) => {
                 self.say(&format!("{}: {}", recovery.step, due.text()));

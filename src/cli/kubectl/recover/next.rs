@@ -20,7 +20,7 @@ pub(super) enum Next {
     /// Asks for a plan in which the survivors rejoin with this release.
     Jump(Target),
     Approve,
-    /// Restarts a container, or prepares that, with the user's rights.
+    /// Restarts a container, prepares that, or loads a snapshot, with the user's permissions.
     Restart(DueCommand),
     /// Only the user may run these commands.
     Leave(Vec<DueCommand>),

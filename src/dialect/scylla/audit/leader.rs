@@ -191,6 +191,7 @@ pub(super) fn is_harmless(
         (
             DatabaseTask::Repair { .. }
             | DatabaseTask::RepairTable { .. }
+            | DatabaseTask::Load { .. }
             | DatabaseTask::Refill { .. },
             _,
         ) => are_clear,

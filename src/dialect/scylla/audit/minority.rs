@@ -64,6 +64,7 @@ pub(super) fn is_harmless(
         }
         DatabaseTask::Repair { .. }
         | DatabaseTask::RepairTable { .. }
+        | DatabaseTask::Load { .. }
         | DatabaseTask::Refill { .. } => answers,
 
         DatabaseTask::Write { .. } | DatabaseTask::AddNode { .. } => false,

@@ -6,6 +6,7 @@ use crate::{
     dialect::scylla::{
         cluster::facts::{Facts, Migration},
         node::{Observation, without_strangers},
+        placement::keyspace_of,
         procedure::writes::is_in_recovery_mode,
     },
     model::{
@@ -67,6 +68,7 @@ pub(in crate::dialect::scylla) fn audit(
         audit.lost_are_silent(),
         audit.has_witness(),
         audit.all_survivors_answer(task),
+        audit.loads_before_repair(task),
         harm,
     ]
     .into_iter()
@@ -101,6 +103,22 @@ impl Audit<'_> {
     fn has_forgotten(&self) -> bool {
         let is_in_the_former = |facts: &Facts| facts.group == Some(self.recovery.group.0);
         self.survivors().any(|(_, facts)| !is_in_the_former(facts) && !self.never_had_group(facts))
+    }
+
+    /// A repair releases the tombstones that keep deleted rows of a snapshot from returning.
+    fn loads_before_repair(&self, task: &DatabaseTask) -> Option<String> {
+        let mut loads = self.recovery.loads();
+        loads.retain(|load| !load.is_done && !load.nodes.is_empty());
+
+        let mut tables = loads.iter().flat_map(|load| &load.tables);
+        let is_repaired = |table: &&String| match task {
+            DatabaseTask::Repair { .. } | DatabaseTask::RepairTable { .. } => true,
+            DatabaseTask::Refill { except, .. } => !except.contains(keyspace_of(table)),
+            _ => false,
+        };
+
+        let table = tables.find(is_repaired).filter(|_| !self.spec.recovery.skip_snapshot)?;
+        Some(format!("to repair before {table} is loaded from the snapshot"))
     }
 
     fn approved(&self) -> Option<String> {

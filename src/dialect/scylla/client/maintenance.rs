@@ -194,13 +194,41 @@ impl Access {
         Ok(self.loopback(route).await?.patient().order("/storage_service/drain").await?)
     }
 
-    async fn delete_snapshot(&self, route: &Route, tag: &str) -> Result<(), Failure> {
+    pub(super) async fn delete_snapshot(&self, route: &Route, tag: &str) -> Result<(), Failure> {
         Ok(self.loopback(route).await?.patient().delete(&snapshot_path(tag)).await?)
     }
 
     /// Takes a snapshot of these keyspaces, or else of all. It replaces one with this tag, which a kill may have
-    /// left half done.
-    async fn snapshot(
+    /// left half done. ScyllaDB refuses the whole request for one keyspace in object storage, so such a
+    /// keyspace is left out.
+    pub(super) async fn snapshot(
+        &self,
+        route: &Route,
+        tag: &str,
+        keyspaces: &[String],
+    ) -> Result<(), Failure> {
+        let refusal = match self.request_snapshot(route, tag, keyspaces).await {
+            Err(Failure::Refused(why)) if why.contains("Snapshotting non-local tables") => why,
+            outcome => return outcome,
+        };
+
+        let remote = self.patient_session(route).await?.keyspaces_in_object_storage().await;
+        let remote = remote.map_err(|why| Failure::Refused(format!("{refusal}; {why}")))?;
+        let mut local = keyspaces.to_vec();
+        if local.is_empty() {
+            local =
+                self.texts::<1>(route, "SELECT keyspace_name FROM system_schema.keyspaces").await?;
+        }
+        local.retain(|name| !remote.contains(name));
+
+        if local.is_empty() {
+            return Err(Failure::Refused(refusal));
+        }
+        tracing::warn!(%route, ?remote, "the snapshot lacks the keyspaces in object storage");
+        self.request_snapshot(route, tag, &local).await
+    }
+
+    async fn request_snapshot(
         &self,
         route: &Route,
         tag: &str,

@@ -17,6 +17,7 @@ mod idle;
 pub(crate) mod job;
 mod json;
 mod keyspaces;
+pub(crate) mod load;
 mod login_audit;
 mod maintenance;
 mod metadata;

@@ -61,6 +61,7 @@ impl Session {
         let mut placement = Placement { history, keyspaces, ..Placement::default() };
         placement.table_names = self.names("system_schema.tables", "table_name").await?;
         placement.views = self.names("system_schema.views", "view_name").await?;
+        placement.in_object_storage = self.keyspaces_in_object_storage().await?;
         let mut count = 0;
         self.tablets(&mut placement, &mut count).await?;
         for table in ["system.peers", "system.local"] {
@@ -99,7 +100,11 @@ impl Session {
         missing_is_empty(self.cql.scan("system.topology", columns, 0, note).await)
     }
 
-    async fn names(&mut self, table: &str, column: &str) -> Result<BTreeSet<String>, CqlFailure> {
+    pub(super) async fn names(
+        &mut self,
+        table: &str,
+        column: &str,
+    ) -> Result<BTreeSet<String>, CqlFailure> {
         let mut names = BTreeSet::new();
         let note = |[keyspace, name]: [Cell<'_>; 2]| {
             let keyspace =
@@ -153,6 +158,21 @@ impl Session {
         };
 
         let columns = ["keyspace_name", "initial_tablets"];
+        missing_is_empty(self.cql.scan("system_schema.scylla_keyspaces", columns, 0, note).await)?;
+        Ok(names)
+    }
+
+    pub(super) async fn keyspaces_in_object_storage(
+        &mut self,
+    ) -> Result<BTreeSet<String>, CqlFailure> {
+        let mut names = BTreeSet::new();
+        let note = |[name, storage]: [Cell<'_>; 2]| {
+            if storage.text().is_some_and(|kind| kind != "LOCAL") {
+                names.extend(name.text().map(kept));
+            }
+        };
+
+        let columns = ["keyspace_name", "storage_type"];
         missing_is_empty(self.cql.scan("system_schema.scylla_keyspaces", columns, 0, note).await)?;
         Ok(names)
     }

@@ -72,14 +72,15 @@ impl Access {
                 self.repair(route, table, &Scope::of(*tablets)).await
             }
             DatabaseTask::Repair { tablets } => {
-                self.repair_all(route, session, &Scope::of(*tablets)).await
+                self.repair_all(route, session, &Scope::of(*tablets), &[].into()).await
             }
-            DatabaseTask::Refill { ignore } => {
-                self.repair_all(route, session, &Scope::AllRanges(ignore)).await
+            DatabaseTask::Refill { ignore, except } => {
+                self.repair_all(route, session, &Scope::AllRanges(ignore), except).await
             }
             DatabaseTask::RestartPod { .. }
             | DatabaseTask::Configure { .. }
             | DatabaseTask::AddNode { .. }
+            | DatabaseTask::Load { .. }
             | DatabaseTask::Replace { .. } => Err(refused("only its platform can do that".into())),
         }
     }

@@ -10,7 +10,7 @@ use super::{
 use crate::model::{act::Failure, table_name::TableName};
 use serde::de::IgnoredAny;
 use serde_json::Value;
-use std::{net::IpAddr, time::Duration};
+use std::{collections::BTreeSet, net::IpAddr, time::Duration};
 use tokio::time::{Instant, sleep};
 
 /// The longest pause between two questions. The first pauses are shorter, for small tables.
@@ -33,16 +33,20 @@ impl Scope<'_> {
 }
 
 impl Access {
+    /// Repairs all keyspaces `other_than` these.
     pub(super) async fn repair_all(
         &self,
         route: &Route,
         mut session: Session,
         scope: &Scope<'_>,
+        other_than: &BTreeSet<String>,
     ) -> Result<(), Failure> {
         let placement =
             session.placement().await.map_err(|why| Failure::Refused(why.to_string()))?;
         for table in placement.to_repair(matches!(scope, Scope::Tablets)) {
-            self.repair(route, &table, scope).await?;
+            if !other_than.contains(TableName::read(&table).keyspace) {
+                self.repair(route, &table, scope).await?;
+            }
         }
         Ok(())
     }

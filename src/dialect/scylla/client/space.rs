@@ -1,9 +1,13 @@
 //! Reads the snapshots of a node, and the space that its data takes.
 
-use super::{ask::Access, cql::Cell, route::Route};
+use super::{
+    ask::{Access, Session},
+    cql::{Cell, CqlFailure},
+    route::Route,
+};
 use crate::model::observe::Space;
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use tokio::time::timeout;
 use uuid::Uuid;
 
@@ -35,6 +39,19 @@ impl Access {
         }
     }
 
+    /// Returns each `KEYSPACE.TABLE` that the node has in the snapshot with this name.
+    pub(crate) async fn tables_in_snapshot(
+        &self,
+        route: &Route,
+        snapshot: &str,
+    ) -> Result<BTreeSet<String>, String> {
+        let mut session = self.open(route).await.map_err(|why| why.to_string())?;
+
+        let mut tables = session.snapshots().await.map_err(|why| why.to_string())?;
+        tables.retain(|(name, _)| name == snapshot);
+        Ok(tables.into_iter().map(|(_, table)| table).collect())
+    }
+
     /// Returns all figures that the node itself has.
     pub(crate) async fn space(&self, route: &Route) -> Result<Space, String> {
         let mut rest = self.loopback(route).await.map_err(|why| why.to_string())?;
@@ -56,5 +73,21 @@ impl Access {
         let read = async { self.open(route).await.ok()?.disks().await.ok() };
         let disks = timeout(self.limit, Box::pin(read)).await.ok().flatten();
         disks.into_iter().flatten().map(|(host, disk)| (host, disk.room)).collect()
+    }
+}
+
+impl Session {
+    /// Returns the name of each snapshot of the node, with each `KEYSPACE.TABLE` that it has.
+    pub(super) async fn snapshots(&mut self) -> Result<BTreeSet<(String, String)>, CqlFailure> {
+        let mut all = BTreeSet::new();
+        let note = |row: [Cell<'_>; 3]| {
+            if let [Some(snapshot), Some(keyspace), Some(table)] = row.map(Cell::text) {
+                all.insert((snapshot.to_owned(), format!("{keyspace}.{table}")));
+            }
+        };
+
+        let columns = ["snapshot_name", "keyspace_name", "table_name"];
+        self.cql.scan("system.snapshots", columns, 0, note).await?;
+        Ok(all)
     }
 }

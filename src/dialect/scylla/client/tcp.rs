@@ -19,8 +19,8 @@ pub(super) const LOOPBACK: &str = "127.0.0.1";
 pub(super) const HEAD_START: Duration = Duration::from_millis(300);
 
 /// A stream of bytes in both directions.
-pub trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
+pub trait Duplex: AsyncRead + AsyncWrite + Send + Sync + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Sync + Unpin> Duplex for T {}
 
 /// A connection to a port: plain TCP, a port-forward, or TLS over either.
 pub type Stream = Box<dyn Duplex>;

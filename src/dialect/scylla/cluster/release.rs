@@ -39,6 +39,9 @@ pub(crate) enum Behavior {
     /// With the topology on Raft, reading `system.cluster_status` is an internal error while gossip
     /// knows a host that the topology does not (`db/virtual_tables.cc`, `get_node_state`).
     ClusterStatusCanAbort,
+    /// `DESCRIBE SCHEMA WITH INTERNALS` has the roles, grants and service levels, and `CREATE ROLE`
+    /// takes a `HASHED PASSWORD` (`cql3/Cql.g`).
+    DescribesRoles,
     /// Only a superuser may write to the keyspace `system` (`service/client_state.cc`).
     SuperuserWrites,
     /// `nodetool repair` skips tablets, and `nodetool cluster repair` exists for them
@@ -68,6 +71,7 @@ impl Behavior {
     pub(crate) const fn since(self) -> Release {
         match self {
             Self::ClusterStatusCanAbort => Release::new(2024, 2, 0),
+            Self::DescribesRoles => Release::new(2025, 1, 0),
             Self::SuperuserWrites => Release::new(2025, 1, 1),
             Self::ClusterRepair => Release::new(2025, 1, 2),
             Self::RecoveryLeader | Self::UnprivilegedImage => Release::new(2025, 2, 0),
@@ -121,6 +125,15 @@ impl Release {
     /// unused (`db/config.cc`).
     pub(crate) const fn has_arbiters(self) -> bool {
         matches!(self.series(), (6, 2) | (2025.., _))
+    }
+
+    /// Whether a load of several SSTables into a table with tablets can skip some of them
+    /// (`sstables_loader.cc`, before commit dedc8bdf71).
+    pub(crate) const fn skips_sstables(self) -> bool {
+        matches!(
+            (self.major, self.minor, self.patch),
+            (..2025, ..) | (2025, 1, ..11) | (2025, 2 | 3, ..5)
+        )
     }
 
     /// Whether one of ScyllaDB's recovery procedures is known to apply to this release.

@@ -48,6 +48,9 @@ pub(crate) struct Survey {
     /// The bytes that only each snapshot takes, by its name. Read only for `health`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub snapshots: BTreeMap<Uuid, BTreeMap<String, u64>>,
+    /// The rows that only a snapshot has. Read only for `health`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unloaded: Vec<Unloaded>,
     /// The facts that Kubernetes has about each pod, by its name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub pods: BTreeMap<String, super::pod::PodFacts>,
@@ -60,6 +63,16 @@ pub(crate) struct Survey {
     /// Whether a roll judges the next start itself, because it changes the file and the release.
     #[serde(skip)]
     pub is_of_roll: bool,
+}
+
+/// The tables that have lost a last replica in a recovery, and are not loaded from its snapshot.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Unloaded {
+    pub snapshot: String,
+    pub tables: BTreeSet<String>,
+    /// The nodes that have the snapshot.
+    pub nodes: Vec<String>,
 }
 
 /// The facts of one node that change from second to second.

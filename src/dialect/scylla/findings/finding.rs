@@ -92,6 +92,11 @@ pub(crate) enum Remedy {
     Log,
     /// A request to the REST API: its method and its path.
     Rest(&'static str, &'static str),
+    /// Loads tables from a snapshot that it and other nodes have.
+    Load {
+        snapshot: String,
+        tables: Vec<String>,
+    },
 }
 
 impl ExplainedFinding {

@@ -74,6 +74,7 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedF
     all.extend(cluster.fragile_logins());
     all.extend(cluster.of_operations());
     all.extend(cluster.audited_logins(&all));
+    all.extend(snapshots::unloaded(view.survey));
     all.extend(snapshots::of(view.survey));
     all.extend(rule.iter().flat_map(|rule| cluster.metadata(*rule)));
     all.extend(cluster.would_be_joiners());

@@ -1,11 +1,12 @@
-//! Lists the snapshots that this program has taken.
+//! Lists the snapshots that this program has taken, and the rows that only these have.
 
-use super::finding::ExplainedFinding;
+use super::finding::{ExplainedFinding, Remedy};
 use crate::{
-    dialect::scylla::cluster::survey::Survey,
+    dialect::scylla::cluster::survey::{Survey, Unloaded},
     model::{
         finding::Code,
         journal::snapshot_name,
+        open_run::RunCommand,
         text::{counted, listed},
     },
 };
@@ -15,6 +16,39 @@ use std::collections::BTreeMap;
 fn is_ours(name: &str) -> bool {
     name.starts_with(&snapshot_name(""))
         && name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-.".contains(letter))
+}
+
+pub(super) fn unloaded(survey: &Survey) -> Vec<ExplainedFinding> {
+    let is_recovering = survey.runs.iter().any(|run| run.command == Some(RunCommand::Recover));
+    let mut findings = Vec::new();
+
+    for Unloaded { snapshot, tables, nodes } in &survey.unloaded {
+        let tables: Vec<_> = tables.iter().cloned().collect();
+        let message = format!(
+            "A recovery has dropped the last replica of some rows of {}. Only the snapshot \
+             {snapshot} has them, so reads miss them.",
+            listed(&tables)
+        );
+        let mut finding =
+            ExplainedFinding::of_nodes(Code::RowsOnlyInSnapshot, nodes.clone(), message);
+
+        if is_recovering {
+            finding.remedy =
+                "Finish the recovery, which loads them. Let no other tool repair these \
+                              tables before that."
+                    .into();
+        } else {
+            finding.remedy = "Load them before any repair of these tables. The command refuses a \
+                              table whose deleted rows could return. Deleting the snapshot gives \
+                              the rows up."
+                .into();
+            let load = Remedy::Load { snapshot: snapshot.clone(), tables };
+            finding.operations.extend(nodes.first().map(|node| (node.clone(), load)));
+        }
+        findings.push(finding);
+    }
+
+    findings
 }
 
 pub(super) fn of(survey: &Survey) -> Option<ExplainedFinding> {

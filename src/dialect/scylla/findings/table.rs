@@ -109,6 +109,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::RunHalted | C::OutdatedPod                  => (Risk,    Both,             No,      No,      No,      None),
         C::RunOpen                                     => (Note,    Both,             No,      No,      No,      None),
         C::NotCovered                                  => (Note,    Health,           No,      No,      No,      None),
+        C::RowsOnlyInSnapshot                          => (Problem, Health,           No,      No,      No,      None),
         C::SnapshotKept                                => (Note,    Health,           No,      No,      No,      None),
         C::NoRecovery                                  => (Risk,    Health,           No,      No,      No,      Some(R::Tablets)),
         C::TabletsMoving | C::NonVoters | C::NoRestApi => (Note,    Health,           No,      No,      No,      None),

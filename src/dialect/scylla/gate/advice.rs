@@ -63,6 +63,7 @@ fn stopped(view: &View<'_>, (node, remedy): &(String, Remedy)) -> Option<Uuid> {
         | Remedy::Nodetool(_)
         | Remedy::Cql(_)
         | Remedy::Log
+        | Remedy::Load { .. }
         | Remedy::Rest(..) => None,
     }
 }

@@ -5,7 +5,7 @@
 use super::{
     cqlsh,
     pods::{self, REPLACING_LABEL},
-    request::{NodeRequest, Request, repair_arguments},
+    request::{NodeRequest, Request, repair_arguments, snapshot_arguments},
     target::Target,
     writes::{LEADER_KEY, REPLACE_KEY, exclusion_path, removal_path},
 };
@@ -23,6 +23,9 @@ use crate::{
 
 /// The systemd unit of ScyllaDB's packages.
 pub(crate) const UNIT: &str = "scylla-server";
+
+/// The most bytes of table names in one command, which must fit into a line of the status.
+const NAMES_MAX: usize = 100;
 
 /// Whether the node's REST API has answered at the node's own address.
 pub(crate) const fn has_open_api(node: &Node) -> bool {
@@ -51,6 +54,7 @@ pub(crate) fn nodetool(task: &DatabaseTask) -> Option<String> {
         }
         // nodetool cannot leave dead nodes out of a repair.
         DatabaseTask::Refill { .. }
+        | DatabaseTask::Load { .. }
         | DatabaseTask::Write { .. }
         | DatabaseTask::RestartPod { .. }
         | DatabaseTask::Configure { .. }
@@ -87,6 +91,12 @@ impl Commands {
         })
     }
 
+    /// Returns the writer for the commands of the plugin alone. `options` are those of `kubectl`.
+    pub fn of_plugin(namespace: &str, options: String, upgrade: Option<String>) -> Self {
+        let shell = Shell::Pod { namespace: namespace.into(), container: String::new(), options };
+        Self(CommandSettings { shell, upgrade, ..CommandSettings::default() })
+    }
+
     fn unit(&self) -> String {
         shell_word(self.0.unit.as_deref().unwrap_or(UNIT))
     }
@@ -95,9 +105,65 @@ impl Commands {
         Target::new(name, self.0.with_open_api.contains(name), self.0.api_port, &self.0.shell)
     }
 
-    /// Returns `nodetool` with these arguments, for a script that runs beside the node.
-    pub fn nodetool_in_script(&self, node: &str, arguments: &str) -> String {
-        self.target(node).nodetool(arguments)
+    /// Returns this program's command `snapshot` for the cluster of these nodes. `arguments` are words of a shell.
+    pub fn snapshot(&self, arguments: &str, nodes: &[String]) -> String {
+        if let Shell::Pod { namespace, .. } = &self.0.shell {
+            let object =
+                self.0.upgrade.as_ref().map(|name| format!(" --upgrade {}", shell_word(name)));
+            return self.snapshot_at(arguments, &shell_word(namespace))
+                + &object.unwrap_or_default();
+        }
+
+        let with_port = |node: &String| match self.0.cql.ports.get(node) {
+            Some(port) if *port != self.0.cql.port && !node.contains(':') => {
+                format!("{node}:{port}")
+            }
+            _ => node.clone(),
+        };
+        let hosts: Vec<_> = nodes.iter().map(with_port).collect();
+        self.snapshot_at(arguments, &shell_word(&hosts.join(",")))
+    }
+
+    /// The same for the cluster at this word of a shell, which is an address or a namespace.
+    pub fn snapshot_at(&self, arguments: &str, place: &str) -> String {
+        match (&self.0.shell, &self.0.own_options) {
+            (Shell::Machine, own) => format!(
+                "group0-operator snapshot {arguments} --hosts {place} --ssh{}",
+                own.as_deref().unwrap_or_default()
+            ),
+            (Shell::Pod { options, .. }, Some(own)) => {
+                format!("group0-operator snapshot {arguments} -n {place}{options}{own}")
+            }
+            (Shell::Pod { options, .. }, None) => {
+                format!("kubectl group0 snapshot {arguments} -n {place}{options}")
+            }
+        }
+    }
+
+    /// Returns the variable by which a person names another cluster, and its meaning.
+    pub const fn cluster_variable(&self) -> (&'static str, &'static str) {
+        match self.0.shell {
+            Shell::Machine => ("NODE", "address"),
+            Shell::Pod { .. } => ("NAMESPACE", "namespace"),
+        }
+    }
+
+    /// Returns the commands that load these tables from a snapshot which this node and others have.
+    pub fn load(&self, node: &str, snapshot: &str, tables: &[String]) -> Vec<String> {
+        let mut lists = Vec::<String>::new();
+        for table in tables {
+            match lists.last_mut().filter(|list| list.len() + table.len() < NAMES_MAX) {
+                Some(list) => list.extend([",", table]),
+                None => lists.push(table.clone()),
+            }
+        }
+
+        let command = |list: String| {
+            let arguments =
+                format!("load --name {} --table {}", shell_word(snapshot), shell_word(&list));
+            self.snapshot(&arguments, &[node.to_owned()])
+        };
+        lists.into_iter().map(command).collect()
     }
 
     /// Returns a command so that it runs beside the node, with the right to use its files.
@@ -128,11 +194,13 @@ impl Commands {
             DatabaseTask::RemoveExcluded { host } => {
                 Request::Remove { host: host.0, ignore: Vec::new() }
             }
-            DatabaseTask::Refill { ignore } => Request::Refill(ignore.clone()),
+            DatabaseTask::Refill { ignore, .. } => Request::Refill(ignore.clone()),
             DatabaseTask::Repair { .. } | DatabaseTask::RepairTable { .. } => {
                 Request::Nodetool(nodetool(task).unwrap_or_default())
             }
-            DatabaseTask::Write { .. } | DatabaseTask::AddNode { .. } => return Vec::new(),
+            DatabaseTask::Write { .. }
+            | DatabaseTask::AddNode { .. }
+            | DatabaseTask::Load { .. } => return Vec::new(),
         };
 
         self.of(&NodeRequest::new(node, request), false)
@@ -171,6 +239,7 @@ impl Commands {
             (Remedy::Forget(address), _) => {
                 target.rest("POST", &format!("/gossiper/force_remove_endpoint/{address}"))
             }
+            (Remedy::Load { snapshot, tables }, _) => return self.load(node, snapshot, tables),
             (Remedy::Rest(method, path), _) => target.rest(method, path),
             (Remedy::Start, None) => format!("sudo systemctl start {unit}"),
             (Remedy::Stop, None) => format!("sudo systemctl stop {unit}"),
@@ -226,6 +295,10 @@ impl Commands {
             (Request::Repair { tablets }, _) => {
                 vec![target.inside("", &target.nodetool(repair_arguments(*tablets)))]
             }
+            (Request::Snapshot { tag, keyspaces }, _) => {
+                vec![target.inside("", &target.nodetool(&snapshot_arguments(tag, keyspaces)))]
+            }
+            (Request::Load { snapshot, tables, .. }, _) => self.load(&order.node, snapshot, tables),
             (Request::Nodetool(arguments), _) => {
                 vec![target.inside("", &target.nodetool(arguments))]
             }

@@ -2,8 +2,9 @@
 
 use super::writes::{exclusion_path, removal_path};
 use crate::model::{
-    journal::{DatabaseTask, LeaderPlan, Write},
+    journal::{DatabaseTask, LeaderPlan, Write, snapshot_name},
     observe::{GroupId, HostId},
+    text::shell_word,
 };
 use serde::{Serialize, Serializer};
 use std::net::IpAddr;
@@ -45,6 +46,24 @@ pub enum Request {
     },
     /// Repairs all vnodes of a new node, without the lost hosts at these addresses.
     Refill(Vec<IpAddr>),
+    /// Takes a snapshot.
+    #[serde(rename = "nodetool", serialize_with = "as_snapshot")]
+    Snapshot {
+        /// Its name without the prefix `group0-`.
+        tag: String,
+        /// Empty for all.
+        keyspaces: Vec<String>,
+    },
+    /// Loads tables from the snapshots of all survivors.
+    Load {
+        /// The tag under which the journal lists the tables.
+        #[serde(skip)]
+        tag: String,
+        /// The name of the snapshot.
+        snapshot: String,
+        /// Each as `KEYSPACE.TABLE`.
+        tables: Vec<String>,
+    },
     /// Restarts the node, which then joins the new group 0.
     #[serde(rename = "restart")]
     Rejoin,
@@ -90,6 +109,16 @@ fn as_repair<S: Serializer>(tablets: &bool, to: S) -> Result<S::Ok, S::Error> {
     repair_arguments(*tablets).serialize(to)
 }
 
+fn as_snapshot<S: Serializer>(tag: &str, keyspaces: &[String], to: S) -> Result<S::Ok, S::Error> {
+    snapshot_arguments(tag, keyspaces).serialize(to)
+}
+
+/// Returns the arguments of `nodetool` for a snapshot of these keyspaces, or else of all.
+pub(crate) fn snapshot_arguments(tag: &str, keyspaces: &[String]) -> String {
+    let names = [snapshot_name(tag)].into_iter().chain(keyspaces.iter().cloned());
+    format!("snapshot -t {}", names.map(|name| shell_word(&name)).collect::<Vec<_>>().join(" "))
+}
+
 /// Returns the arguments of `nodetool` for a repair. `repair` skips tablets without an error.
 pub(crate) const fn repair_arguments(tablets: bool) -> &'static str {
     if tablets { "cluster repair" } else { "repair -pr" }
@@ -127,13 +156,18 @@ impl Request {
             Self::Exclude(hosts) => {
                 Some(DatabaseTask::Exclude { hosts: hosts.iter().copied().map(HostId).collect() })
             }
-            Self::Refill(ignore) => Some(DatabaseTask::Refill { ignore: ignore.clone() }),
+            Self::Refill(ignore) => {
+                Some(DatabaseTask::Refill { ignore: ignore.clone(), except: [].into() })
+            }
+            Self::Load { tag, tables, .. } => {
+                Some(DatabaseTask::Load { tag: tag.clone(), tables: tables.len() })
+            }
             Self::Repair { tablets } => Some(DatabaseTask::Repair { tablets: *tablets }),
             Self::Replace { host, .. } => {
                 let host = HostId(*host);
                 Some(DatabaseTask::Replace { host, claims: led?.fates.get(&host)?.claims.clone() })
             }
-            Self::Isolate | Self::Cql(_) | Self::Nodetool(_) => None,
+            Self::Isolate | Self::Cql(_) | Self::Nodetool(_) | Self::Snapshot { .. } => None,
         }
     }
 }

@@ -13,7 +13,6 @@ use crate::{
         placement::{AUTH, CDC_CURE, CDC_LOG, Placement, Range, keyspace_of, percent},
     },
     model::{
-        journal::snapshot_tag,
         outline::{Entry, Section},
         text::{counted, listed},
     },
@@ -35,7 +34,7 @@ pub(crate) fn of(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Secti
         return None;
     }
 
-    let tag = plan.group.filter(|_| net::open(plan).next().is_some()).map(snapshot_tag);
+    let tag = net::orders(plan).find(|(order, _)| !order.done).map(|(_, tag)| tag);
     let mut items = Vec::new();
 
     let newest = leader::choose(&survivors).or(survivors.first());
@@ -49,6 +48,13 @@ pub(crate) fn of(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Secti
             items.extend(of_tables(&ranges, survey, tag.is_some()));
         }
         items.extend(of_own_keyspaces(&ranges, newest));
+        if tag.is_some() && !placement.in_object_storage.is_empty() {
+            items.push(format!(
+                "The snapshot leaves out {}, because ScyllaDB takes none of a keyspace in object \
+                 storage. Only your own backup has the rows that this plan drops there.",
+                listed(&Vec::from_iter(&placement.in_object_storage))
+            ));
+        }
     }
     if plan.led.is_some() && !plan.keeps_group() {
         items.extend(of_requests(survey));
@@ -76,7 +82,7 @@ fn of_tables(ranges: &Ranges<'_>, survey: &Survey, has_snapshots: bool) -> Vec<S
         let extent =
             if expected.len() == 1 { percent(share) } else { format!("up to {}", percent(share)) };
         let outcome = if has_snapshots {
-            "Only the snapshot keeps these rows, and the ending prints how to load them."
+            "The snapshot keeps these rows, and the plan loads them again before the repair."
         } else {
             "Without a snapshot, THESE ROWS ARE LOST."
         };
@@ -123,7 +129,8 @@ fn of_requests(survey: &Survey) -> Vec<String> {
         return Vec::from_iter(failure.map(|why| {
             format!(
                 "A survivor has answered in part ({why}). The new group may finish a change that \
-                 deletes a last replica. The ending then names the table."
+                 deletes a last replica. A recovery that this program carries out then loads that \
+                 table from the snapshot."
             )
         }));
     };

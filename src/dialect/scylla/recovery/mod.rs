@@ -10,7 +10,8 @@
 //! - [`steps`] and [`leader`] list the steps of these two. A [`jump`] adds a newer release.
 //! - A lost [`minority`] gets only the last steps of the latter, and group 0 stays.
 //! - [`losses`] and [`exposure`] say which data is gone.
-//! - Each survivor gets a snapshot as a [`net`]. [`dropped`] finds the rows that need it, and the [`forecast`] names them.
+//! - Each survivor gets a snapshot as a [`net`]. [`dropped`] finds the rows that need it, the [`forecast`] names them,
+//!   and a step of the [`leader`] loads them.
 //! - [`snapshot`] is the way on where no procedure fits, and [`remaining`] lists the work after a recovery.
 //! - [`text`] writes a plan for people, and [`run`] carries it out.
 

@@ -50,4 +50,7 @@ pub struct RecoveryPlan {
     /// The lost nodes to replace, in whose place a node of another cluster runs.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub strangers: Vec<String>,
+    /// The tables of which ScyllaDB drops a last surviving replica.
+    #[serde(skip)]
+    pub dropped: Vec<String>,
 }

@@ -17,7 +17,7 @@ use crate::{
     },
     model::{
         finding::RefusalCode,
-        journal::{RecoveryState, TableLoss},
+        journal::{RecoveryState, TableLoss, snapshot_tag},
     },
 };
 use std::collections::BTreeMap;
@@ -138,6 +138,7 @@ impl WithoutLeader<'_> {
             data,
             completion,
             strangers: Vec::new(),
+            dropped: Vec::new(),
             later_steps: completion::titles(&covered, situation),
         }
     }
@@ -163,7 +164,7 @@ impl WithoutLeader<'_> {
         );
 
         let former = situation.begun.as_ref().map(|begun| begun.group.0).or(self.former_group());
-        let place = (StepKind::OrderRecovery, former.unwrap_or_default());
+        let place = (StepKind::OrderRecovery, snapshot_tag(former.unwrap_or_default()));
         let is_past = net::is_past_in_recovery_mode(situation, survivors);
 
         // Only the isolation comes earlier.

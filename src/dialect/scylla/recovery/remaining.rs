@@ -13,7 +13,6 @@ use crate::{
             facts::Migration,
             release::Behavior,
             shortfall,
-            survey::Survey,
         },
         procedure::commands::Commands,
     },
@@ -143,14 +142,13 @@ fn lost_pods(
 pub(crate) fn after(
     ended: &RecoveryState,
     tasks: Vec<Section>,
-    survey: &Survey,
     commands: &Commands,
 ) -> Vec<Section> {
     let mut sections: Vec<_> = ended.gaps().map(Section::text).collect();
 
-    sections.extend(net::to_load(ended, survey, commands));
+    sections.extend(net::to_load(ended, commands));
     sections.extend(tasks);
-    sections.extend(net::to_delete(ended, survey, commands));
+    sections.extend(net::to_delete(ended));
     sections
 }
 

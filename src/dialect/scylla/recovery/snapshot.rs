@@ -6,16 +6,11 @@ use super::{
     refusal::{Refusal, WayOn},
 };
 use crate::{
-    dialect::scylla::{
-        findings::finding::Remedy,
-        procedure::{
-            commands::Commands,
-            request::{NodeRequest, Request},
-        },
-    },
+    dialect::scylla::procedure::commands::Commands,
     model::{
-        journal::{Mark, RecoveryState},
+        journal::{Mark, RecoveryState, snapshot_name},
         outline::{Entry, Section},
+        text::shell_word,
     },
 };
 
@@ -26,15 +21,8 @@ pub(super) const NEW_CLUSTER: &str =
 pub(super) const SAVE_ROWS: &str =
     "save its rows before you give it up, as `recovery-plan` prints.";
 
-const DATA: &str = r#""${DATA:-/var/lib/scylla/data}""#;
-const SET_DATA: &str = "Set DATA if the data is not in /var/lib/scylla/data.";
-const TAG: &str = "copy";
-/// A snapshot consists of hard links. When a compaction deletes the other link, GNU tar takes the
-/// file for changed, and exits with 1. Its errors have the code 2.
-const TAR: &str = r#"sh -c 'tar -c --warning=no-file-changed -- "$@" || [ $? = 1 ]' tar"#;
-/// ScyllaDB describes only the role `cassandra` with `IF NOT EXISTS`.
-const KEEP_ROLES: &str =
-    "sed -i -E 's/^CREATE ROLE (IF NOT EXISTS )?/CREATE ROLE IF NOT EXISTS /' schema.cql";
+/// The folder on the user's computer that gets the rows for a new cluster.
+const FOLDER: &str = "rows";
 
 /// Returns the steps to which these objections refer.
 pub(crate) fn way_on(objections: &[Refusal], commands: &Commands) -> Vec<Section> {
@@ -50,55 +38,38 @@ pub(crate) fn way_on(objections: &[Refusal], commands: &Commands) -> Vec<Section
 }
 
 fn into_new_cluster(survivors: &[String], commands: &Commands) -> Vec<Section> {
-    let command = |node, request| commands.of(&NodeRequest::new(node, request), false).concat();
-
-    // Without a login, nobody is the superuser that may read passwords or create roles.
-    let (passwords, filter) = if commands.0.cql.role.is_some() {
-        (" AND PASSWORDS", "")
-    } else {
-        ("", " | grep -v '^CREATE ROLE'")
-    };
-    let describe = Request::Cql(vec![format!("{}{passwords}", net::DESCRIBE)]);
-    let saving = survivors
-        .first()
-        .map(|node| Entry::Command(command(node, describe) + filter + " >schema.cql"));
-
-    let mut packing = Vec::new();
-    for (number, node) in (1..).zip(survivors) {
-        // An earlier attempt may have left an outdated snapshot.
-        for arguments in [format!("clearsnapshot -t group0-{TAG}"), net::arguments(TAG)] {
-            packing.push(Entry::Command(format!(
-                "{}  # on {node}",
-                command(node, Request::Nodetool(arguments))
-            )));
-        }
-        packing.push(pack(number, node, TAG));
-    }
+    let saving = commands.snapshot(&format!("save {FOLDER}"), survivors);
 
     let mut sections = vec![
-        Section::text(format!(
+        Section::text(
             "These steps copy the rows of the survivors into a new cluster. Rows that only lost \
-             nodes had need a backup. {SET_DATA}"
-        )),
-        Section::new("1. Stop the clients, and save the schema and the roles", saving),
+             nodes had need a backup.",
+        ),
         Section::new(
-            "2. Take a snapshot on each survivor, and pack it where there is room",
-            packing,
+            "1. Stop the clients. Save the rows, the schema and the roles in a folder with room \
+             for the data of all survivors",
+            [Entry::Command(saving)],
         ),
     ];
-    sections.extend(fill_new_cluster());
+    sections.extend(fill_new_cluster(2, commands));
     sections
 }
 
 /// Returns the way on for survivors that start no more, although they have the snapshots of this recovery.
-pub(crate) fn from_net(recovery: &RecoveryState) -> Vec<Section> {
+pub(crate) fn from_net(recovery: &RecoveryState, commands: &Commands) -> Vec<Section> {
     let mut snapshots = recovery.snapshots();
     let own = snapshots.remove_entry(&recovery.snapshot_tag());
     let Some((tag, nodes)) = own.or_else(|| snapshots.pop_last()) else { return Vec::new() };
 
+    let nodes: Vec<_> = nodes.into_iter().map(str::to_owned).collect();
+    let name = shell_word(&snapshot_name(&tag));
+    let saving =
+        commands.snapshot(&format!("save {FOLDER} --name {name} {}", only(&nodes)), &nodes);
+
     let schema = if recovery.has(&Mark::SavedSchema) {
         format!(
-            "It is beside the journal, in the file whose name ends with {}. It lacks the passwords.",
+            "It is beside the journal, in the file whose name ends with {}. It lacks the passwords, \
+             so set those again after the load.",
             net::schema_file(recovery)
         )
     } else {
@@ -108,83 +79,75 @@ pub(crate) fn from_net(recovery: &RecoveryState) -> Vec<Section> {
             net::DESCRIBE
         )
     };
-    let packing = (1..).zip(nodes).map(|(number, node)| pack(number, node, &tag));
 
     let mut sections = vec![
-        Section::text(format!(
-            "If no survivor starts any more, these steps copy their rows into a new cluster. {SET_DATA}"
-        )),
-        Section::new("1. Write the schema to schema.cql", [Entry::Item(schema)]),
-        Section::new("2. Pack the snapshot of each survivor where there is room", packing),
+        Section::text(
+            "If no survivor starts any more, these steps copy their rows into a new cluster.",
+        ),
+        Section::new(
+            "1. Save the snapshots in a folder with room for them",
+            [Entry::Command(saving)],
+        ),
+        Section::new(format!("2. Write the schema to {FOLDER}/schema.cql"), [Entry::Item(schema)]),
     ];
-    sections.extend(fill_new_cluster());
+    sections.extend(fill_new_cluster(3, commands));
     sections
 }
 
 /// The REST API takes a snapshot even while the node has no CQL.
 fn saved_rows(nodes: &[String], commands: &Commands) -> Vec<Section> {
-    const PATH: &str = "/storage_service/snapshots?tag=group0-copy";
-
-    let mut packing = Vec::new();
-    for (number, node) in (1..).zip(nodes) {
-        for method in ["DELETE", "POST"] {
-            let request = commands.remedy(node, &Remedy::Rest(method, PATH)).concat();
-            packing.push(Entry::Command(format!("{request}  # on {node}")));
-        }
-        packing.push(pack(number, node, TAG));
-    }
-
+    let folder = shell_word(&format!("{FOLDER}-of-{}", nodes.join("-")));
+    let saving = commands.snapshot(&format!("save {folder} {}", only(nodes)), nodes);
     let halting = Entry::item(
         "In a pod, `pkill -STOP -x scylla` halts a server that Kubernetes would start again.",
     );
-    let loading = [
-        Entry::item(
-            "Set NEW to its address, and add your login to cqlsh. Take each table out of \
-             schema.cql that was truncated since the snapshot.",
-        ),
-        Entry::Command(r#"cqlsh "$NEW" -e 'DESCRIBE SCHEMA' >schema.cql"#.into()),
-    ];
 
     vec![
-        Section::text(format!("These steps keep the rows of a node that you give up. {SET_DATA}")),
-        Section::new("1. Take a snapshot, and pack it where there is room", packing),
-        Section::new("2. Copy the files to a survivor, and keep the node stopped", [halting]),
-        Section::text("3. Add its host id to --lost, or to spec.recovery.confirmDead, and recover"),
-        Section::new(
-            "4. On that survivor, load the tables. Their views fill by themselves",
-            loading.into_iter().chain(load()),
+        Section::text("These steps keep the rows of a node that you give up."),
+        Section::new("1. Save its rows in a folder with room for them", [Entry::Command(saving)]),
+        Section::new("2. Stop the node, and keep it stopped", [halting]),
+        Section::text(
+            "3. Add its host id to --lost, or to spec.recovery.confirmDead. Recover with \
+             --skip-repair, or spec.recovery.skipRepair: after a repair, the load could bring \
+             deleted rows back",
         ),
+        Section::new("4. Load the rows", loading(&folder, "a survivor", commands)),
+        Section::text("5. Repair all data, as the end of the recovery says"),
     ]
 }
 
-fn pack(number: usize, node: &str, tag: &str) -> Entry {
-    Entry::Command(format!(
-        "(cd {DATA} && sudo {TAR} */*/snapshots/group0-{tag}) >survivor-{number}.tar  # on {node}"
-    ))
+fn only(nodes: &[String]) -> String {
+    format!("--node {}", shell_word(&nodes.join(",")))
 }
 
-fn fill_new_cluster() -> [Section; 3] {
+fn fill_new_cluster(number: usize, commands: &Commands) -> [Section; 3] {
     let starting = Entry::item(
-        "Give it the same release and data centres, enough nodes and racks for each keyspace, \
-         and no former node as a seed. Copy the files to one of its nodes.",
+        "Give it the same release, data centres and authenticator, enough nodes and racks for each \
+         keyspace, and no former node as a seed. From 2026.2 on, it has a superuser only with \
+         auth_superuser_name and auth_superuser_salted_password.",
     );
-    let loading = [
-        Entry::item("Set NEW to its address, and add your login to cqlsh."),
-        Entry::item("A role that the new cluster has already, such as yours, keeps its password."),
-        Entry::Command(format!(r#"{KEEP_ROLES} && cqlsh "$NEW" -f schema.cql"#)),
-    ];
+    let mut loading = loading(FOLDER, "one of its nodes", commands);
+    loading
+        .insert(0, Entry::item("Change the credentials in the command to those of its superuser."));
 
     [
-        Section::new("3. Start a new cluster", [starting]),
+        Section::new(format!("{number}. Start a new cluster"), [starting]),
         Section::new(
-            "4. On that node, create the schema, and load the tables. Their views fill by themselves",
-            loading.into_iter().chain(load()),
+            format!("{}. Create the roles and the schema there, and load the rows", number + 1),
+            loading,
         ),
-        Section::text("5. Compare the data, and send the clients to the new cluster"),
+        Section::text(format!("{}. Send the clients to the new cluster", number + 2)),
     ]
 }
 
-fn load() -> impl Iterator<Item = Entry> {
-    let script = include_str!("load-snapshots.sh").lines();
-    script.filter(|line| !line.starts_with('#')).map(|line| Entry::Command(line.into()))
+/// Returns the load of a folder through a node that only the user knows.
+fn loading(folder: &str, node: &str, commands: &Commands) -> Vec<Entry> {
+    let (variable, meaning) = commands.cluster_variable();
+    let command =
+        commands.snapshot_at(&format!("load {folder}"), &format!(r#""${{{variable}:?}}""#));
+
+    vec![
+        Entry::Item(format!("Set {variable} to the {meaning} of {node}.")),
+        Entry::Command(command),
+    ]
 }

@@ -52,6 +52,8 @@ pub enum StepKind {
     MoveTopology,
     AddNodes,
     EndAuditWrites,
+    TakeSnapshots,
+    LoadSnapshot,
 }
 
 impl StepKind {
@@ -79,6 +81,8 @@ impl StepKind {
             Self::Done => "Done",
             Self::MoveTopology => "MoveTopology",
             Self::AddNodes => "AddNodes",
+            Self::TakeSnapshots => "TakeSnapshots",
+            Self::LoadSnapshot => "LoadSnapshot",
             Self::EndAuditWrites => "EndAuditWrites",
         }
     }

@@ -19,6 +19,7 @@ use crate::{
         text::listed,
     },
 };
+use std::collections::BTreeSet;
 
 const OF_MINORITY: &str = "Group 0 has its majority, and stays. A survivor restarts only to end audit writes that block \
      the plan, and only if the pre-stop check allows it.";
@@ -100,7 +101,11 @@ pub(crate) fn open(plan: &RecoveryPlan, remarks: &[Section], commands: &Commands
 
         let is_led = plan.led.is_some() || (is_fenced && order.request == Request::Isolate);
         let placed = |line: String| {
-            if line.starts_with("kubectl") { line } else { format!("{line}  # on {}", order.node) }
+            if line.starts_with("kubectl") || line.starts_with("group0-operator") {
+                line
+            } else {
+                format!("{line}  # on {}", order.node)
+            }
         };
         commands.of(order, is_led).into_iter().map(placed).collect()
     })
@@ -255,11 +260,40 @@ fn of_loss(loss: &ReplicaLoss, names: &str) -> Entry {
     ))
 }
 
+fn of_dropped(plan: &RecoveryPlan) -> Option<String> {
+    let mut loaded = BTreeSet::new();
+    for order in plan.steps.iter().flat_map(|step| &step.orders) {
+        if let Request::Load { tables, .. } = &order.request {
+            loaded.extend(tables);
+        }
+    }
+    let (kept, lost): (Vec<_>, Vec<_>) =
+        plan.dropped.iter().partition(|table| loaded.contains(table));
+
+    let mut sentences = Vec::new();
+    if !lost.is_empty() {
+        sentences.push(format!(
+            "ScyllaDB deletes rows of {} that a survivor has, and THESE ARE LOST.",
+            listed(&lost)
+        ));
+    }
+    if !kept.is_empty() {
+        sentences.push(format!(
+            "Rows of {} are missing until the plan has loaded them from the snapshot.",
+            listed(&kept)
+        ));
+    }
+    (!sentences.is_empty()).then(|| sentences.join(" "))
+}
+
 pub(super) fn summary(plan: &RecoveryPlan) -> Section {
-    let loss = match &plan.data {
+    let mut loss = match &plan.data {
         Some(data) => exposure::summary(data),
         None => "Rows that only the lost nodes had are lost.".into(),
     };
+    if let Some(dropped) = of_dropped(plan) {
+        loss = format!("{dropped} Apart from that: {loss}");
+    }
     let strangers = if plan.strangers.is_empty() {
         String::new()
     } else {

@@ -455,6 +455,14 @@ impl Platform for KubernetesPlatform {
                 node,
                 task: DatabaseTask::Replace { claims, .. } | DatabaseTask::AddNode { claims },
             } => self.replace_database(node, claims).await,
+            Action::RecoverDatabase { task: DatabaseTask::Load { tag, .. }, .. } => {
+                let status = self.object.as_ref().and_then(|object| object.status.as_ref());
+                let load = status.and_then(|status| {
+                    status.journal.as_ref()?.active_recovery_state()?.load_of(tag)
+                });
+
+                self.scylla.await_load(action, load).await
+            }
             Action::ClaimEpoch { node }
             | Action::Restart { node, .. }
             | Action::Proceed { node }

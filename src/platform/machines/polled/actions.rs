@@ -15,7 +15,10 @@ use crate::{
         journal::{Action, DatabaseTask, MaintenanceTask, Mark, Preparation},
         observe::{HostId, Part, PodName, Service},
     },
-    platform::machines::host::{Restart, Successor},
+    platform::machines::{
+        file,
+        host::{Restart, Successor},
+    },
 };
 use std::time::{Duration, Instant};
 use tokio::time::timeout_at;
@@ -55,7 +58,10 @@ impl Machines {
         }
 
         self.told = Some(action.request());
-        if !is_routine {
+        if let Action::Maintain { task: MaintenanceTask::SaveSchema { file }, .. } = action {
+            let path = file::beside(&self.installer.journal, file);
+            self.events.say(format!("save the schema in {}", path.display()));
+        } else if !is_routine {
             self.events.say(action.to_string());
         }
 
@@ -72,6 +78,9 @@ impl Machines {
             }
             Action::Maintain { task: MaintenanceTask::Prepare(work), .. } => {
                 return Box::pin(self.prepare(&route, work, has_rest, is_told)).await;
+            }
+            Action::RecoverDatabase { task: DatabaseTask::Load { tag, .. }, .. } => {
+                return Box::pin(self.load((node, action), tag, is_told)).await;
             }
             _ => {}
         }

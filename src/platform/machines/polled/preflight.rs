@@ -117,6 +117,12 @@ fn gaps(hooks: &Hooks, plan: &RecoveryPlan, has_ssh: bool) -> Vec<Entry> {
              Suspend such tools, or give --show-config",
         ));
     }
+    if !has_ssh && plan.steps.iter().any(|step| step.kind == StepKind::LoadSnapshot) {
+        gaps.push(Entry::item(
+            "the load of the snapshot: it needs ssh. Without --ssh, the recovery waits before its \
+             repair until you have run the command that it prints",
+        ));
+    }
     if !has_ssh {
         gaps.push(Entry::item(
             "not covered: a second run with another journal. The lock on the cluster needs --ssh",

@@ -27,6 +27,7 @@ impl TaskKind {
         Some(match task {
             DatabaseTask::Write { .. }
             | DatabaseTask::Refill { .. }
+            | DatabaseTask::Load { .. }
             | DatabaseTask::AddNode { .. } => return None,
             DatabaseTask::Configure { .. } => Self::Configure,
             DatabaseTask::RestartPod { .. } => Self::Restart,

@@ -1,6 +1,6 @@
 //! Reads and writes the copies of the record through ssh.
 
-use super::{FORMAT, Identity, Record, keeper::Sent};
+use super::{FORMAT, Identity, Kind, Record, keeper::Sent};
 use crate::{
     dialect::scylla::{
         client::{
@@ -13,7 +13,7 @@ use crate::{
         },
         cluster::facts::Facts,
     },
-    model::open_run::OpenRun,
+    model::{crd::Group0Upgrade, open_run::OpenRun},
     platform::machines::inspections::AT_ONCE,
 };
 use futures::{StreamExt as _, stream};
@@ -202,6 +202,12 @@ impl Copies {
             };
         }
         sent
+    }
+
+    /// Returns the journal of the last recovery, which may have ended. It needs sudo.
+    pub async fn last_recovery(&self) -> Option<Group0Upgrade> {
+        let mut record = self.read(false, true).await.record;
+        serde_json::from_value(record.runs.remove(&Kind::Recovery)?.journal).ok()
     }
 
     /// Returns the unfinished runs. It needs sudo only if there are any.

@@ -166,9 +166,7 @@ impl World<Advice> {
             .plan
             .iter()
             .map(|it| it.trim())
-            .filter(|it| recovery.step == "Done" && it.starts_with("kubectl"))
-            // That one is only for a table that lacks rows.
-            .filter(|it| !it.contains("${TABLE"));
+            .filter(|it| recovery.step == "Done" && it.starts_with("kubectl"));
         let commands: Vec<_> =
             refusals.chain(recovery.due.iter().map(|it| &*it.command)).chain(ending).collect();
         for command in &commands {

@@ -9,6 +9,10 @@ use uuid::Uuid;
 pub(crate) struct Cell<'a>(pub(super) Option<&'a [u8]>);
 
 impl<'a> Cell<'a> {
+    pub const fn bytes(self) -> Option<&'a [u8]> {
+        self.0
+    }
+
     pub fn text(self) -> Option<&'a str> {
         str::from_utf8(self.0?).ok()
     }

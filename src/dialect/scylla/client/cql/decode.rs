@@ -134,9 +134,11 @@ pub(super) fn refusal(frame: &Frame) -> Option<CqlFailure> {
 /// only details that are known to be safe.
 fn error_type(code: i32, details: Bytes<'_>) -> Option<ErrorType> {
     const WRITE_TIMEOUT: i32 = 0x1100;
+    const ALREADY_EXISTS: i32 = 0x2400;
     let mut rest = details;
     let is_safe = match code {
         WRITE_TIMEOUT => rest.take(10).and(rest.string()).is_ok_and(|kind| kind.len() < 100),
+        ALREADY_EXISTS => (0..2).all(|_| rest.string().is_ok_and(|name| name.len() < 1_000)),
         _ => matches!(code, 0x000A | 0x0100 | 0x1000..=0x1300 | 0x2000..=0x2300),
     };
     let body = is_safe.then(|| [&code.to_be_bytes()[..], &[0, 0], details.0].concat())?;

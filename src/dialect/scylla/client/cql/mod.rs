@@ -14,8 +14,8 @@ use cassandra_protocol::{
     compression::Compression,
     consistency::Consistency,
     frame::{Envelope, Flags, Version, message_error::ErrorType, message_query::BodyReqQuery},
-    query::QueryParams,
-    types::CBytes,
+    query::{QueryParams, QueryValues},
+    types::{CBytes, value::Value},
 };
 pub(crate) use cell::Cell;
 use decode::{Budget, Page};
@@ -205,6 +205,36 @@ impl Connection {
         consistency: Consistency,
     ) -> Result<(), CqlFailure> {
         wire::log(&self.peer, statement);
+        self.execute_with(statement, consistency).await
+    }
+
+    /// Runs a statement that the log must not show, because it may have the hash of a password.
+    pub(super) async fn execute_unlogged(&mut self, statement: &str) -> Result<(), CqlFailure> {
+        self.execute_with(statement, Consistency::One).await
+    }
+
+    /// Whether a SELECT with these values for its markers returns any row.
+    pub(super) async fn has_rows(
+        &mut self,
+        statement: &str,
+        values: Vec<Vec<u8>>,
+    ) -> Result<bool, CqlFailure> {
+        wire::log(&self.peer, statement);
+        let values = QueryValues::SimpleValues(values.into_iter().map(Value::Some).collect());
+        let query_params = QueryParams { values: Some(values), ..QueryParams::default() };
+        let query = BodyReqQuery { query: statement.to_owned(), query_params };
+        let frame = self.exchange(Envelope::new_query(query, Flags::empty(), Version::V4)).await?;
+
+        let mut has_rows = false;
+        Page::read(frame)?.each_row(&mut |[_]: [Cell<'_>; 1]| has_rows = true)?;
+        Ok(has_rows)
+    }
+
+    async fn execute_with(
+        &mut self,
+        statement: &str,
+        consistency: Consistency,
+    ) -> Result<(), CqlFailure> {
         let query_params = QueryParams { consistency, ..QueryParams::default() };
         let query = BodyReqQuery { query: statement.to_owned(), query_params };
         match self.call(Envelope::new_query(query, Flags::empty(), Version::V4)).await? {

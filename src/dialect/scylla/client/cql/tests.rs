@@ -149,6 +149,14 @@ async fn pages_are_followed_to_their_end_or_their_limit() {
 }
 
 #[tokio::test]
+async fn an_object_that_exists_already_has_its_own_error() {
+    let (opcode, body) = error(0x2400, "Cannot add existing keyspace");
+    let answer = select((opcode, [body, string("shop"), string("")].concat())).await;
+
+    assert!(matches!(answer, Err(CqlFailure::Refused { code: ErrorType::AlreadyExists(_), .. })));
+}
+
+#[tokio::test]
 async fn an_error_with_a_long_or_unfinished_string_is_reported() {
     let long = select(error(0x2200, &"x".repeat(40_000))).await;
     assert!(matches!(long, Err(CqlFailure::Refused { code: ErrorType::Invalid, .. })));

@@ -28,7 +28,11 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Instant,
 };
-use tokio::{process::Command, sync::Semaphore, time::timeout};
+use tokio::{
+    process::{Child, Command},
+    sync::Semaphore,
+    time::timeout,
+};
 
 /// The logins that run at the same time. By default, the sshd of a jump host begins to drop
 /// connections when ten have not logged in (`MaxStartups`).
@@ -208,6 +212,15 @@ impl SshMachine {
             Err(why) => shell::run(self.local_shell(why).await?, user, script).await,
         };
         ended.map_err(|cause| self.error(cause))
+    }
+
+    /// Starts a shell for a script that streams files. See [`shell::READS_SCRIPT`].
+    pub(super) async fn root_shell(&self) -> Result<Child, SshError> {
+        let command = match self.master().await {
+            Ok(master) => master.session(),
+            Err(why) => self.local_shell(why).await?,
+        };
+        shell::start_as_root(command).map_err(|cause| self.error(cause))
     }
 
     /// Opens a shell of the user that stays. A machine that has refused the first login gets no second.

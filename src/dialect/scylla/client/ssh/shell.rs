@@ -3,7 +3,10 @@
 
 use super::error::{Cause, last_line};
 use std::process::Stdio;
-use tokio::{io::AsyncWriteExt as _, process::Command};
+use tokio::{
+    io::AsyncWriteExt as _,
+    process::{Child, Command},
+};
 
 /// The first line of a script's output. A login shell may print other lines before it.
 const BEGUN: &str = "group0-script-has-begun\n";
@@ -13,6 +16,10 @@ const ENDED: &str = "group0-script-has-ended\n";
 
 /// The exit code of ssh after a failure of its own.
 const SSH_FAILED: i32 = 255;
+
+/// Runs the first line of its input as a script, in which `\n` and `\\` are escapes. The script reads
+/// the rest of the input.
+pub(crate) const READS_SCRIPT: &str = r#"read -r line && eval "$(printf %b "$line")""#;
 
 /// The user that runs a script.
 #[derive(Clone, Copy)]
@@ -41,6 +48,16 @@ pub(crate) fn with_variables(variables: &[(&str, &[u8])], script: &str) -> Vec<u
         [name.as_bytes(), b"='", &parts.join(&br"'\''"[..]), b"'\n"].concat()
     };
     variables.iter().flat_map(set).chain(script.bytes()).collect()
+}
+
+/// Starts [`READS_SCRIPT`] as root. `command` runs its next argument in a shell of the machine.
+pub(super) fn start_as_root(mut command: Command) -> Result<Child, Cause> {
+    const AS_ROOT: &str =
+        r#"test $(id -u) = 0 && exec sh -c "$0"; LC_ALL=C exec sudo -n sh -c "$0""#;
+
+    command.arg(format!("sh -c '{AS_ROOT}' '{READS_SCRIPT}'"));
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
+    command.spawn().map_err(|why| Cause::Client(why.to_string()))
 }
 
 /// `command` runs its next argument in a shell of the machine.

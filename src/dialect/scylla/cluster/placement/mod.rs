@@ -135,6 +135,9 @@ pub struct Placement {
     pub table_names: BTreeSet<String>,
     /// The same for views, which include indexes.
     pub views: BTreeSet<String>,
+    /// The keyspaces whose SSTables are in object storage.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub in_object_storage: BTreeSet<String>,
     /// The data centre and the rack of each host that leaves or is being removed. `system.peers` lacks such a host.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub leaving: BTreeMap<Uuid, (String, String)>,
@@ -219,6 +222,23 @@ impl Placement {
     pub(crate) fn keeps_rack(&self, data_center: &str, racks: usize) -> bool {
         let mut used = self.keyspaces.iter().filter(|it| self.is_of_users(it.0)).map(|it| it.1);
         used.any(|it| it.1.contains_key(data_center) || it.0.get(data_center) >= Some(&racks))
+    }
+
+    /// Whether a snapshot can have this `KEYSPACE.TABLE`. ScyllaDB takes none of object storage.
+    pub(crate) fn is_on_disks(&self, table: &str) -> bool {
+        !self.in_object_storage.contains(keyspace_of(table))
+    }
+
+    /// Returns the keyspaces that the request for a snapshot must name. Empty if it can take all.
+    pub(crate) fn keyspaces_for_snapshot(&self) -> Vec<String> {
+        if self.in_object_storage.is_empty() {
+            return Vec::new();
+        }
+        self.keyspaces
+            .keys()
+            .filter(|name| !self.in_object_storage.contains(*name))
+            .cloned()
+            .collect()
     }
 
     /// Whether a tablet has a replica on this host.

@@ -91,6 +91,7 @@ impl LeaderRecovery<'_> {
             led: Some(led),
             data,
             completion: None,
+            dropped: self.dropped(),
             later_steps: is_tidied.then(|| TIDY.into()).into_iter().collect(),
         }
     }

@@ -56,7 +56,7 @@ impl LeaderRecovery<'_> {
     /// Returns the step with the snapshots. On machines it saves the schema, too, which a new cluster
     /// would need.
     pub(super) fn safeguard(&self, has_left: bool) -> Option<RecoveryStep> {
-        let place = (StepKind::NameLeader, self.former);
+        let place = (StepKind::NameLeader, self.snapshot_tag());
         let mut step = net::step(self.situation, self.all(), place, has_left)?;
 
         if self.situation.policy.saves_schema

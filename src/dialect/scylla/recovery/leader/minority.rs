@@ -1,4 +1,4 @@
-//! The steps for a lost minority: those of a recovery that follow the new group 0.
+//! The steps for a lost minority: the snapshots, and those steps of a recovery that follow the new group 0.
 
 use super::{LeaderRecovery, find};
 use crate::{
@@ -6,9 +6,9 @@ use crate::{
         cluster::release::Release,
         procedure::pods::is_pod,
         recovery::{
-            RecoveryPlan, Situation,
+            RecoveryPlan, Situation, net,
             refusal::Refusal,
-            steps::{RecoveryStep, isolate},
+            steps::{RecoveryStep, StepKind, isolate},
             survivors::Survivor,
         },
     },
@@ -52,9 +52,17 @@ impl<'a> LeaderRecovery<'a> {
         changes.retain(|step| !step.orders.is_empty());
 
         let mut steps = vec![isolate(&names, policy, has_begun, self.survivors)];
+        let place = (StepKind::TakeSnapshots, self.snapshot_tag());
+        let holders = self.all().filter(|node| !has_begun || self.has_snapshot(node));
+        steps.extend(net::step(self.situation, holders, place, has_begun));
         steps.extend(self.audit_writes());
         steps.extend(changes.into_iter().map(RecoveryStep::irreversible));
         steps
+    }
+
+    /// A new node has none, and neither has a survivor if a former release has begun the replacement.
+    fn has_snapshot(&self, node: &Survivor<'_>) -> bool {
+        self.journal().is_some_and(|begun| begun.has_snapshot(node.name))
     }
 
     /// Refuses a plan that needs a new node for a host without a pod.

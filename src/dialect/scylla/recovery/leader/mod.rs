@@ -8,6 +8,7 @@ mod audit_writes;
 pub(crate) mod choices;
 pub(crate) mod give_up;
 pub(super) mod jump;
+mod load;
 mod minority;
 mod objections;
 mod refill;

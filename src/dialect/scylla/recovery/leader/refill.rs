@@ -44,7 +44,7 @@ impl LeaderRecovery<'_> {
         !self.is_member(host) && is_unnamed
     }
 
-    pub(super) fn refill(&self, led: &LeaderPlan) -> [RecoveryStep; 3] {
+    pub(super) fn refill(&self, led: &LeaderPlan) -> [RecoveryStep; 4] {
         let mut hosts: Vec<_> = led.fates.iter().collect();
         // Pods may start only in the order of their ordinals.
         hosts.sort_by_key(|(_, fate)| (!fate.is_replaced, fate.node.len(), &fate.node));
@@ -83,7 +83,7 @@ impl LeaderRecovery<'_> {
             ..RecoveryStep::new(StepKind::RemoveHosts, title, &self.removing(led), removals)
         };
 
-        [replace, remove, self.repair(led)]
+        [replace, remove, self.load(), self.repair(led)]
     }
 
     /// Whether a shared `scylla.yaml` tells this node which host it replaces.

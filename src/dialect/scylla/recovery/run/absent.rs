@@ -162,7 +162,7 @@ pub(super) fn explained(context: Context<'_>, mut waiting: Plan) -> Plan {
     waiting.report.blockers = vec![waits::would_not_start(node, why)];
 
     let mut report = Report::new(StepKind::AwaitSurvivors.name(), Some(state));
-    report.sections = snapshot::from_net(state);
+    report.sections = snapshot::from_net(state, &observation::commands(input));
     report.due =
         waiting.report.database_recovery.take().map(|former| former.due).unwrap_or_default();
     report.attach(&mut waiting);

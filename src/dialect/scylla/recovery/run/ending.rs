@@ -12,7 +12,7 @@ use super::{
 use crate::{
     dialect::scylla::{
         node::PlanInput,
-        observation::{self, answers},
+        observation,
         recovery::{
             Situation, completion, exposure,
             leader::choices::{Files, afterwards},
@@ -147,12 +147,7 @@ pub(super) fn end(
     }
 
     let tasks = to_do(input, situation, &state);
-    report.sections.extend(remaining::after(
-        &state,
-        tasks,
-        &answers::survey(input),
-        &observation::commands(input),
-    ));
+    report.sections.extend(remaining::after(&state, tasks, &observation::commands(input)));
     report.sections.extend(supervisor::of_cluster(input).to_undo(input));
 
     journal.store_recovery(state);

@@ -99,6 +99,7 @@ mod tests {
             completion: None,
             later_steps: Vec::new(),
             strangers: Vec::new(),
+            dropped: Vec::new(),
         };
         let adding = RecoveryPlan { completion: from_str(COMPLETION).unwrap(), ..plain.clone() };
         let minority = RecoveryPlan { led: from_str(LED).unwrap(), ..plain.clone() };

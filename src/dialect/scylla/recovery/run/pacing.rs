@@ -23,6 +23,9 @@ const REPEAT_REMOVAL_AFTER: SignedDuration = SignedDuration::from_mins(5);
 /// The same for a task that has failed, or that asks how far a long one is.
 pub(super) const ASK_AGAIN_AFTER: SignedDuration = SignedDuration::from_secs(3);
 
+/// For each question about a load, the nodes walk through the folders of their snapshots.
+const ASK_FOR_LOAD_AFTER: SignedDuration = SignedDuration::from_secs(10);
+
 pub(super) fn action(node: &PodName, task: &DatabaseTask) -> Action {
     Action::RecoverDatabase { node: node.clone(), task: task.clone() }
 }
@@ -61,6 +64,7 @@ pub(super) fn paced(
         {
             SignedDuration::ZERO
         }
+        DatabaseTask::Load { .. } => ASK_FOR_LOAD_AFTER,
         _ if failure.is_some_and(|failed| failed.is_running) => ASK_AGAIN_AFTER,
         _ => REPEAT_AFTER,
     };

@@ -5,6 +5,7 @@ use crate::sim::{
     server::{Family, SECOND},
     world::World,
 };
+use group0_operator::testing::model::journal::{Action, MaintenanceTask};
 
 /// Returns whole clusters of plain pods with at least this many nodes.
 fn whole(family: Family, nodes: usize) -> impl Iterator<Item = World<Leader>> {
@@ -77,6 +78,32 @@ fn a_lost_minority_is_replaced_and_no_survivor_restarts() {
             }
         }
     }
+}
+
+#[test]
+fn each_survivor_gets_a_snapshot_first_and_a_dropped_replica_is_loaded() {
+    let has_replicas = |world: &World<Leader>| world.cluster.tablets[0].len() > 1;
+    let mut world = whole(Family::V2026_1, 3).find(has_replicas).unwrap();
+    world.story.actions.clear();
+    world.lose_pods([0]);
+    let (lost, survivors) = (world.cluster.hosts[0].id, world.survivors().count());
+
+    // The new node must not rebuild its tablets before the drop.
+    for _ in 0..50 {
+        if world.is_lost(0) {
+            world.pass(8 * SECOND);
+            world.reconcile();
+        }
+    }
+    let is_snapshot = |action: &&Action| {
+        matches!(action, Action::Maintain { task: MaintenanceTask::Prepare(work), .. }
+            if work.snapshot && work.tag.starts_with("before-replacement-"))
+    };
+    assert_eq!(world.story.actions.iter().take_while(is_snapshot).count(), survivors);
+
+    world.cluster.tablets[0] = vec![lost];
+    let message = world.follow(300, World::is_refilled);
+    assert!(world.is_refilled() && world.count_loads() > 0, "{message}");
 }
 
 #[test]

@@ -5,6 +5,7 @@ mod answers;
 mod brakes;
 mod consent;
 mod jumps;
+mod loads;
 mod minority;
 mod refills;
 mod reverts;
@@ -142,6 +143,10 @@ pub struct Leader {
     remote: Option<Uuid>,
     /// The progress that was shown during each repair of a new node.
     refills: Vec<Option<Advance>>,
+    /// Whether nobody has loaded the snapshot yet.
+    awaits_load: bool,
+    /// All that the operator has begun.
+    actions: Vec<Action>,
     /// A host with pending audit writes, and the start of the process that has them.
     audit_writes: Option<(Uuid, Millis)>,
 }
@@ -178,6 +183,8 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
             ignored: None,
             remote: None,
             refills: Vec::new(),
+            awaits_load: false,
+            actions: Vec::new(),
             audit_writes: None,
             is_managed: seed % 3 == 2,
         },
@@ -333,6 +340,7 @@ impl Story for Leader {
     }
 
     fn act(world: &mut World<Self>, action: &Action) -> Option<Result<(), Failure>> {
+        world.story.actions.push(action.clone());
         if let Action::Maintain { task, .. } = action {
             world.story.has_stale_peers &= !matches!(task, MaintenanceTask::MovePeer { .. });
             return Some(Ok(()));
@@ -370,6 +378,9 @@ impl World<Leader> {
         let Some(due) = status.and_then(|it| it.recovery.as_ref()?.due.first().cloned()) else {
             return false;
         };
+        if due.kind == DueKind::LoadSnapshot {
+            return false;
+        }
         let (of, takes) = (due.pod["db-".len()..].parse().unwrap(), self.start_takes());
         let has_key = self.cluster.settings.contains_key(KEY);
         assert_eq!(

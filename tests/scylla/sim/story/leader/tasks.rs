@@ -109,7 +109,9 @@ impl World<Leader> {
                 self.cluster.empty_disk(of, takes, self.now);
                 self.cluster.hosts[of].machine.release = self.story.template;
             }
+            DatabaseTask::Load { .. } if self.story.awaits_load => return Err(Failure::Running),
             DatabaseTask::RestartPod { .. }
+            | DatabaseTask::Load { .. }
             | DatabaseTask::Replace { .. }
             | DatabaseTask::Repair { .. }
             | DatabaseTask::RepairTable { .. } => {}

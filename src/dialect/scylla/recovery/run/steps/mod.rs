@@ -8,7 +8,7 @@ pub(super) mod completion;
 pub(super) mod gates;
 mod planned;
 
-use super::{context::Context, interrupted, waits::running};
+use super::{context::Context, interrupted, safeguard, waits::running};
 use crate::{
     dialect::scylla::{
         node::PlanInput,
@@ -83,7 +83,14 @@ pub(super) fn of_plan(
         state: state.clone(),
     });
 
-    let (mut planned, due) = turn.into_plan(input);
+    let (mut planned, mut due) = turn.into_plan(input);
+    // The operator only asks whether the load is done, so its command stays due meanwhile.
+    if let [Action::RecoverDatabase { node, task }] = &planned.actions[..]
+        && let Some(mut wait) = safeguard::awaiting_load(context, node, task)
+    {
+        due = wait.due.take().map(|due| *due);
+        planned.report.blockers = upgrade::recovering(input, Err(wait)).report.blockers;
+    }
     if let [Action::RecoverDatabase { node, task: DatabaseTask::RestartPod { .. } }] =
         &planned.actions[..]
         && context.jumps(node)

@@ -95,7 +95,12 @@ impl Step<RecoveryState> for Planned<'_> {
             // `record` hands it to that person.
             return Ok(pacing::action(node, &task));
         }
-        pacing::paced(context, node, &task, self.advance().as_ref())
+
+        let next = pacing::paced(context, node, &task, self.advance().as_ref());
+        match (next, safeguard::awaiting_load(context, node, &task)) {
+            (Err(Wait { pause, .. }), Some(wait)) => Err(Wait { pause, ..wait }),
+            (next, _) => next,
+        }
     }
 
     fn record(
@@ -188,6 +193,10 @@ impl<'a> Planned<'a> {
             }
             DatabaseTask::Repair { tablets } => {
                 return Ok(repair::by_table(context, node, *tablets));
+            }
+            DatabaseTask::Refill { ignore, .. } => {
+                let except = safeguard::unloaded_keyspaces(context.state);
+                return Ok(DatabaseTask::Refill { ignore: ignore.clone(), except });
             }
             // After a rebuild, nothing shows that a range had lost its last replica.
             DatabaseTask::Replace { .. } if context.placement().is_none() => {

@@ -1,0 +1,52 @@
+//! Finds the rows that only a snapshot has. The journal of the last recovery names their tables, and the
+//! nodes show whether those were loaded since.
+
+use super::source::Cluster;
+use crate::{
+    dialect::scylla::{client::ask::Access, cluster::survey::Unloaded},
+    model::{
+        crd::Group0Upgrade,
+        journal::{SnapshotLoad, snapshot_name},
+    },
+};
+
+/// Whether a node has the snapshot of a recovery. Only then is a journal worth its reading.
+pub(super) fn is_possible(cluster: &Cluster) -> bool {
+    let start = snapshot_name("before-");
+    cluster.survey.snapshots.values().flatten().any(|(name, _)| name.starts_with(&start))
+}
+
+/// `objects` may also belong to other clusters, whose snapshots have other names.
+pub(super) async fn add(access: &Access, cluster: &mut Cluster, objects: &[Group0Upgrade]) {
+    let states = objects
+        .iter()
+        .filter_map(|object| object.status.as_ref()?.journal.as_ref()?.recovery_state());
+    let loads: Vec<_> =
+        states.flat_map(|state| state.loads()).filter(|load| !load.is_done).collect();
+
+    for SnapshotLoad { snapshot, tables, .. } in loads {
+        let mut unloaded = Unloaded { snapshot, ..Unloaded::default() };
+
+        for node in &cluster.survey.nodes {
+            let listed = node.host_id.and_then(|host| cluster.survey.snapshots.get(&host));
+            let route = cluster.found.routes.get(&node.name);
+            let (Some(listed), Some(route)) = (listed, route) else { continue };
+            if !listed.contains_key(&unloaded.snapshot) {
+                continue;
+            }
+
+            // A list that cannot be read shows no load.
+            let kept = access.tables_in_snapshot(route, &unloaded.snapshot).await.ok();
+            let mut open = tables.clone();
+            open.retain(|table| kept.as_ref().is_none_or(|kept| kept.contains(table)));
+            if !open.is_empty() {
+                unloaded.nodes.push(node.name.clone());
+                unloaded.tables.extend(open);
+            }
+        }
+
+        if !unloaded.tables.is_empty() {
+            cluster.survey.unloaded.push(unloaded);
+        }
+    }
+}

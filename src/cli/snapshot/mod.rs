@@ -1,0 +1,213 @@
+//! `snapshot` saves the rows of a ScyllaDB cluster in a folder, and loads them into a cluster: from that
+//! folder, or from a snapshot that its nodes have.
+
+pub(super) mod args;
+
+use super::{
+    connection::source::{Cluster, Purpose, Source},
+    terminal,
+};
+use crate::{
+    dialect::scylla::{
+        client::{
+            load::{
+                Transfer,
+                folder::{Manifest, Saving},
+                loader::{Loaded, Loader},
+            },
+            route::Route,
+        },
+        cluster::{answer::Node, storage::USUAL_FOLDER},
+    },
+    model::{
+        error::Error,
+        journal::SnapshotLoad,
+        observe::Configuration,
+        text::{counted, listed, printable},
+    },
+    platform::machines::{host::hooks::Hooks, inspections},
+};
+use args::{Direction, SnapshotArguments, SnapshotOptions};
+use k8s_openapi::jiff::Timestamp;
+use std::{path::Path, sync::Arc};
+
+pub async fn run(SnapshotArguments { options, cluster }: &SnapshotArguments) -> Result<u8, Error> {
+    if cluster.from.is_some() {
+        return Err(Error::mistake("saved facts have no rows. Give --hosts or --namespace"));
+    }
+    if cluster.namespace.is_none() && !cluster.ssh {
+        return Err(Error::mistake("only ssh reaches the files of the nodes, so add --ssh"));
+    }
+
+    of_source(Source::of(cluster).await?, options).await
+}
+
+pub(super) async fn of_source(mut source: Source, options: &SnapshotOptions) -> Result<u8, Error> {
+    let outcome = match (options.direction, &options.folder, &options.name) {
+        (Direction::Save, Some(folder), _) => Box::pin(save(&mut source, options, folder)).await,
+        (Direction::Save, None, _) => Err("name the folder that gets the rows".into()),
+        (Direction::Load, Some(folder), None) => {
+            Box::pin(load_folder(&mut source, options, folder)).await
+        }
+        (Direction::Load, None, Some(name)) if !options.table.is_empty() => {
+            let load = SnapshotLoad {
+                snapshot: name.clone(),
+                tables: options.table.clone(),
+                ..SnapshotLoad::default()
+            };
+            let accepts = options.accept.is_some();
+            Box::pin(load_in_place(&mut source, &options.node, &load, accepts))
+                .await
+                .and_then(concluded)
+        }
+        (Direction::Load, ..) => Err("give either a folder, or --name and --table".into()),
+    };
+
+    say(outcome.map_err(|why| Error::mistake(printable(&why)))?);
+    Ok(0)
+}
+
+#[expect(clippy::needless_pass_by_value, reason = "it is the callback of a transfer")]
+fn say(text: String) {
+    terminal::write(&format!("{}  {}\n", Timestamp::now().strftime("%T"), printable(&text)));
+}
+
+/// Returns the cluster that has these nodes, or else the only one.
+async fn read(source: &mut Source, nodes: &[String]) -> Result<Cluster, String> {
+    let mut clusters = source.read(Purpose::Recovery).await.map_err(|why| why.to_string())?;
+    let names = clusters.iter().flat_map(|cluster| cluster.found.routes.keys().cloned());
+    let known = listed(&names.collect::<Vec<_>>());
+
+    clusters.retain(|cluster| nodes.iter().all(|node| cluster.found.routes.contains_key(node)));
+    match (clusters.pop(), clusters.is_empty()) {
+        (Some(cluster), true) => Ok(cluster),
+        (Some(_), false) => {
+            Err("the namespace has several clusters. Name pods of one with --node".into())
+        }
+        (None, _) => Err(format!("no cluster has all nodes of --node. The nodes are {known}")),
+    }
+}
+
+fn transfer(source: &Source, cluster: &Cluster, accepts_deleted_rows: bool) -> Transfer {
+    Transfer {
+        access: Arc::new(source.settings.access.clone()),
+        container: cluster.found.container.clone(),
+        accepts_deleted_rows,
+        say: Arc::new(say),
+    }
+}
+
+fn routes(cluster: &Cluster, is_wanted: impl Fn(&Node) -> bool) -> Vec<Route> {
+    let nodes = cluster.survey.nodes.iter().filter(|node| is_wanted(node));
+    nodes.filter_map(|node| cluster.found.routes.get(&node.name).cloned()).collect()
+}
+
+/// Fails if no node answers, and says why.
+fn answering(cluster: &Cluster) -> Result<Vec<Route>, String> {
+    let routes = routes(cluster, |node| node.answer.is_ok());
+
+    match cluster.survey.nodes.first().map(|node| (&node.name, &node.answer)) {
+        Some((name, Err(why))) if routes.is_empty() => {
+            Err(format!("no node can be read: {name}: {why}"))
+        }
+        _ => Ok(routes),
+    }
+}
+
+async fn save(
+    source: &mut Source,
+    options: &SnapshotOptions,
+    folder: &Path,
+) -> Result<String, String> {
+    let cluster = read(source, &options.node).await?;
+    let is_whole = options.node.is_empty();
+    let chosen = if is_whole {
+        answering(&cluster)?
+    } else {
+        routes(&cluster, |node| options.node.contains(&node.name))
+    };
+
+    let mut nodes = Vec::new();
+    for route in chosen {
+        let data = configured_data_folder(source, &route).await;
+        nodes.push((route, data));
+    }
+    let furthest = cluster.survey.furthest().map(|(host, _)| host);
+    let witness = routes(&cluster, |node| {
+        node.answer.as_ref().is_ok_and(|facts| furthest.is_none_or(|host| host == facts.host_id))
+    });
+
+    let saving = Saving {
+        folder,
+        nodes,
+        witness: witness.into_iter().next(),
+        snapshot: options.name.as_deref(),
+        tables: &options.table,
+        is_for_new_cluster: is_whole,
+    };
+    let count = transfer(source, &cluster, false).save(&saving).await?;
+
+    let mut text = format!("Saved {} in {}.", counted(count, "SSTable"), folder.display());
+    let silent = cluster.survey.nodes.iter().filter(|node| is_whole && node.answer.is_err());
+    let silent: Vec<_> = silent.map(|node| &node.name).collect();
+    if !silent.is_empty() {
+        text.extend([
+            " It lacks the rows that only these silent nodes have: ",
+            &listed(&silent),
+            ".",
+        ]);
+    }
+    if saving.witness.is_none() {
+        text += " No node has CQL, so the folder has no schema and no roles.";
+    }
+    Ok(text)
+}
+
+/// Returns the folder with the keyspaces, as the node's `scylla.yaml` names it.
+async fn configured_data_folder(source: &Source, route: &Route) -> String {
+    let (name, hooks) = (route.to_string(), Hooks::default());
+    let seen =
+        inspections::read(&source.settings.access, &hooks, [(&name, route)].into_iter()).await;
+
+    let file = seen.first().and_then(|(_, seen)| seen.file());
+    file.and_then(Configuration::keyspaces_folder).unwrap_or_else(|| USUAL_FOLDER.into())
+}
+
+async fn connect(source: &mut Source, nodes: &[String], accepts: bool) -> Result<Loader, String> {
+    let cluster = read(source, nodes).await?;
+    Loader::connect(transfer(source, &cluster, accepts), answering(&cluster)?).await
+}
+
+async fn load_folder(
+    source: &mut Source,
+    options: &SnapshotOptions,
+    folder: &Path,
+) -> Result<String, String> {
+    let manifest = Manifest::read(folder)?;
+    let mut loader = connect(source, &options.node, options.accept.is_some()).await?;
+
+    concluded(loader.load_folder((folder, &manifest), &options.table).await?)
+}
+
+/// Loads a snapshot that the nodes have. `nodes` choose the cluster.
+pub(super) async fn load_in_place(
+    source: &mut Source,
+    nodes: &[String],
+    load: &SnapshotLoad,
+    accepts_deleted_rows: bool,
+) -> Result<Loaded, String> {
+    connect(source, nodes, accepts_deleted_rows).await?.load_in_place(load).await
+}
+
+fn concluded(Loaded { tables, sstables, verified }: Loaded) -> Result<String, String> {
+    if tables == 0 {
+        return Err("no table was loaded. Check --table, and that this is the right cluster".into());
+    }
+
+    Ok(format!(
+        "The rows of {} are loaded. This run has streamed {}, and checked {} on all replicas.",
+        counted(tables, "table"),
+        counted(sstables, "SSTable"),
+        counted(verified, "partition")
+    ))
+}
