@@ -13,6 +13,7 @@ from surprises import hosts_of, one_line
 
 DELETED = range(0, ROWS, 10)
 LOADING = "load the dropped rows"
+AFTER_SNAPSHOTS = "(Audit writes|exclude)"
 
 
 def lose_during_lowerings(user, program):
@@ -101,8 +102,7 @@ def left_rows(user, program):
 
 def minority(user, program):
     """The target of a migration is lost while the source still has the only replica."""
-    # Audit writes would hold the replacement for an hour, because no node with an only replica may restart.
-    nodes = start(user, program, ["dc1"] * 3, audit="none")
+    nodes = start(user, program, ["dc1"] * 3)
     tables, hosts = fill(user, {"shop": "'dc1': 1"}), hosts_of(nodes)
     leader = next(node for node, host in hosts.items() if host == nodes[0].rest("GET", "/raft/leader_host"))
 
@@ -115,7 +115,7 @@ def minority(user, program):
     target.switch_off()
 
     administrator = Administrator(user, loss)
-    _, text = administrator.recover(kills_at="exclude")
+    _, text = administrator.recover(kills_at=AFTER_SNAPSHOTS)
     assert "will DELETE" in one_line(text) and "THESE ROWS ARE LOST" not in text, text
     leader.inject(CLEANUP[0], is_on=False)
     administrator.finish(hosts)
@@ -136,7 +136,7 @@ def in_object_storage(user, program):
             bucket = ["curl", "-fsS", "--noproxy", "*", "-X", "PUT", "-H", "x-amz-acl: public-read-write", f"{endpoint}/rows"]
             until("the bucket", lambda: subprocess.run(bucket, capture_output=True, check=False).returncode == 0, 120)
             cluster.settings |= {"experimental_features": ["keyspace-storage-options"],
-                                 "audit": "none", "object_storage_endpoints": [{"name": endpoint, "aws_region": "us-east-1"}]}
+                                 "object_storage_endpoints": [{"name": endpoint, "aws_region": "us-east-1"}]}
             nodes = [with_keys(cluster.add("dc1", "r1"), program) for _ in range(3)]
             recover_beside_bucket(user, program, nodes, endpoint)
         finally:
@@ -165,7 +165,7 @@ def recover_beside_bucket(user, program, nodes, endpoint):
     assert refused.returncode == 2 and "cold, which are in object storage" in one_line(refused.stderr), refused
 
     loss = lose(user, program, tables, nodes[2:], end=Node.stop)
-    _, text = Administrator(user, loss).recover(kills_at="exclude")
+    _, text = Administrator(user, loss).recover(kills_at=AFTER_SNAPSHOTS)
     assert "The snapshot leaves out cold" in one_line(text), text
 
     for node in loss.survivors:

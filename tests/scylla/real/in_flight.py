@@ -11,6 +11,7 @@ from cluster import until
 from health import healthy
 from loss import Loss, start, voters, write
 from recover import PATIENCE, Agent
+from replacement import Restarts
 
 TABLES = ["shop.rows", "ring.rows"]
 KEPT, DELETED, TRUNCATED = range(20, 200), range(20), range(1000, 1020)
@@ -133,7 +134,7 @@ class Administrator:
         self.options = options
         self.user, self.loss, self.agent = user, loss, Agent(user, loss)
         self.folder = user.cluster.folder
-        self.later = []
+        self.later, self.restarts = [], Restarts(user)
 
     def node(self, text):
         return next(it for it in self.user.cluster.nodes if re.search(rf"{it.address}\b", text))
@@ -150,7 +151,9 @@ class Administrator:
                     log.write(printed)
                 if kills_at and re.match(rf"[\d:]+ .*{kills_at}", printed):
                     process.terminate()
-                if "systemctl kill" in printed:
+                if not kills_at and printed.endswith("restart scylla-server\n"):
+                    self.restarts.follow(" ".join(text[text.rfind("waiting: "):].split()))
+                elif "systemctl kill" in printed:
                     node, advice = re.findall(r"(\S+) still stops(.*?)A\s+large", text, re.DOTALL)[-1]
                     if "native transport server." in " ".join(advice.split()):
                         self.user.shell(printed, self.node(node))

@@ -67,6 +67,25 @@ def kill_during_join(user, witness, new, seed):
     return time.monotonic()
 
 
+class Restarts:
+    """Follows the advice of a recovery that waits for audit writes, and accepts the cost of those restarts."""
+
+    def __init__(self, user):
+        self.user, self.thread = user, None
+
+    def follow(self, text):
+        advice = re.search(r"waiting: Audit writes of logins on (.*?) wait.*that is: (.* restart scylla-server)$", text)
+        if advice and not (self.thread and self.thread.is_alive()):
+            self.thread = threading.Thread(target=self.restart, args=(advice[1].split(", "), advice[2]), daemon=True)
+            self.thread.start()
+
+    def restart(self, addresses, command):
+        for node in (it for it in self.user.cluster.nodes if it.address in addresses and it.is_on()):
+            self.user.say(f"person: {command}  # on {node.address}")
+            self.user.shell(command, node)
+            until("the node to serve", node.serves)
+
+
 class Administrator:
     """Sits at a terminal, and accepts the cost of the printed restarts unless `is_patient`."""
 
@@ -75,7 +94,7 @@ class Administrator:
         self.journal = user.cluster.folder / "recovery.json"
         self.line = user.command("recover", "--lost", ",".join(loss.lost), "--journal", str(self.journal), "-o", "json",
                                  *agent.options(), hosts=loss.survivors)
-        self.events, self.restarts = [], None
+        self.events, self.restarts = [], Restarts(user)
 
     def run(self):
         keyboard, terminal = pty.openpty()
@@ -87,27 +106,12 @@ class Administrator:
                     self.user.say(text)
                 if event["event"] == "question":
                     os.write(keyboard, b"yes\n")
-                if text.startswith("waiting: Audit writes") and "that is: " in text and not self.is_patient:
-                    self.restart_holders(text)
+                if not self.is_patient:
+                    self.restarts.follow(text)
 
         os.close(keyboard)
         os.close(terminal)
         return process.returncode
-
-    def restart_holders(self, text):
-        if self.restarts and self.restarts.is_alive():
-            return
-        names = re.match(r"waiting: Audit writes of logins on (.*?) wait", text)[1].split(", ")
-        command = text.rpartition("that is: ")[2]
-
-        def restart():
-            for node in (it for it in self.user.cluster.nodes if it.address in names and it.is_on()):
-                self.user.say(f"person: {command}  # on {node.address}")
-                self.user.shell(command, node)
-                until("the node to serve", node.serves)
-
-        self.restarts = threading.Thread(target=restart, daemon=True)
-        self.restarts.start()
 
     def said(self, words):
         return any(words in json.dumps(event) for event in self.events)
