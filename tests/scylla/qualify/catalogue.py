@@ -113,7 +113,8 @@ STORIES = [
 ]
 
 # These measure or record, or need a former release of this project.
-OTHERS = ["bench-roll", "bench-recover", "bench-pods", "journals", "roll-journals", "handover"]
+OTHERS = ["bench-roll", "bench-recover", "bench-pods", "journals", "roll-journals", "handover",
+          "replace-3-patient", "replace-5-patient", "replace-5-quiet", "pods-replace-3-quiet", "pods-replace-5-quiet"]
 
 
 @dataclass(frozen=True, order=True)
