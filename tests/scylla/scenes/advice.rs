@@ -34,7 +34,8 @@ fn a_kill_for_a_barrier_is_allowed_by_its_name() {
 #[test]
 fn a_barrier_beside_a_dead_node_gets_an_hour() {
     let file = format!("{}/barrier-audit.json", super::FOLDER);
-    let text = super::scene::run(&["health", "--from", &file]).1;
+    let screen = super::scene::run(&["health", "--from", &file]).1;
+    let text = screen.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(
         text.contains("The likely cause is an audit write") && text.contains("time out by 20"),
         "{text}"
