@@ -86,7 +86,7 @@ pub(crate) struct Source {
     place: Place,
     gap: Duration,
     save: Option<PathBuf>,
-    /// The options of the login and the ports, for printed commands. `None` in the plugin.
+    /// Printed commands repeat these options for the credentials and the ports. The plugin has none.
     own_options: Option<String>,
 }
 

@@ -115,7 +115,7 @@ impl Question<'_> {
     }
 }
 
-/// Of a plan that has changed since its approval, keeps the differences, the commands and the summary.
+/// Shortens a plan that has changed since its approval to its differences, commands and summary.
 fn keep_only_changes(lines: &mut Vec<String>) {
     let is_title = |line: &String| matches!(Line::read(line), Line::Text(_));
     let Some(first) = lines.iter().position(|line| line == text::CHANGED) else { return };
