@@ -3,7 +3,7 @@ import json
 import re
 import shlex
 
-from history import FOUNDERS, RACK
+from scylla.histories.history import FOUNDERS, RACK
 
 
 class Members:

@@ -6,9 +6,9 @@ import re
 import time
 from dataclasses import replace
 
-from history import RACK, Git, number_of, parts
-from members import Members
-from referee import Referee
+from scylla.histories.history import RACK, Git, number_of, parts
+from scylla.histories.members import Members
+from scylla.histories.referee import Referee
 
 LABELS = {"app": "db"}
 # A pause ends early once the operator has stood still at one of these for so many seconds.

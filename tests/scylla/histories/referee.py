@@ -2,7 +2,7 @@
 import time
 from dataclasses import dataclass
 
-from history import FOUNDERS, RACK, Revision, number_of
+from scylla.histories.history import FOUNDERS, RACK, Revision, number_of
 
 # The operator cannot know of a change that is younger than this.
 NOTICE_SECONDS = 5

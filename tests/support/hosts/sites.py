@@ -6,7 +6,7 @@ import struct
 import threading
 import time
 
-from hosts import Machine, Network, output
+from support.hosts.hosts import Machine, Network, output
 
 # From linux/if_tun.h.
 TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x0002, 0x1000

@@ -14,7 +14,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from job import Build, Job, Outcome, Result, Tests
+from job import Build, Job, Outcome, Pytest, Result, Tests
 
 HERE = Path(__file__).parent
 SKIPPED = "skipped: "
@@ -92,11 +92,14 @@ class Executor:
             result.output = "\n".join(line for line in lines if not line.startswith('{"reason"'))
         return result
 
-    def _commands(self, work: Build | Tests | str, programs: Sequence[Program]) -> Iterator[tuple[list[str], Path, Mapping[str, str]]]:
+    def _commands(self, work: Build | Tests | Pytest | str, programs: Sequence[Program]) -> Iterator[tuple[list[str], Path, Mapping[str, str]]]:
         """Yields each command with its folder and its further environment."""
         paths = {program.name: program.path for program in programs}
         if isinstance(work, Build):
             yield shlex.split(f"{os.environ.get('CARGO', 'cargo')} {work.arguments} --message-format json-render-diagnostics"), Path(), {}
+        elif isinstance(work, Pytest):
+            built = [f"--bin={Path(paths['group0-operator']).parent}"] if "group0-operator" in paths else []
+            yield ["tests/pytest", work.folder, f"--numprocesses={work.workers}", "--verbose", *built], Path(), {}
         elif isinstance(work, str):
             yield ["bash", "-ec", work.format_map({name: shlex.quote(path) for name, path in paths.items()})], Path(), {}
         else:

@@ -37,12 +37,20 @@ class Tests:
 
 
 @dataclass(frozen=True)
+class Pytest:
+    """The Python tests in a folder. They use the programs that a job of `after` has built."""
+    folder: str
+    # How many tests run at once. With 0, pytest starts no further process.
+    workers: int = 0
+
+
+@dataclass(frozen=True)
 class Job:
     name: str
     # The first depth that runs it. A job without one runs when another depends on it.
     depth: Depth | None
     # A text is a command of bash. In it, {NAME} is a program that a job of `after` has built.
-    work: Build | Tests | str
+    work: Build | Tests | Pytest | str
     after: Sequence[str] = ()
     slots: Sequence[Slot] = ()
     env: Mapping[str, str] = field(default_factory=dict)

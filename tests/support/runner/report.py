@@ -10,12 +10,20 @@ from execute import SKIPPED
 from job import Outcome, Result
 
 COUNTS = re.compile(r"^test result: \w+\. (\d+) passed; (\d+) failed", re.MULTILINE)
+PYTEST_SUMMARY = re.compile(r"^=+ (.+) in [\d.]+s\b.* =+$", re.MULTILINE)
 
 
 def counts(result: Result) -> tuple[int, int]:
     """Returns the passed and the failed tests. A job that fails in another way counts as one failure."""
     found = COUNTS.findall(result.output)
-    return sum(int(it[0]) for it in found), max(sum(int(it[1]) for it in found), int(result.outcome == Outcome.FAILED))
+    passed = sum(int(count) for count, _ in found)
+    failed = sum(int(count) for _, count in found)
+
+    for summary in PYTEST_SUMMARY.findall(result.output):
+        passed += sum(map(int, re.findall(r"(\d+) passed", summary)))
+        failed += sum(map(int, re.findall(r"(\d+) (?:failed|error)", summary)))
+
+    return passed, max(failed, int(result.outcome == Outcome.FAILED))
 
 
 def minutes(seconds: float) -> str:

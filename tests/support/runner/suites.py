@@ -4,7 +4,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from job import Build, Depth, Job, Slot, Tests
+from job import Build, Depth, Job, Pytest, Slot, Tests
 
 QUICK, CI, ALL = Depth
 # Suites of real processes mostly wait, and have deadlines. All other work runs beside them at a low priority.
@@ -19,11 +19,11 @@ def build(name: str, profile: Slot, arguments: str, after: Sequence[str] = (), n
     return Job(name, None, Build(f"{arguments} --profile {profile.name}"), after, [profile], niceness=niceness)
 
 
-def waits(name: str, depth: Depth, work: Tests | str, *after: str, slots: Sequence[Slot] = (), needs: str = "") -> Job:
+def waits(name: str, depth: Depth, work: Tests | Pytest | str, *after: str, slots: Sequence[Slot] = (), needs: str = "") -> Job:
     return Job(name, depth, work, after, [WAITS, *slots], needs=needs)
 
 
-def computes(name: str, depth: Depth, work: Tests | str, *after: str, slots: Sequence[Slot] = (COMPUTES,)) -> Job:
+def computes(name: str, depth: Depth, work: Tests | Pytest | str, *after: str, slots: Sequence[Slot] = (COMPUTES,)) -> Job:
     # The jobs of one profile form a chain, which would otherwise end alone, on one core.
     return Job(name, depth, work, after, slots, niceness=10 if DEV in slots else 19)
 
