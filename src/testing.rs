@@ -20,38 +20,62 @@ pub mod cli {
     }
 }
 
-/// The facts and the clients of both databases.
-pub mod dialect {
-    pub use crate::dialect::{Observed, group0};
+/// The types of `Group0Upgrade`.
+pub mod crd {
+    pub use crate::crd::*;
+}
 
-    /// ScyllaDB.
-    pub mod scylla {
-        pub use crate::dialect::scylla::{
-            Heartbeat, HeartbeatLog, HeartbeatPair, Heartbeats, NodeView, Observation, Samples,
-            ScyllaNode, client, placement, readiness,
-        };
+/// The facts and the rules of `group0-node`.
+pub mod group0_node {
+    pub use crate::group0_node::*;
+}
 
-        /// The facts from which a recovery is planned.
-        pub mod recovery {
-            pub use crate::dialect::scylla::recovery::{losses, rehearsal, survivors, writes};
-        }
+/// The observed state of a cluster.
+pub mod observation {
+    pub use crate::observation::*;
+}
+
+/// The clients of both databases.
+pub mod client {
+    pub use crate::client::{cql, group0_node, route, scylla};
+}
+
+/// The requests to Kubernetes.
+pub mod kubernetes {
+    pub use crate::kubernetes::FIELD_MANAGER;
+
+    /// Those that change an object.
+    pub mod actions {
+        pub use crate::kubernetes::actions::{replacement, requests};
     }
+}
+
+/// The result of a planner.
+pub mod plan {
+    pub use crate::plan::{Plan, act, blocker, node_runbook};
 }
 
 /// One reconcile, and its parts.
-pub mod engine {
-    pub use crate::engine::{act, audit, decision, plan, reconcile, status, validate};
+pub mod reconcile {
+    pub use crate::reconcile::{act, audit, database, decision, operator, plan, status};
 }
 
-/// The values that all dialects share.
-pub mod model {
-    pub use crate::model::{act, blocker, crd, journal, observe, plan};
-}
+/// ScyllaDB.
+pub mod scylla {
+    pub use crate::scylla::{NodeView, Observation, ScyllaNode, facts, readiness};
 
-/// The requests to the platforms.
-pub mod platform {
-    /// Kubernetes.
-    pub mod kubernetes {
-        pub use crate::platform::kubernetes::{FIELD_MANAGER, replacement, requests};
+    /// The requests to a node.
+    pub mod procedure {
+        pub use crate::scylla::procedure::writes;
     }
+
+    /// The facts from which a recovery is planned.
+    pub mod recovery {
+        pub use crate::scylla::recovery::{losses, rehearsal, survivors};
+    }
+}
+
+/// The stored formats.
+pub mod stored {
+    pub use crate::stored::journal;
 }

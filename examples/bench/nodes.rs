@@ -2,7 +2,7 @@
 
 use crate::Why;
 use group0_examples::cluster::{program, status_in};
-use group0_operator::testing::{dialect::group0::client::admin::Admin, model::act::Order};
+use group0_operator::testing::{client::group0_node::admin::Admin, plan::act::Order};
 use rustix::process::{Pid, Signal, kill_process};
 use std::{
     fs::{self, File},

@@ -5,7 +5,7 @@ use crate::{
     Why,
     cluster::{Cluster, program},
 };
-use group0_operator::testing::dialect::group0::client::admin::Admin;
+use group0_operator::testing::client::group0_node::admin::Admin;
 use rustix::process::{Pid, Signal, kill_process};
 use std::{
     fs,

@@ -6,7 +6,7 @@ use crate::{
     loss::{self, Lost},
 };
 use group0_examples::screen;
-use group0_operator::testing::model::crd::{Group0UpgradeStatus, Phase};
+use group0_operator::testing::crd::{Group0UpgradeStatus, Phase};
 use std::time::Duration;
 use tokio::{process::Command, time::sleep};
 

@@ -5,7 +5,7 @@ use crate::{
     cluster::Cluster,
     workload::{Changes, everywhere},
 };
-use group0_operator::testing::model::crd::Run;
+use group0_operator::testing::crd::Run;
 use std::fmt;
 
 /// The expected number of recoveries.

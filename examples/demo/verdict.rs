@@ -6,7 +6,7 @@ use crate::{
     workload::{Changes, everywhere},
 };
 use group0_api::v1;
-use group0_operator::testing::{dialect::group0::client::admin::Admin, model::crd::Phase};
+use group0_operator::testing::{client::group0_node::admin::Admin, crd::Phase};
 use std::{
     collections::BTreeSet,
     fmt,

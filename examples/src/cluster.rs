@@ -6,8 +6,8 @@ use crate::{
     screen,
 };
 use group0_operator::testing::{
-    dialect::group0::client::admin::Admin,
-    model::crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
+    client::group0_node::admin::Admin,
+    crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
 };
 use std::{
     env, fs,

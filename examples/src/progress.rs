@@ -1,7 +1,7 @@
 //! Counts how often the cluster of a demo has advanced. The count paces the client, and ends a demo that is stuck.
 
 use crate::cluster::parsed_status;
-use group0_operator::testing::model::crd::Group0UpgradeStatus;
+use group0_operator::testing::crd::Group0UpgradeStatus;
 use std::{collections::BTreeSet, fs, path::PathBuf, time::Duration};
 use tokio::{
     sync::watch,

@@ -2,7 +2,7 @@
 
 use group0_operator::testing::{
     cli::{local::progress::ProgressLog, terminal::Output},
-    model::crd::Group0UpgradeStatus,
+    crd::Group0UpgradeStatus,
 };
 use std::{
     env,

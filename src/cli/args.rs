@@ -13,7 +13,7 @@ use super::{
     terminal::{WIDTH, text_width, wrapped},
     upgrade::args::UpgradeArguments,
 };
-use crate::{model::manual, platform::kubernetes::RunArguments};
+use crate::{kubernetes::RunArguments, text::manual};
 use clap::{Args, Parser, Subcommand};
 use std::path::PathBuf;
 

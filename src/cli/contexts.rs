@@ -2,7 +2,7 @@
 //! because somebody may have put a secret there.
 
 use super::connection::files::{read_text, unreadable};
-use crate::model::{
+use crate::{
     error::Error,
     text::{listed, meant, printable},
 };

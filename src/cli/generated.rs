@@ -5,7 +5,7 @@ use super::{
     help::MANUAL,
     kubectl::{self, args::Plugin, complete::VARIABLE},
 };
-use crate::model::error::Error;
+use crate::error::Error;
 use clap::{Arg, Command, CommandFactory as _};
 use clap_complete::env::{Bash, EnvCompleter, Fish, Zsh};
 use std::{collections::BTreeMap, fmt::Write as _, fs, io, path::Path};

@@ -7,7 +7,7 @@ use super::{
     terminal::Output,
     words,
 };
-use crate::model::{error::Error, text::printable};
+use crate::{error::Error, text::printable};
 use clap::{Arg, ArgMatches, Command, CommandFactory as _, Parser as _, parser::ValueSource};
 use std::{env, ffi::OsString};
 

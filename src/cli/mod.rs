@@ -11,10 +11,10 @@ mod help;
 pub mod kubectl;
 pub mod line;
 pub mod local;
-pub mod machines;
 pub mod program;
 mod recover;
 pub mod roll;
+pub mod servers;
 #[cfg(feature = "simulation")]
 pub mod simulation;
 mod snapshot;

@@ -9,14 +9,19 @@ use crate::{
             args::Plugin,
             complete::{VARIABLE, with_candidates},
         },
-        line, local,
-        local::args::{LocalCommand, LocalOther},
+        line,
+        local::{
+            self,
+            args::{LocalCommand, LocalOther},
+        },
         recover::recover,
         roll, snapshot,
         upgrade::upgrade,
     },
-    model::{crd, error::Error, manual},
-    platform::kubernetes::{self, RunArguments},
+    crd,
+    error::Error,
+    kubernetes::{self, RunArguments},
+    text::manual,
 };
 use clap::CommandFactory as _;
 use clap_complete::CompleteEnv;

@@ -1,9 +1,8 @@
 //! Text for terminals: lines of a limited width, colours, and a screen that is drawn again in place.
 
-use crate::model::{
+use crate::{
     crd::Protection,
-    outline::Line,
-    text::{aligned, printable},
+    text::{aligned, outline::Line, printable},
 };
 use clap::ValueEnum;
 use console::{Term, truncate_str};
@@ -51,7 +50,7 @@ pub(crate) fn protection(entries: &[Protection], width: usize) -> String {
     text
 }
 
-/// Lays out a plan in the form of [`crate::model::outline`], with `margin` before each line. A plan
+/// Lays out a plan in the form of [`crate::text::outline`], with `margin` before each line. A plan
 /// without items has no sections, and becomes one list.
 pub(crate) fn plan(lines: &[String], margin: &str, width: usize) -> String {
     let lines = || lines.iter().map(|line| Line::read(line));

@@ -15,13 +15,15 @@ use super::{
     terminal::{Output, text_width},
 };
 use crate::{
-    dialect::scylla::{
-        cluster::facts::Facts,
+    error::Error,
+    plan::finding::Outcome,
+    scylla::{
+        facts::node::Facts,
         findings::STUCK_AFTER,
         health::assess,
         protection::{self, Clients, Setup},
     },
-    model::{error::Error, finding::Outcome, text::printable_json},
+    text::printable_json,
 };
 use report::CheckReport;
 use serde::Serialize;

@@ -8,7 +8,9 @@ use crate::{
         recover::situation,
         terminal::{self, Output, WIDTH},
     },
-    dialect::scylla::{
+    error::Error,
+    observation::command_settings::Shell,
+    scylla::{
         procedure::commands::Commands,
         recovery::{
             RecoveryPlan, Situation, forecast,
@@ -17,10 +19,8 @@ use crate::{
             text,
         },
     },
-    model::{
-        command_settings::Shell, error::Error, journal::Completion, outline::Section,
-        text::shell_word,
-    },
+    stored::journal::Completion,
+    text::{outline::Section, shell_word},
 };
 use serde_json::Value;
 

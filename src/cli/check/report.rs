@@ -1,29 +1,29 @@
 //! Formats the verdict as a table for people, and as JSON for programs.
 
-use crate::model::command_settings::Shell;
 use crate::{
     cli::{
         driver::commands::{self, plan_of_upgrade},
         terminal::{self, table, wrapped},
     },
-    dialect::scylla::{
-        cluster::{
-            answer::{Node, ReadFailure},
-            facts::{Facts, Migration},
-            quorum::Gossip,
-            release::{Release, Rule},
-            route::{self, Leg, USUAL_END},
-        },
-        procedure::{commands::has_open_api, target::Target},
-        readiness::verdict::{Next, Verdict},
-    },
-    model::{
-        crd::Protection,
+    crd::Protection,
+    observation::command_settings::Shell,
+    plan::{
         finding::{Finding, Outcome},
         quorum::Quorum,
         runbook::{Deployment, Runbook},
-        text::printable,
     },
+    scylla::{
+        cluster::upgrade_path::{self, Leg, USUAL_END},
+        facts::{
+            answer::{Node, ReadFailure},
+            node::{Facts, Migration},
+            quorum::Gossip,
+        },
+        procedure::{commands::has_open_api, target::Target},
+        readiness::verdict::{Next, Verdict},
+        release::{Release, Rule},
+    },
+    text::printable,
 };
 use serde::Serialize;
 use std::fmt::Write as _;
@@ -104,7 +104,7 @@ impl CheckReport {
             findings: verdict.findings,
             notes: verdict.notes,
             next,
-            route: route::of(answers, USUAL_END, !matches!(shell, Shell::Machine)),
+            route: upgrade_path::of(answers, USUAL_END, !matches!(shell, Shell::Machine)),
             route_command: None,
             protection: Vec::new(),
             command: is_curable.then(|| format!("group0-operator explain {page}")),

@@ -2,8 +2,8 @@
 
 use super::source::Source;
 use crate::{
-    dialect::scylla::cluster::{members::Member, view::View},
-    model::text::listed,
+    scylla::cluster::{members::Member, view::View},
+    text::listed,
 };
 use std::{collections::BTreeSet, net::IpAddr};
 use tokio::{net::lookup_host, time::timeout};

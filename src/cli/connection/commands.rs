@@ -6,12 +6,10 @@ use super::{
     source::Cluster,
 };
 use crate::{
-    dialect::scylla::procedure::commands::{Commands, has_open_api},
-    model::{
-        command_settings::{CommandSettings, CqlOptions, Role},
-        crd::ScyllaAccess,
-        text::shell_word,
-    },
+    crd::ScyllaAccess,
+    observation::command_settings::{CommandSettings, CqlOptions, Role},
+    scylla::procedure::commands::{Commands, has_open_api},
+    text::shell_word,
 };
 use std::path::PathBuf;
 

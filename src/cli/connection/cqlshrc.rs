@@ -2,8 +2,8 @@
 
 use super::files::{read_text, unreadable};
 use crate::{
-    dialect::scylla::client::{cql::Login, tls::Checks},
-    model::error::Error,
+    client::{cql::Login, tls::Checks},
+    error::Error,
 };
 use configparser::ini::Ini;
 use std::{

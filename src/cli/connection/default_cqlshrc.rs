@@ -7,11 +7,10 @@ use super::{
     settings::Settings,
 };
 use crate::{
-    dialect::scylla::{
-        client::{route::Route, ssh::Ssh},
-        cluster::addresses::addresses,
-    },
-    model::{error::Error, text::printable},
+    client::{route::Route, ssh::Ssh},
+    error::Error,
+    scylla::facts::addresses::addresses,
+    text::printable,
 };
 use std::{
     collections::BTreeSet,

@@ -1,6 +1,6 @@
 //! Reads the small files that the options of a command name.
 
-use crate::model::error::Error;
+use crate::error::Error;
 use group0_types::text::decode;
 use std::{fs::File, io::Read as _, path::Path};
 

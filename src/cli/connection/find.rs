@@ -1,15 +1,15 @@
 //! Finds the nodes of a cluster from some of them. Asks the addresses that [`super::search`] names,
 //! all at once.
 
-pub use crate::dialect::scylla::client::sample::AT_ONCE;
+pub use crate::client::scylla::sample::AT_ONCE;
 
 use super::{
     args::Host,
     search::{Address, Search},
 };
-use crate::dialect::scylla::{
-    client::{route::Route, sample::Sampler, ssh::Ssh},
-    cluster::{answer::Node, facts::Facts},
+use crate::{
+    client::{route::Route, scylla::sample::Sampler, ssh::Ssh},
+    scylla::facts::{answer::Node, node::Facts},
 };
 use futures::{StreamExt as _, future::join_all, stream::FuturesUnordered};
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};

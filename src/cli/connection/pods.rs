@@ -7,32 +7,38 @@ use super::{
     rollouts,
 };
 use crate::{
-    dialect::scylla::{
-        client::{ask::Access, cql::Login, route::Route, sample::Sampler},
-        cluster::{
+    client::{
+        cql::Login,
+        route::Route,
+        scylla::{ask::Access, sample::Sampler},
+    },
+    crd::{ClusterRef, Group0Upgrade, ScyllaAccess},
+    error::{Error, api_error_text},
+    kubernetes::{
+        api::{
+            credentials,
+            kubeconfig::{self, Choice},
+            server::ApiServer,
+        },
+        observe::{
+            crashes,
+            layout::{self, Disks, Rack, Revisions},
+            network::Network,
+            scylla_operator::{self, CLUSTER_LABEL},
+        },
+        webhook,
+    },
+    observation::{HostId, Traces, Webhook, command_settings::Shell},
+    scylla::{
+        container,
+        facts::{
             answer::{Node, ReadFailure},
             identity::{add_remote, keep_strangers_out, traced},
             pod::PodFacts,
         },
-        container,
         recovery::refusal::{self, Refusal, RestartedPod},
     },
-    model::{
-        command_settings::Shell,
-        crd::{ClusterRef, Group0Upgrade, ScyllaAccess},
-        error::{Error, api_error_text},
-        observe::{HostId, Traces, Webhook},
-        text::shell_word,
-    },
-    platform::kubernetes::{
-        api_server::ApiServer,
-        crashes, credentials,
-        kubeconfig::{self, Choice},
-        layout::{self, Disks, Rack, Revisions},
-        network::Network,
-        scylla_operator::{self, CLUSTER_LABEL},
-        webhook,
-    },
+    text::shell_word,
 };
 use futures::{StreamExt as _, future::join_all, stream};
 use k8s_openapi::api::{
@@ -507,8 +513,7 @@ fn known(node: &Node) -> BTreeSet<Uuid> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::dialect::scylla::cluster::recorded::recorded;
-    use crate::model::finding::RefusalCode;
+    use crate::{plan::finding::RefusalCode, scylla::facts::recorded::recorded};
     use serde_json::{Value, json};
 
     /// Returns the codes of the obstacles for a StatefulSet of three pods, of which only the last

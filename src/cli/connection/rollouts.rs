@@ -1,13 +1,11 @@
 //! Adds to the facts of outdated pods what the `Group0Upgrade` of their StatefulSet knows.
 
 use crate::{
-    dialect::scylla::cluster::pod::PodFacts,
-    model::{
-        crd::Group0Upgrade,
-        error::api_error_text,
-        observe::{Layout, Updater},
-    },
-    platform::kubernetes::{presence, upgrades},
+    crd::Group0Upgrade,
+    error::api_error_text,
+    kubernetes::api::{presence, upgrades},
+    observation::{Layout, Updater},
+    scylla::facts::pod::PodFacts,
 };
 use kube::{Client, ResourceExt as _};
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,18 +3,19 @@
 
 use super::{files::unreadable, pods::Found};
 use crate::{
-    dialect::scylla::{
-        client::stillness::Stillness,
-        cluster::{
+    client::scylla::stillness::Stillness,
+    error::Error,
+    observation::command_settings::Shell,
+    scylla::{
+        cluster::view::View,
+        facts::{
+            cluster::{Activity, Survey, TabletKeyspace},
             details::Details,
-            survey::{Activity, Survey, TabletKeyspace},
-            view::View,
+            placement::{Placement, keyspace_of},
         },
-        placement::{Placement, keyspace_of},
         recovery::refusal::Refusal,
     },
-    model::{command_settings::Shell, error::Error},
-    platform::machines::record::copies::Copies,
+    servers::record::copies::Copies,
 };
 use flate2::read::MultiGzDecoder;
 use group0_types::text::decode;
@@ -148,8 +149,7 @@ pub(super) fn read(path: &Path) -> Result<Vec<Cluster>, Error> {
     });
     let bytes = bytes.map_err(|error| unreadable(path, &format!("cannot be read: {error}")))?;
     let wrong = |why: &dyn std::fmt::Display| {
-        let why =
-            crate::model::text::shortened(&crate::model::text::printable(&why.to_string()), 200);
+        let why = crate::text::shortened(&crate::text::printable(&why.to_string()), 200);
         unreadable(path, &format!("is no complete file of --save ({why}); save the facts again"))
     };
     let (text, _) = decode(&bytes).map_err(|why| wrong(&why))?;

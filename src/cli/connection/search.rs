@@ -1,11 +1,11 @@
 //! Decides which addresses to ask for the nodes of a cluster, and which member each answer belongs
 //! to. Each address is asked once, so the search ends. Does no I/O.
 
-use crate::dialect::scylla::cluster::{
+use crate::scylla::facts::{
     addresses::{ADDRESSES_MAX, addresses},
     answer::{Api, Node, ReadFailure},
-    facts::Facts,
     identity::{belongs, main_cluster},
+    node::Facts,
     rows::HOSTS_MAX,
 };
 use std::{
@@ -247,7 +247,7 @@ fn name_apart(nodes: &mut [(Node, Address)]) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::dialect::scylla::cluster::facts::{Member, Peer};
+    use crate::scylla::facts::node::{Member, Peer};
 
     fn ip(host: u8) -> IpAddr {
         IpAddr::from([192, 0, 2, host])

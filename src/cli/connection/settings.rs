@@ -7,12 +7,12 @@ use super::{
     files::{read, read_text, unreadable},
 };
 use crate::{
-    dialect::scylla::client::{
-        ask::Access,
+    client::{
         cql::Login,
+        scylla::ask::Access,
         tls::{Checks, Options, Pem, Tls},
     },
-    model::error::Error,
+    error::Error,
 };
 use std::path::{Path, PathBuf};
 

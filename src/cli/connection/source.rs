@@ -13,36 +13,34 @@ use super::{
     unloaded,
 };
 use crate::{
-    dialect::scylla::{
-        client::{
+    client::{
+        scylla::{
             ask::Access,
             reading::Wanted,
             sample::{Depth, Sampler},
             sessions::Sessions,
-            ssh::Ssh,
-            wire,
         },
-        cluster::{
+        ssh::Ssh,
+        wire,
+    },
+    error::Error,
+    kubernetes::api::kubeconfig::Choice,
+    observation::{Service, Webhook},
+    plan::finding::RefusalCode,
+    scylla::{
+        facts::{
             answer::{Node, ReadFailure},
+            cluster::Downtime,
             details::{Details, questions},
-            facts::Table,
+            node::Table,
+            options::FileOptions,
             rehearsal,
-            start::options::FileOptions,
-            survey::Downtime,
         },
         findings::STUCK_AFTER,
         procedure::commands::Commands,
         recovery::refusal::Refusal,
     },
-    model::{
-        error::Error,
-        finding::RefusalCode,
-        observe::{Service, Webhook},
-    },
-    platform::{
-        kubernetes::kubeconfig::Choice,
-        machines::{host::hooks::Hooks, inspections},
-    },
+    servers::{host::hooks::Hooks, inspections},
 };
 use futures::{StreamExt as _, stream};
 use k8s_openapi::jiff::SignedDuration;
@@ -54,7 +52,7 @@ use std::{
 use uuid::Uuid;
 
 pub(crate) use super::saved::Cluster;
-pub(crate) use crate::dialect::scylla::client::reading::Purpose;
+pub(crate) use crate::client::scylla::reading::Purpose;
 
 /// Where the nodes are.
 enum Place {

@@ -2,14 +2,15 @@
 
 use super::{args::CheckArguments, files::read};
 use crate::{
-    dialect::scylla::client::{
+    client::{
         route::Route,
         ssh::{
             Options, Ssh,
             error::{Cause, SshError},
         },
     },
-    model::{error::Error, text::listed},
+    error::Error,
+    text::listed,
 };
 use std::{
     collections::HashSet,

@@ -3,11 +3,10 @@
 
 use super::source::Cluster;
 use crate::{
-    dialect::scylla::{client::ask::Access, cluster::survey::Unloaded},
-    model::{
-        crd::Group0Upgrade,
-        journal::{SnapshotLoad, snapshot_name},
-    },
+    client::scylla::ask::Access,
+    crd::Group0Upgrade,
+    scylla::facts::cluster::Unloaded,
+    stored::journal::{SnapshotLoad, snapshot_name},
 };
 
 /// Whether a node has the snapshot of a recovery. Only then is a journal worth its reading.

@@ -5,13 +5,13 @@ use super::{
     end::{COMPLETE, NOT_CONFIRMED, PLANNED, STOPPED},
 };
 use crate::{
-    model::{
-        error::Error,
-        open_run::OpenRun,
-        outline::{Entry, Section},
+    error::Error,
+    servers::{
         progress::{End, Outcome},
+        record::{Recorded, copies::Copies, journal_store::Keeper, store::Store},
     },
-    platform::machines::record::{Recorded, copies::Copies, keeper::Keeper, store::Store},
+    stored::open_run::OpenRun,
+    text::outline::{Entry, Section},
 };
 
 /// `run` has the run, and the journal without it.

@@ -5,12 +5,10 @@ use crate::{
         connection::args::CheckArguments, recover::args::RecoverArguments,
         roll::args::RollArguments, upgrade::args::UpgradeArguments, words,
     },
-    model::{
-        open_run::{OpenRun, RunCommand},
-        request::{Origin, Target},
-        text::shell_word,
-    },
-    platform::machines::host::hooks::Hooks,
+    scylla::request::{Origin, Target},
+    servers::host::hooks::Hooks,
+    stored::open_run::{OpenRun, RunCommand},
+    text::shell_word,
 };
 use clap::{Args as _, Command};
 use uuid::Uuid;

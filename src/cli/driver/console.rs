@@ -2,12 +2,14 @@
 
 use crate::{
     cli::terminal::{self, Output, text_width, wrapped},
-    model::{
-        outline::{Entry, Line, Section},
+    servers::{
+        polled::tasks::read_line,
         progress::{Event, Events},
-        text::{printable, printable_json, span},
     },
-    platform::machines::polled::tasks::read_line,
+    text::{
+        outline::{Entry, Line, Section},
+        printable, printable_json, span,
+    },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};

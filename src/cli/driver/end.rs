@@ -3,10 +3,8 @@
 use super::console;
 use crate::{
     cli::terminal::Output,
-    model::{
-        error::Error,
-        progress::{End, Event, Events, Outcome},
-    },
+    error::Error,
+    servers::progress::{End, Event, Events, Outcome},
 };
 use std::future::pending;
 use tokio::signal::unix::{SignalKind, signal};

@@ -5,15 +5,13 @@ use super::{
     end::{FORBIDDEN, NOT_CONFIRMED},
 };
 use crate::{
-    model::{
-        outline::{Entry, Section},
+    scylla::request::Request,
+    servers::{
         progress::End,
-        request::Request,
-    },
-    platform::machines::{
         record::trust::{Command, Place, Trusted},
         sampled::journal::RollJournal,
     },
+    text::outline::{Entry, Section},
 };
 
 /// Fails with the end of the run, unless all its commands are trusted. A dry run only shows them.

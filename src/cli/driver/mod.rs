@@ -14,16 +14,15 @@ pub(super) mod waits;
 
 use super::connection::ssh::Warnings;
 use crate::{
-    engine::reconcile::{Operator, Reconciled},
-    model::{
-        blocker::Blocker,
-        error::Error,
-        outline::Entry,
-        plan::Plan,
+    error::Error,
+    plan::{Plan, blocker::Blocker},
+    reconcile::operator::{Operator, Reconciled},
+    servers::{
         progress::{End, Outcome},
-        unique,
+        site::{Halt, Site},
     },
-    platform::machines::site::{Halt, Site},
+    text::outline::Entry,
+    unique,
 };
 use console::Console;
 use end::STOPPED;

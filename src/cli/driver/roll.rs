@@ -7,20 +7,20 @@ use super::{
     waits::{GIVE_UP_AFTER, Waits},
 };
 use crate::{
-    dialect::scylla::roll::ending,
-    model::{
+    crd::Phase,
+    error::Error,
+    plan::{
+        Plan,
         blocker::Blocker,
-        crd::Phase,
-        error::Error,
-        journal::{Action, Journal, Maintenance, Roll, TurnStage},
-        outline::Entry,
-        plan::Plan,
-        progress::{End, Event, Events},
-        report_details::{Advice, Notice},
-        request::Risk,
-        short_plan,
+        details::{Advice, Notice},
     },
-    platform::machines::site::Site,
+    scylla::{request::Risk, upgrade::roll::summary},
+    servers::{
+        progress::{End, Event, Events},
+        site::Site,
+    },
+    stored::journal::{Action, Journal, Maintenance, Roll, TurnStage},
+    text::{outline::Entry, short_plan},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 
@@ -79,7 +79,7 @@ impl Rolling {
         run: &Maintenance,
         advice: impl IntoIterator<Item = Advice>,
     ) {
-        for mut it in ending::clean_up(run).into_iter().chain(advice) {
+        for mut it in summary::clean_up(run).into_iter().chain(advice) {
             it.commands.extend(it.rollback.map(commands::rollback));
             events.instruct(it.text, it.commands);
         }
@@ -92,7 +92,11 @@ impl Rolling {
         let unfinished =
             run.job.as_ref().zip(journal.roll.as_ref()).filter(|it| run.is_open && !it.1.is_done());
         let advice = unfinished.map(|(job, roll)| {
-            ending::with_rollback(format!("{} {text}", ending::states(roll)).trim_end(), job, roll)
+            summary::with_rollback(
+                format!("{} {text}", summary::states(roll)).trim_end(),
+                job,
+                roll,
+            )
         });
         self.advise(events, run, advice.filter(|it| !text.is_empty() || it.rollback.is_some()));
     }

@@ -7,17 +7,16 @@ use super::{
     waits::{GIVE_UP_AFTER, Waits},
 };
 use crate::{
-    dialect::profile,
-    model::{
+    crd::{Dialect, Phase},
+    error::Error,
+    plan::{
+        Plan,
         blocker::{Approval, Blocker},
-        crd::{Dialect, Phase},
-        error::Error,
-        journal::Comparison,
-        outline::Section,
-        plan::Plan,
-        progress::End,
     },
-    platform::machines::site::Site,
+    reconcile::database::profile,
+    servers::{progress::End, site::Site},
+    stored::journal::Comparison,
+    text::outline::Section,
 };
 
 #[derive(Default)]

@@ -1,11 +1,10 @@
 //! Shows progress and the reasons for a wait, each only once it is worth a line.
 
-use crate::model::{
-    blocker::Blocker,
-    estimate::Estimate,
-    journal::Advance,
-    plan::Plan,
-    progress::{Event, Events},
+use crate::{
+    plan::{Plan, blocker::Blocker},
+    reconcile::status::estimate::Estimate,
+    servers::progress::{Event, Events},
+    stored::journal::Advance,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;

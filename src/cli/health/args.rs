@@ -5,11 +5,9 @@ use crate::{
         connection::args::{CheckArguments, seconds},
         terminal::Output,
     },
-    dialect::scylla::gate::answer::Consistency,
-    model::{
-        finding::{Code, Severity},
-        text::meant,
-    },
+    plan::finding::{Code, Severity},
+    scylla::stop_check::answer::Consistency,
+    text::meant,
 };
 use clap::{
     ArgGroup, Args,

@@ -3,8 +3,9 @@
 use super::judged::Judged;
 use crate::{
     cli::driver::commands,
-    dialect::scylla::{findings::finding::ExplainedFinding, health::Status},
-    model::{open_run::OpenRun, text::printable_json},
+    scylla::{findings::finding::ExplainedFinding, health::Status},
+    stored::open_run::OpenRun,
+    text::printable_json,
 };
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, fmt::Write as _};
@@ -107,5 +108,5 @@ pub(super) fn prometheus(all: &[Judged<'_>]) -> String {
 }
 
 fn escaped(label: &str) -> String {
-    crate::model::text::printable(label).replace('\\', r"\\").replace('"', "\\\"")
+    crate::text::printable(label).replace('\\', r"\\").replace('"', "\\\"")
 }

@@ -9,18 +9,16 @@ use crate::{
         },
         terminal::{self, Output, text_width, wrapped},
     },
-    dialect::scylla::{
+    error::Error,
+    scylla::{
         cluster::view::View,
         findings::{self, STUCK_AFTER},
-        gate::{
+        stop_check::{
             self, Gate,
             answer::{Objection, Ruling},
         },
     },
-    model::{
-        error::Error,
-        text::{listed, printable, printable_json, span},
-    },
+    text::{listed, printable, printable_json, span},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{collections::BTreeSet, time::Duration};
@@ -130,7 +128,7 @@ impl Question<'_> {
             let Some(view) = cluster.view() else {
                 let deed =
                     if matches!(self, Self::Stop(_)) { "stop any node" } else { "remove any node" };
-                let ruling = gate::doubts(&findings::of_unread(&cluster.survey));
+                let ruling = stop_check::doubts(&findings::of_unread(&cluster.survey));
                 answers.push(Answer {
                     hosts: BTreeSet::new(),
                     deed: deed.into(),

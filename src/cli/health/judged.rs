@@ -3,13 +3,15 @@
 use super::args::HealthOptions;
 use crate::{
     cli::{connection::source::Cluster, driver::commands},
-    dialect::scylla::{
-        cluster::{facts::Facts, release::Release, states::Mode, way::Way},
+    plan::finding::Code,
+    scylla::{
+        cluster::way::Way,
+        facts::{node::Facts, states::Mode},
         findings::finding::ExplainedFinding,
         health::{Health, Status, assess},
         procedure::commands::Commands,
+        release::Release,
     },
-    model::finding::Code,
 };
 
 pub(super) struct Judged<'a> {

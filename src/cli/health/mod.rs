@@ -11,10 +11,7 @@ use super::{
     connection::source::{Purpose, Source},
     terminal::{self, Layout, Output, Screen},
 };
-use crate::{
-    dialect::scylla::health::Status,
-    model::{error::Error, finding::Severity},
-};
+use crate::{error::Error, plan::finding::Severity, scylla::health::Status};
 use args::{HealthArguments, HealthOptions, RemoveArguments, StopArguments};
 use gate::Question;
 use judged::Judged;

@@ -3,7 +3,8 @@
 use super::judged::Judged;
 use crate::{
     cli::terminal::{Layout, Style, table, wrapped},
-    dialect::scylla::{
+    plan::finding::{Code, Severity},
+    scylla::{
         cluster::{
             members::{Member, State},
             voters::VoterCount,
@@ -11,10 +12,7 @@ use crate::{
         findings::finding::ExplainedFinding,
         health::Status,
     },
-    model::{
-        finding::{Code, Severity},
-        text::{aligned, counted, listed, printable, shortened, span},
-    },
+    text::{aligned, counted, listed, printable, shortened, span},
 };
 use console::measure_text_width;
 use std::fmt::Write as _;

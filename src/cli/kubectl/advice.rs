@@ -5,12 +5,14 @@ use super::{
     change::{self, Request, command, decide},
     explain,
 };
-use crate::dialect::scylla::cluster::absence;
-use crate::model::{
-    blocker::{Blocker, Ends},
+use crate::{
     crd::{Dialect, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase, UnresponsiveHostStatus},
-    finding::{Code, Severity},
     members::faults,
+    plan::{
+        blocker::{Blocker, Ends},
+        finding::{Code, Severity},
+    },
+    scylla::cluster::absence,
     text::listed,
 };
 use k8s_openapi::jiff::Timestamp;

@@ -9,7 +9,8 @@ use crate::{
         snapshot::args::SnapshotTarget,
         terminal::{Output, WIDTH},
     },
-    model::{crd::Dialect, request},
+    crd::Dialect,
+    scylla::request,
 };
 use clap::{
     Args, Parser, Subcommand, ValueEnum,

@@ -14,12 +14,11 @@ use crate::{
         connection::{pods::Namespace, source::Source},
         terminal::{self, Output, text_width, wrapped},
     },
-    dialect::{profile, scylla::client::ask::Access},
-    model::{
-        crd::{Group0Upgrade, Phase, ScyllaAccess},
-        error::Error,
-    },
-    platform::kubernetes::{credentials::Stored, node_credentials},
+    client::scylla::ask::Access,
+    crd::{Group0Upgrade, Phase, ScyllaAccess},
+    error::Error,
+    kubernetes::api::{credentials::Stored, node_credentials},
+    reconcile::database::profile,
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;

@@ -11,15 +11,10 @@ use super::{
     change, explain,
     place::Cluster,
 };
-use crate::{
-    cli::terminal,
-    model::{crd::Group0Upgrade, error::Error},
-    platform::kubernetes::upgrades,
-};
+use crate::{cli::terminal, crd::Group0Upgrade, error::Error, kubernetes::api::upgrades};
 use clap::{Command, CommandFactory as _};
-use clap_complete::engine::ArgValueCandidates;
 use clap_complete::{
-    engine::{self, CompletionCandidate},
+    engine::{self, ArgValueCandidates, CompletionCandidate},
     env::{Bash, EnvCompleter, Fish, Zsh},
 };
 use k8s_openapi::api::core::v1::Namespace;

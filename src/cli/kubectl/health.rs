@@ -11,7 +11,7 @@ use crate::{
         connection::source::Source,
         health::{self, gate::Question},
     },
-    model::error::Error,
+    error::Error,
 };
 
 pub(super) async fn show(place: &Place, arguments: &HealthTarget) -> Result<u8, Error> {

@@ -27,7 +27,7 @@ use super::{
     snapshot::{self, args::SnapshotTarget},
     terminal::{self, Layout},
 };
-use crate::model::{error::Error, manual};
+use crate::{error::Error, text::manual};
 use args::{
     ConfirmAliveArguments, ConfirmDeadArguments, ExplainArguments, OverrideArguments, Plugin,
     PluginCommand, Target,

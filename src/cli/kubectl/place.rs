@@ -3,13 +3,11 @@
 
 use super::args::{Place, Target};
 use crate::{
-    model::{
-        crd::{Group0Upgrade, KIND},
-        error::{Error, api_error_text},
-    },
-    platform::kubernetes::{
-        api_server::ApiServer,
+    crd::{Group0Upgrade, KIND},
+    error::{Error, api_error_text},
+    kubernetes::api::{
         kubeconfig::{self, Choice},
+        server::ApiServer,
         upgrades::{self, Listed},
     },
 };

@@ -1,7 +1,7 @@
 //! Warns of a status that no operator keeps up to date.
 
 use super::{place::Cluster, view::View};
-use crate::{model::crd::Group0Upgrade, platform::kubernetes::presence::absence};
+use crate::{crd::Group0Upgrade, kubernetes::api::presence::absence};
 use k8s_openapi::jiff::Timestamp;
 
 /// Says why the status of this object may be out of date.

@@ -1,8 +1,8 @@
 //! The change and the pods of a rollout, as a part of a [`View`](super::view::View).
 
-use crate::model::{
+use crate::{
     crd::{Group0UpgradeStatus, Phase},
-    journal::Work,
+    stored::journal::Work,
 };
 use serde::Serialize;
 

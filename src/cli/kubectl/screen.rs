@@ -1,6 +1,6 @@
 //! Shows the view of an upgrade as text of a limited width.
 
-pub use crate::model::text::span;
+pub use crate::text::span;
 
 use super::{
     advice::{self, Advice},
@@ -10,11 +10,9 @@ use super::{
 };
 use crate::{
     cli::terminal::{self, Layout, Style, wrapped},
-    dialect::profile,
-    model::{
-        crd::{Group0Upgrade, Phase},
-        text::{aligned, printable},
-    },
+    crd::{Group0Upgrade, Phase},
+    reconcile::database::profile,
+    text::{aligned, printable},
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;

@@ -8,8 +8,10 @@ use super::{
 };
 use crate::{
     cli::terminal::{self, Layout, Screen},
-    model::{crd::Group0Upgrade, error::Error, text::printable_json, yaml},
-    platform::kubernetes::upgrades,
+    crd::Group0Upgrade,
+    error::Error,
+    kubernetes::api::upgrades,
+    text::{printable_json, yaml},
 };
 use futures::{StreamExt as _, stream};
 use k8s_openapi::jiff::Timestamp;

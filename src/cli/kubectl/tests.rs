@@ -3,7 +3,7 @@
 use super::{screen, view::View};
 use crate::{
     cli::terminal::{Colours, Layout, WIDTH},
-    model::crd::{API_VERSION, Group0Upgrade, KIND},
+    crd::{API_VERSION, Group0Upgrade, KIND},
 };
 use expect_test::{Expect, expect};
 use k8s_openapi::jiff::Timestamp;

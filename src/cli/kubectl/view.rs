@@ -7,11 +7,10 @@ use super::{
     rollout::Rollout,
 };
 use crate::{
-    dialect::profile,
-    engine::status::waiting_for,
-    model::crd::{
+    crd::{
         Dialect, FindingStatus, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase, Protection,
     },
+    reconcile::{database::profile, status::waiting_for},
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;

@@ -9,10 +9,8 @@ use super::{
 };
 use crate::{
     cli::terminal::{self, text_width, wrapped},
-    model::{
-        crd::{Group0Upgrade, PERSON},
-        error::Error,
-    },
+    crd::{Group0Upgrade, PERSON},
+    error::Error,
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::{

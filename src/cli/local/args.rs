@@ -1,6 +1,6 @@
 //! The arguments of `local`.
 
-use crate::{cli::terminal::Output, platform::local::Subnet};
+use crate::{cli::terminal::Output, local::Subnet};
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 

@@ -3,9 +3,9 @@
 
 use super::args::SetArguments;
 use crate::{
-    engine::validate,
-    model::error::Error,
-    platform::local::{folder, object},
+    crd::validate,
+    error::Error,
+    local::{folder, object},
 };
 use group0_types::text::encode;
 use std::ops::Range;

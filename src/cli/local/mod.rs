@@ -20,19 +20,9 @@ pub use edit::set;
 
 use super::terminal::Output;
 use crate::{
-    engine::{
-        act::Platform as _,
-        reconcile::{Operator, Reconciled},
-    },
-    model::{
-        blocker::Blocker,
-        crd::{MAX_NODES, Phase},
-        error::Error,
-        observe::PodName,
-        plan::Plan,
-        unique,
-    },
-    platform::local::{
+    crd::{MAX_NODES, Phase},
+    error::Error,
+    local::{
         folder::{self, Folder},
         node::{self, Cluster, Node},
         object::{self, LocalObject},
@@ -40,6 +30,13 @@ use crate::{
         set::LocalSet,
         subnet,
     },
+    observation::PodName,
+    plan::{Plan, blocker::Blocker},
+    reconcile::{
+        act::Platform as _,
+        operator::{Operator, Reconciled},
+    },
+    unique,
 };
 use args::LocalArguments;
 use progress::ProgressLog;

@@ -2,10 +2,8 @@
 
 use crate::{
     cli::terminal::{self, Output, Screen},
-    model::{
-        blocker::{Blocker, Ends},
-        crd::{Group0UpgradeStatus, NodeStatus},
-    },
+    crd::{Group0UpgradeStatus, NodeStatus},
+    plan::blocker::{Blocker, Ends},
 };
 use std::{
     collections::BTreeMap,

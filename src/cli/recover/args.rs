@@ -2,11 +2,11 @@
 
 use crate::{
     cli::{
-        check::args::Lost, connection::args::CheckArguments, machines::on_machines,
-        roll::values::command,
+        check::args::Lost, connection::args::CheckArguments, roll::values::command,
+        servers::on_machines,
     },
-    model::request::Target,
-    platform::machines::host::hooks::Hooks,
+    scylla::request::Target,
+    servers::host::hooks::Hooks,
 };
 use clap::{
     Args,

@@ -1,9 +1,6 @@
 //! The question before a recovery, and its conclusion. `recover` and `kubectl group0 recover` share both.
 
-use crate::{
-    dialect::scylla::recovery::text,
-    model::{journal::RecoveryOutcome, outline::Section},
-};
+use crate::{scylla::recovery::text, stored::journal::RecoveryOutcome, text::outline::Section};
 
 pub(in crate::cli) const NO_CONSENT: &str =
     "ScyllaDB does not document this way. To go on all the same, add --accept undocumented";

@@ -3,13 +3,13 @@
 
 pub(super) mod args;
 pub(super) mod dialogue;
-pub(super) mod jump;
 pub(super) mod object;
 pub(super) mod procedure;
 mod review;
-mod setback;
 pub(super) mod situation;
 pub(super) mod space;
+mod step_failure;
+pub(super) mod version_upgrade;
 mod views;
 
 use super::{
@@ -20,27 +20,25 @@ use super::{
         drive,
         end::{NOT_CONFIRMED, with_result},
     },
-    machines::{demand_hosts, machines, read},
+    servers::{demand_hosts, machines, read},
     terminal::Output,
 };
 use crate::{
-    model::{
-        crd::Group0Upgrade,
-        error::Error,
-        journal::Completion,
-        outline::Section,
-        progress::{End, Events},
-    },
-    platform::machines::{
+    crd::Group0Upgrade,
+    error::Error,
+    servers::{
         file::{JournalFile, beside},
         host::hooks::Hooks,
+        progress::{End, Events},
         record::{
             Recorded as _,
-            keeper::Keeper,
+            journal_store::Keeper,
             store::{Opening, Store},
         },
         standin::new_object,
     },
+    stored::journal::Completion,
+    text::outline::Section,
 };
 use args::RecoverArguments;
 use dialogue::Terms;
@@ -116,7 +114,7 @@ async fn start(arguments: &RecoverArguments, events: Events) -> Result<End, Erro
 async fn carry_out(run: Run<'_>) -> Result<End, Error> {
     let Run { arguments, source, mut cluster, keeper, stored, facts, mut console } = run;
     let events = console.events.clone();
-    let installer = jump::installer(arguments)?;
+    let installer = version_upgrade::installer(arguments)?;
     let hooks = Hooks {
         replace: arguments.replace.clone(),
         nodetool: arguments.nodetool.clone(),
@@ -161,7 +159,7 @@ async fn carry_out(run: Run<'_>) -> Result<End, Error> {
     let is_brief = !arguments.show_commands && arguments.cluster.output == Output::Text;
     let terms = Terms {
         is_dry_run: arguments.dry_run,
-        lacks_consent: is_jump && jump::lacks_consent(arguments, begun.as_ref()),
+        lacks_consent: is_jump && version_upgrade::lacks_consent(arguments, begun.as_ref()),
     };
 
     let mut site = machines(

@@ -2,19 +2,17 @@
 
 use super::args::{NEWER_RELEASE, NO_SNAPSHOT, RecoverArguments};
 use crate::{
-    model::{
-        crd::{ConfirmedDead, Group0Upgrade},
-        error::Error,
-        journal::RecoveryState,
-    },
-    platform::machines::{
+    crd::{ConfirmedDead, Group0Upgrade},
+    error::Error,
+    servers::{
         record::{
             Recorded as _,
-            keeper::{Keeper, Media},
+            journal_store::{Keeper, Media},
             recovery::sanitized,
         },
         standin::new_object,
     },
+    stored::journal::RecoveryState,
 };
 use std::collections::BTreeSet;
 use uuid::Uuid;

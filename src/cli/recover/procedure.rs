@@ -2,7 +2,7 @@
 
 use super::{
     dialogue::{self, Answer, Conclusion, Dialogue, Terms},
-    setback::Watch,
+    step_failure::Watch,
 };
 use crate::{
     cli::driver::{
@@ -11,17 +11,19 @@ use crate::{
         end::{COMPLETE, HALTED, NOT_CONFIRMED, PLANNED, RECOVERY_REFUSED, STOPPED},
         waits::{GIVE_UP_AFTER, Waits},
     },
-    dialect::scylla::recovery::{steps::StepKind, text},
-    model::{
+    error::Error,
+    plan::{
+        Plan,
         blocker::{Approval, Blocker},
-        error::Error,
         finding::RefusalCode,
-        journal::{Action, DatabaseTask, MaintenanceTask, RecoveryOutcome, RecoveryState},
-        outline::{Entry, Section},
-        plan::Plan,
-        progress::{End, Events},
     },
-    platform::machines::site::{Replacements, Site},
+    scylla::recovery::{steps::StepKind, text},
+    servers::{
+        progress::{End, Events},
+        site::{Replacements, Site},
+    },
+    stored::journal::{Action, DatabaseTask, MaintenanceTask, RecoveryOutcome, RecoveryState},
+    text::outline::{Entry, Section},
 };
 
 pub(super) const ARE_OFF: &str = "Is every lost node off, so that it can never start again?";

@@ -3,7 +3,7 @@
 
 use super::{
     args::{LITTLE_SPACE, NO_SNAPSHOT, RecoverArguments},
-    jump, object, situation, space,
+    object, situation, space, version_upgrade,
 };
 use crate::{
     cli::{
@@ -11,8 +11,10 @@ use crate::{
         connection::source::{Cluster, Source},
         driver::end::{NOT_NEEDED, RECOVERY_REFUSED},
     },
-    dialect::scylla::{
-        cluster::jump::Target,
+    crd::Group0Upgrade,
+    error::Error,
+    observation::HostId,
+    scylla::{
         recovery::{
             RecoveryPlan, Situation,
             leader::{
@@ -22,19 +24,17 @@ use crate::{
             refusal::Refusal,
             remaining,
         },
+        release::version_upgrade::Target,
     },
-    model::{
-        crd::Group0Upgrade,
-        error::Error,
-        journal::RecoveryOutcome,
-        observe::HostId,
-        outline::{Entry, Section},
-        progress::{End, Event, Events},
-        text::listed,
-    },
-    platform::machines::{
+    servers::{
         host::hooks::Hooks,
         polled::{jump::Installer, preflight},
+        progress::{End, Event, Events},
+    },
+    stored::journal::RecoveryOutcome,
+    text::{
+        listed,
+        outline::{Entry, Section},
     },
 };
 use std::collections::BTreeSet;
@@ -77,7 +77,7 @@ impl Review<'_> {
             self.events.say(WITHOUT_JOURNAL);
         }
 
-        let jump = jump::checked(self.arguments, &situation)?;
+        let jump = version_upgrade::checked(self.arguments, &situation)?;
         let mut reviewed = Reviewed {
             lost: situation.lost.clone(),
             to_replace: situation.wishes.to_replace.clone(),

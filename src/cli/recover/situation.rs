@@ -6,15 +6,15 @@ use crate::{
         connection::source::Cluster,
         terminal::{self, WIDTH},
     },
-    dialect::scylla::{
-        cluster::survey::Survey,
+    error::Error,
+    observation::command_settings::Shell,
+    plan::finding::RefusalCode,
+    scylla::{
+        facts::cluster::Survey,
         procedure::commands::Commands,
         recovery::{Situation, policy::Policy, refusal::Refusal, snapshot},
     },
-    model::{
-        command_settings::Shell, error::Error, finding::RefusalCode, outline::Section,
-        text::printable,
-    },
+    text::{outline::Section, printable},
 };
 use std::{collections::BTreeSet, sync::Arc};
 use uuid::Uuid;

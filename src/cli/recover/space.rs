@@ -3,14 +3,14 @@
 
 use crate::{
     cli::connection::source::{Cluster, Source},
-    dialect::scylla::{
-        gate::{answer::Ruling, room::vnode_space},
+    scylla::{
         procedure::request::Request,
-        recovery::{RecoveryPlan, net},
+        recovery::{RecoveryPlan, safety_snapshot},
+        stop_check::{answer::Ruling, room::vnode_space},
     },
-    model::{
+    text::{
+        listed,
         outline::{Entry, Section},
-        text::listed,
     },
 };
 use std::collections::BTreeSet;
@@ -28,7 +28,7 @@ pub(crate) async fn of_removals(
             removed.insert(*host);
         }
     }
-    if !removed.is_empty() || net::open(plan).next().is_some() {
+    if !removed.is_empty() || safety_snapshot::open(plan).next().is_some() {
         source.add_volumes(cluster).await;
     }
 
@@ -60,7 +60,7 @@ fn of_snapshots(cluster: &Cluster, plan: &RecoveryPlan) -> Option<String> {
         let volume = node.and_then(|node| survey.volumes.get(&node.host_id?));
         volume.is_some_and(|volume| volume.free < volume.data)
     };
-    let tight: Vec<_> = net::open(plan).filter(is_tight).collect();
+    let tight: Vec<_> = safety_snapshot::open(plan).filter(is_tight).collect();
 
     (!tight.is_empty()).then(|| {
         format!(

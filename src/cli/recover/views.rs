@@ -2,9 +2,10 @@
 
 use crate::{
     cli::connection::source::Cluster,
-    dialect::scylla::{client::ask::Access, cluster::answer::Node},
-    model::text::printable,
-    platform::machines::{host::hooks::Hooks, polled::views},
+    client::scylla::ask::Access,
+    scylla::facts::answer::Node,
+    servers::{host::hooks::Hooks, polled::views},
+    text::printable,
 };
 use futures::future::join_all;
 

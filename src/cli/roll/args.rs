@@ -5,14 +5,12 @@ use crate::{
     cli::{
         connection::args::{CheckArguments, seconds},
         health::args::{GateOptions, code, time},
-        machines::on_machines,
+        servers::on_machines,
     },
-    model::{
-        error::Error,
-        finding::Code,
-        request::{BeforeLast, Changes, Origin, Request, Risk, Settings},
-    },
-    platform::machines::host::hooks::Hooks,
+    error::Error,
+    plan::finding::Code,
+    scylla::request::{BeforeLast, Changes, Origin, Request, Risk, Settings},
+    servers::host::hooks::Hooks,
 };
 use clap::{Arg, Args};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};

@@ -19,23 +19,21 @@ use super::{
     words,
 };
 use crate::{
-    dialect::scylla::{
-        client::{sessions::Sessions, tls::Tls},
+    client::{scylla::sessions::Sessions, tls::Tls},
+    error::Error,
+    scylla::{
         cluster::view::View,
+        request::{ConnectionSettings, Request},
         settings::values::top,
     },
-    model::{
-        error::Error,
-        progress::{End, Events},
-        request::{ConnectionSettings, Request},
-        text::{meant, printable},
-    },
-    platform::machines::{
+    servers::{
         file::JournalFile,
         host::hooks::Hooks,
-        record::{Recorded as _, keeper::Keeper, store::Opening},
+        progress::{End, Events},
+        record::{Recorded as _, journal_store::Keeper, store::Opening},
         sampled::{Channels, Sampled, journal::RollJournal},
     },
+    text::{meant, printable},
 };
 use args::{Options, RollArguments};
 use reader::MemberReader;

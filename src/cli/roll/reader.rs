@@ -5,12 +5,14 @@ use crate::{
         args::{GAP, Host},
         source::{Cluster, Purpose, Source},
     },
-    dialect::scylla::client::route::Route,
-    model::{command_settings::CommandSettings, error::Error, observe::PodName, text::printable},
-    platform::machines::sampled::{
+    client::route::Route,
+    error::Error,
+    observation::{PodName, command_settings::CommandSettings},
+    servers::sampled::{
         journal::Members,
         reading::{self, Reader, Reading},
     },
+    text::printable,
 };
 use std::{collections::BTreeMap, time::Duration};
 use tokio::time::{Instant, sleep};

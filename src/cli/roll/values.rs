@@ -1,8 +1,8 @@
 //! Reads the values of the options of `roll` and `upgrade`.
 
-use crate::model::{
+use crate::{
     error::Error,
-    request::{Risk, is_setting_key},
+    scylla::request::{Risk, is_setting_key},
     text::printable,
 };
 use clap::builder::{PossibleValuesParser, TypedValueParser};

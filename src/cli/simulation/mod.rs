@@ -14,38 +14,38 @@ use super::{
     recover::{
         args::RecoverArguments,
         dialogue::Terms,
-        jump::lacks_consent,
         object::{declared, valid},
         procedure::Recovery,
+        version_upgrade::lacks_consent,
     },
     roll::args::RollArguments,
     upgrade::args::UpgradeArguments,
 };
 use crate::{
-    dialect::{
-        Observed,
-        scylla::{Samples, ScyllaNode, cluster::survey::Activity},
-    },
-    engine::act::Platform,
-    model::{
+    crd::{Group0Upgrade, Group0UpgradeStatus},
+    error::Error,
+    observation::{Home, HostId, Hosting, Part, PodName},
+    plan::{
         act::{Event, Failure, Order, Stored},
-        crd::{Group0Upgrade, Group0UpgradeStatus},
-        error::Error,
-        journal::Action,
-        observe::{Home, HostId, Hosting, Part, PodName},
-        progress::Events,
-        report_details::Needs,
+        details::Needs,
     },
-    platform::machines::{
+    reconcile::{act::Platform, database::Observed},
+    scylla::{
+        ScyllaNode,
+        facts::cluster::{Activity, Samples},
+    },
+    servers::{
         inspections::Inspections,
+        progress::Events,
         record::{
             Record,
-            keeper::{Keeper, Media, Sent},
+            journal_store::{Keeper, Media, Sent},
         },
         sampled::journal::{Members, RollJournal},
         site::{Halt, Replacements, Site},
         standin,
     },
+    stored::journal::Action,
 };
 use clap::Parser;
 use k8s_openapi::jiff::Timestamp;
@@ -66,7 +66,7 @@ pub trait World {
     /// Returns the answer of each member, and its machine.
     fn look(&mut self) -> BTreeMap<PodName, (Part<ScyllaNode>, Home)>;
     /// Inspects one machine.
-    fn inspect(&self, node: &PodName) -> crate::model::observe::Inspection;
+    fn inspect(&self, node: &PodName) -> crate::observation::Inspection;
     /// Carries an action out.
     async fn apply(&mut self, action: &Action) -> Result<(), Failure>;
     /// Replaces the file of the journal.

@@ -1,20 +1,18 @@
 //! Lets a simulated Kubernetes ask the eviction webhook, and take the measurements of a plan.
 
 use crate::{
-    dialect::{
-        Observed,
-        scylla::{
-            ScyllaNode,
-            eviction::{Eviction, Grant, Stops, Successor},
-            observation::answers,
-        },
-    },
-    model::{
-        crd::Group0Upgrade,
+    crd::Group0Upgrade,
+    observation::{Inspection, PodName, PodState},
+    plan::{
+        Plan,
         hosts::{Cluster, Liveness},
         input::PlanInput,
-        observe::{Inspection, PodName, PodState},
-        plan::Plan,
+    },
+    reconcile::database::Observed,
+    scylla::{
+        ScyllaNode,
+        eviction::{Eviction, Grant, Stops, Successor},
+        observation::answers,
     },
 };
 use k8s_openapi::jiff::Timestamp;

@@ -1,15 +1,14 @@
 //! Shows the claims of a simulated Kubernetes to the operator, and judges requests by its status.
 
 use crate::{
-    dialect::{Observed, scylla::cluster::storage::USUAL_FOLDER},
-    model::{
-        crd::{Admission, Group0Upgrade, MemberVolume, ProtectedSet},
-        members::{Neighbour, Places},
-        observe::{
-            Arguments, Backing, ClaimState, FileSource, Home, Layout, Layouts, Mount, Observation,
-            PodName, SeedRole, Server, StopHook, Storage, Updater, User,
-        },
+    crd::{Admission, Group0Upgrade, MemberVolume, ProtectedSet},
+    members::{Neighbour, Places},
+    observation::{
+        Arguments, Backing, ClaimState, FileSource, Home, Layout, Layouts, Mount, Observation,
+        PodName, SeedRole, Server, StopHook, Storage, Updater, User,
     },
+    reconcile::database::Observed,
+    scylla::cluster::storage::USUAL_FOLDER,
 };
 use k8s_openapi::jiff::Timestamp;
 use std::{collections::BTreeMap, net::IpAddr};

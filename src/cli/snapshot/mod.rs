@@ -8,24 +8,20 @@ use super::{
     terminal,
 };
 use crate::{
-    dialect::scylla::{
-        client::{
-            load::{
-                Transfer,
-                folder::{Manifest, Saving},
-                loader::{Loaded, Loader},
-            },
-            route::Route,
+    client::{
+        route::Route,
+        scylla::load::{
+            Transfer,
+            folder::{Manifest, Saving},
+            loader::{Loaded, Loader},
         },
-        cluster::{answer::Node, storage::USUAL_FOLDER},
     },
-    model::{
-        error::Error,
-        journal::SnapshotLoad,
-        observe::Configuration,
-        text::{counted, listed, printable},
-    },
-    platform::machines::{host::hooks::Hooks, inspections},
+    error::Error,
+    observation::Configuration,
+    scylla::{cluster::storage::USUAL_FOLDER, facts::answer::Node},
+    servers::{host::hooks::Hooks, inspections},
+    stored::journal::SnapshotLoad,
+    text::{counted, listed, printable},
 };
 use args::{Direction, SnapshotArguments, SnapshotOptions};
 use k8s_openapi::jiff::Timestamp;

@@ -7,23 +7,22 @@
 mod trace;
 
 use crate::{
-    dialect::{
-        group0::guard::Guard,
-        scylla::{
-            client::load::folder::Manifest,
-            cluster::{details::Details, placement::Placement, survey::Survey},
-            eviction::Grant,
-            recovery::refusal::Refusal,
-        },
+    client::scylla::load::folder::Manifest,
+    group0_node::guard::Guard,
+    local::set::LocalSet,
+    scylla::{
+        eviction::Grant,
+        facts::{cluster::Survey, details::Details, placement::Placement},
+        recovery::refusal::Refusal,
+        request::Intent,
     },
-    model::{
+    servers::record::Record,
+    stored::{
         journal::{
             Comparison, Exposure, Job, Journal, Ledger, Loss, Maintenance, Roll, Step, TurnStage,
         },
         open_run::OpenRun,
-        request::Intent,
     },
-    platform::{local::set::LocalSet, machines::record::Record},
 };
 use serde::de::DeserializeOwned;
 use std::{env, fmt::Write as _, fs};

@@ -8,10 +8,8 @@ use crate::{
             values::command,
         },
     },
-    model::{
-        error::Error,
-        request::{Changes, Origin, Request, Target},
-    },
+    error::Error,
+    scylla::request::{Changes, Origin, Request, Target},
 };
 use clap::{Arg, Args, Command};
 

@@ -5,7 +5,7 @@ pub(super) mod args;
 mod only_topology;
 
 use super::{driver::end::with_result, roll};
-use crate::model::error::Error;
+use crate::error::Error;
 use args::UpgradeArguments;
 
 /// Does all that is left before the next release, and installs that. Returns the exit code.

@@ -1,26 +1,24 @@
 //! `upgrade --only-topology` moves the topology to Raft. It restarts no node and writes no file on a machine, so it
 //! needs no sudo.
 
-use crate::cli::{
-    connection::source::Cluster,
-    driver::{console::Console, drive, end::FORBIDDEN, topology::Move},
-    machines::{demand_hosts, machines, read},
-    roll::args::Options,
-};
 use crate::{
-    dialect::scylla::cluster::facts::Migration,
-    model::{
-        crd::Group0Upgrade,
-        error::Error,
-        progress::{End, Events},
-        text::listed,
+    cli::{
+        connection::source::Cluster,
+        driver::{console::Console, drive, end::FORBIDDEN, topology::Move},
+        roll::args::Options,
+        servers::{demand_hosts, machines, read},
     },
-    platform::machines::{
+    crd::Group0Upgrade,
+    error::Error,
+    scylla::facts::node::Migration,
+    servers::{
         file::JournalFile,
         host::hooks::Hooks,
-        record::{copies::Copies, keeper::Keeper, store::Opening},
+        progress::{End, Events},
+        record::{copies::Copies, journal_store::Keeper, store::Opening},
         standin::new_object,
     },
+    text::listed,
 };
 use std::collections::BTreeSet;
 

@@ -5,7 +5,7 @@ use crate::{
     control_plane,
     scene::{Scene, UPGRADE},
 };
-use group0_operator::testing::model::crd;
+use group0_operator::testing::crd;
 use group0_testkit::running::{eventually, until};
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use kube::{

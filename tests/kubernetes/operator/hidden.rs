@@ -2,7 +2,7 @@
 //! nothing new.
 
 use crate::scene::{SET, Scene, UPGRADE, is_true};
-use group0_operator::testing::model::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
+use group0_operator::testing::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
 use k8s_openapi::{api::apps::v1::StatefulSet, apimachinery::pkg::apis::meta::v1::ObjectMeta};
 use kube::api::{DeleteParams, Patch, PatchParams, PostParams, PropagationPolicy};
 use serde_json::json;

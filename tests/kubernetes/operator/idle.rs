@@ -6,7 +6,7 @@ use crate::{
     proxy::{Fate, Proxy},
     scene::Scene,
 };
-use group0_operator::testing::model::crd::{Group0Upgrade, Phase};
+use group0_operator::testing::crd::{Group0Upgrade, Phase};
 use kube::api::ListParams;
 use serde_json::json;
 use std::{

@@ -6,7 +6,7 @@ use crate::{
     recovery::{hosts, is_whole, unattended},
     scene::{SET, Scene, UPGRADE, is_true},
 };
-use group0_operator::testing::model::crd::{Group0UpgradeStatus, MemberVolume, Phase};
+use group0_operator::testing::crd::{Group0UpgradeStatus, MemberVolume, Phase};
 use group0_testkit::{
     http,
     running::{eventually, until},

@@ -2,8 +2,8 @@
 
 use crate::scene::{SET, Scene, uids};
 use group0_operator::testing::{
-    model::crd::{Group0UpgradeStatus, Phase},
-    platform::kubernetes::FIELD_MANAGER,
+    crd::{Group0UpgradeStatus, Phase},
+    kubernetes::FIELD_MANAGER,
 };
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use kube::{

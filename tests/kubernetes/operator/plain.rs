@@ -5,7 +5,7 @@ use crate::{
     recovery::{is_whole, lose_a_majority},
     scene::{SET, Scene, UPGRADE, is_true},
 };
-use group0_operator::testing::model::crd::{self, Group0Upgrade, Group0UpgradeStatus};
+use group0_operator::testing::crd::{self, Group0Upgrade, Group0UpgradeStatus};
 use group0_testkit::running::until;
 use k8s_openapi::api::core::v1::Event;
 use kube::api::{ListParams, PostParams};

@@ -7,7 +7,7 @@ use crate::{
     scene::{Scene, UPGRADE, is_true},
 };
 use flate2::read::GzDecoder;
-use group0_operator::testing::model::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
+use group0_operator::testing::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
 use k8s_openapi::{
     api::core::v1::{PersistentVolumeClaim, Pod},
     jiff::{SignedDuration, Timestamp},

@@ -5,7 +5,7 @@ use crate::{
     rights::as_installed,
     scene::{LIMIT, Scene},
 };
-use group0_operator::testing::model::crd::{Group0UpgradeStatus, NodeStatus, Phase};
+use group0_operator::testing::crd::{Group0UpgradeStatus, NodeStatus, Phase};
 use serde_json::{Value, json};
 use std::{
     collections::BTreeSet,

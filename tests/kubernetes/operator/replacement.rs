@@ -5,9 +5,7 @@ use crate::{
     scene::{SET, Scene},
     scylla_operator,
 };
-use group0_operator::testing::platform::kubernetes::replacement::{
-    Replacement, announce, rehearse,
-};
+use group0_operator::testing::kubernetes::actions::replacement::{Replacement, announce, rehearse};
 use group0_testkit::observed::scylla_spec;
 use k8s_openapi::api::{
     apps::v1::StatefulSet,

@@ -4,8 +4,8 @@
 
 use crate::scene::{SET, Scene, UPGRADE};
 use group0_operator::testing::{
-    model::crd::{Group0Upgrade, Group0UpgradeStatus},
-    platform::kubernetes::requests,
+    crd::{Group0Upgrade, Group0UpgradeStatus},
+    kubernetes::actions::requests,
 };
 use group0_testkit::script::{Cluster, Deed, State, play, scripts};
 use k8s_openapi::api::{

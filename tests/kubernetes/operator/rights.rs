@@ -9,7 +9,7 @@ use crate::{
     scene::{LIMIT, Scene},
 };
 use futures::{StreamExt as _, stream};
-use group0_operator::testing::model::crd::Phase;
+use group0_operator::testing::crd::Phase;
 use group0_testkit::running::eventually;
 use k8s_openapi::api::{
     authentication::v1::{TokenRequest, TokenRequestSpec},

@@ -7,19 +7,21 @@ use crate::{
     operator::{self, Operator, Start},
     scylla_operator,
 };
-use group0_operator::testing::model::crd::{self, Group0Upgrade, Group0UpgradeStatus, Phase};
+use group0_operator::testing::crd::{self, Group0Upgrade, Group0UpgradeStatus, Phase};
 use group0_testkit::{
     binary,
     running::{eventually, until},
     subnet::Subnet,
 };
-use k8s_openapi::api::{
-    apps::v1::StatefulSet,
-    coordination::v1::Lease,
-    core::v1::{Namespace, Node, PersistentVolumeClaim, Pod},
-    policy::v1::PodDisruptionBudget,
+use k8s_openapi::{
+    api::{
+        apps::v1::StatefulSet,
+        coordination::v1::Lease,
+        core::v1::{Namespace, Node, PersistentVolumeClaim, Pod},
+        policy::v1::PodDisruptionBudget,
+    },
+    apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition,
 };
-use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::{
     Api, Client, Resource, ResourceExt,
     api::{DeleteParams, ListParams, Patch, PatchParams, PostParams},

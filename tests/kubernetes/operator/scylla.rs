@@ -6,7 +6,7 @@ use crate::{
     kubelet::scylla_nodes,
     scene::{Scene, uids},
 };
-use group0_operator::testing::model::crd::Group0UpgradeStatus as Status;
+use group0_operator::testing::crd::Group0UpgradeStatus as Status;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use serde_json::json;
 

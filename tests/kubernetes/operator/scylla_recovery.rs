@@ -7,7 +7,7 @@ use crate::{
     scene::{SET, Scene},
 };
 use group0_node::cql::client::{Answer, CqlClient};
-use group0_operator::testing::model::crd::{Group0Upgrade, Group0UpgradeStatus, NodeStatus};
+use group0_operator::testing::crd::{Group0Upgrade, Group0UpgradeStatus, NodeStatus};
 use serde_json::{Value, json};
 use std::net::{Ipv4Addr, SocketAddr};
 

@@ -5,7 +5,7 @@ use crate::{
     plugin::Person,
     scene::{SET, Scene, is_true},
 };
-use group0_operator::testing::model::crd::FLAG;
+use group0_operator::testing::crd::FLAG;
 use group0_testkit::running::eventually;
 use serde_json::{Value, json};
 use std::{fs, process::Command};

@@ -3,15 +3,12 @@
 
 use crate::request::seen;
 use group0_operator::testing::{
-    dialect::scylla::{Observation, recovery::survivors::Details},
-    engine::{audit::audit, plan::plan},
-    model::{
-        blocker::Blocker,
-        crd::{ConfirmedDead, Group0UpgradeSpec, Phase},
-        journal::{Action, DatabaseRecovery, DatabaseTask, Journal, MaintenanceTask, Write},
-        observe::{Claim, Fence, GroupId, Home, HostId, Part, PodName},
-        plan::Plan,
-    },
+    crd::{ConfirmedDead, Group0UpgradeSpec, Phase},
+    observation::{Claim, Fence, GroupId, Home, HostId, Part, PodName},
+    plan::{Plan, blocker::Blocker},
+    reconcile::{audit::audit, plan::plan},
+    scylla::{Observation, recovery::survivors::Details},
+    stored::journal::{Action, DatabaseRecovery, DatabaseTask, Journal, MaintenanceTask, Write},
 };
 use group0_testkit::{
     observed::{known, scylla_spec},

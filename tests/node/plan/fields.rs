@@ -1,6 +1,6 @@
 //! The fields of `Group0Upgrade`, rendered from the CRD as tables for the manual.
 
-use group0_operator::testing::model::crd;
+use group0_operator::testing::crd;
 use serde_json::Value;
 use std::fmt::Write as _;
 

@@ -7,18 +7,16 @@ mod losses;
 
 use crate::world::{host, known, new_node, new_pod, new_set, peer};
 use group0_operator::testing::{
-    dialect::group0::{Group, NodeView, Observation, ObservedNode},
-    model::{
-        crd::{
-            Backup, ClusterRef, ConfirmedDead, Deadlines, Group0UpgradeSpec, GuardOverride, Mode,
-            Pacing, Window,
-        },
-        journal::{Action, Halt, Intent, Journal, KnownNode, Progress},
-        observe::{
-            Evidence, GroupId, HostId, KubernetesNode, Micros, Object, Owner, Part, Pod, PodName,
-            PodState, Procedure, Reach, Set, UpgradeState, UpgradeStep, Wait, WaitKind,
-        },
+    crd::{
+        Backup, ClusterRef, ConfirmedDead, Deadlines, Group0UpgradeSpec, GuardOverride, Mode,
+        Pacing, Window,
     },
+    group0_node::{Group, NodeView, Observation, ObservedNode},
+    observation::{
+        Evidence, GroupId, HostId, KubernetesNode, Micros, Object, Owner, Part, Pod, PodName,
+        PodState, Procedure, Reach, Set, UpgradeState, UpgradeStep, Wait, WaitKind,
+    },
+    stored::journal::{Action, Halt, Intent, Journal, KnownNode, Progress},
 };
 use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::Time,

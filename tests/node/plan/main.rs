@@ -15,9 +15,9 @@ mod reference;
 mod request;
 mod world;
 
-use group0_operator::testing::model::{
-    journal::{StallClass, Step},
-    plan::runbook,
+use group0_operator::testing::{
+    plan::node_runbook,
+    stored::journal::{StallClass, Step},
 };
 use std::{env, fmt::Write as _, fs, path::Path};
 use world::World;
@@ -71,7 +71,7 @@ fn each_stall_and_each_step_has_its_page() {
         );
     }
     for name in classes.chain(Step::ALL.iter().copied().chain([Step::Withdraw]).map(Step::name)) {
-        let page = runbook(&name).replace(&format!("#{}", name.to_lowercase()), ".md");
+        let page = node_runbook(&name).replace(&format!("#{}", name.to_lowercase()), ".md");
         let text =
             fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs").join(&page))
                 .unwrap();

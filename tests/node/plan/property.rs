@@ -2,21 +2,18 @@
 //! observations are random and come from [`crate::generator`].
 
 use crate::generator::{Case, case};
-use group0_operator::testing::engine::audit::audit;
 use group0_operator::testing::{
-    dialect::group0::NodeView,
-    engine::{
+    crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
+    group0_node::NodeView,
+    observation::KubernetesNode,
+    plan::{Plan, act::Failure},
+    reconcile::{
+        audit::audit,
         decision::{self, Start},
         plan::plan,
         status,
     },
-    model::{
-        act::Failure,
-        crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
-        journal::{Action, Intent, Journal},
-        observe::KubernetesNode,
-        plan::Plan,
-    },
+    stored::journal::{Action, Intent, Journal},
 };
 use k8s_openapi::{
     apiextensions_apiserver::pkg::apis::apiextensions::v1::{
@@ -268,13 +265,12 @@ fn the_status_of_a_hundred_nodes_is_small_enough() {
     let set = "s".repeat(59);
     for ordinal in 0..100 {
         let mut view = view.clone();
-        let name = group0_operator::testing::model::observe::PodName::new(0, &set, ordinal);
+        let name = group0_operator::testing::observation::PodName::new(0, &set, ordinal);
         let (pod, node) = (crate::world::value(&mut view.pod), crate::world::value(&mut view.node));
         (pod.uid, pod.flag) = ("u".repeat(36), true);
         node.ready = Err("r".repeat(3000));
-        let host = |number| {
-            group0_operator::testing::model::observe::HostId(uuid::Uuid::from_u128(number))
-        };
+        let host =
+            |number| group0_operator::testing::observation::HostId(uuid::Uuid::from_u128(number));
         let mut down = crate::world::peer(1);
         down.up = false;
         node.host = host(u128::from(ordinal));
@@ -286,7 +282,7 @@ fn the_status_of_a_hundred_nodes_is_small_enough() {
     }
     let mut plan = planned(&case);
     plan.journal.overridden = vec!["o".repeat(300); 32];
-    let claim = |node: &group0_operator::testing::model::observe::PodName| Action::Recreate {
+    let claim = |node: &group0_operator::testing::observation::PodName| Action::Recreate {
         node: node.clone(),
         uid: "u".repeat(36),
         version: 1 << 40,

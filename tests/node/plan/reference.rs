@@ -3,8 +3,8 @@
 
 use crate::fields;
 use group0_operator::testing::{
-    dialect::group0::guard::{Guard, GuardTiming},
-    model::blocker::{Blocker, Ends},
+    group0_node::guard::{Guard, GuardTiming},
+    plan::blocker::{Blocker, Ends},
 };
 use std::{env, fmt::Write as _, fs, path::Path};
 

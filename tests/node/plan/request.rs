@@ -3,29 +3,29 @@
 //! ScyllaDB 6.0.4.
 
 use group0_operator::testing::{
-    dialect::scylla::{
-        Heartbeat, HeartbeatPair, Heartbeats, NodeView, Observation, ScyllaNode,
-        readiness::facts::{Facts, QUESTIONS, Row},
-    },
-    engine::{
+    crd::{Dialect, Group0Upgrade, Group0UpgradeSpec, Phase},
+    observation::{HostId, KubernetesNode, Owner, Part, Pod, PodName, Set},
+    plan::{Plan, act::Failure},
+    reconcile::{
         audit::audit,
         decision::{Start, decide, start},
         plan::plan,
     },
-    model::{
-        act::Failure,
-        crd::{Dialect, Group0Upgrade, Group0UpgradeSpec, Phase},
-        journal::{Action, Journal, RecoveryStep},
-        observe::{HostId, KubernetesNode, Owner, Part, Pod, PodName, Set},
-        plan::Plan,
+    scylla::{
+        NodeView, Observation, ScyllaNode,
+        facts::{
+            heartbeats::{Heartbeat, HeartbeatPair, Heartbeats},
+            node::{Facts, QUESTIONS, Row},
+        },
     },
+    stored::journal::{Action, Journal, RecoveryStep},
 };
 use group0_testkit::observed::{known, new_pod, new_set, observation, scylla_node, scylla_spec};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 
 const RUN: &str = "run-1";
-const RECORDED: &str = include_str!("../../../src/dialect/scylla/cluster/recorded/answers.json");
+const RECORDED: &str = include_str!("../../../src/scylla/facts/recorded/answers.json");
 
 fn now() -> Timestamp {
     "2026-12-01T12:00:00Z".parse().unwrap()
@@ -81,7 +81,7 @@ fn codes(plan: &Plan) -> Vec<&str> {
     plan.report
         .blockers
         .iter()
-        .map(group0_operator::testing::model::blocker::Blocker::code)
+        .map(group0_operator::testing::plan::blocker::Blocker::code)
         .collect()
 }
 
@@ -231,7 +231,7 @@ fn a_node_that_dies_in_the_middle_is_left_to_a_person() {
         Pod { kubernetes_node: KubernetesNode::VolumeOutOfService, volume_gone: true, ..pod() };
     lost.nodes.last_entry().unwrap().get_mut().pod = known(gone);
     let mut spec = spec(true);
-    spec.recovery.mode = group0_operator::testing::model::crd::RecoveryMode::Automatic;
+    spec.recovery.mode = group0_operator::testing::crd::RecoveryMode::Automatic;
     let mut journal = journal();
     for minutes in 0..60 {
         let decided = plan(&spec, &lost, &journal, now() + SignedDuration::from_mins(minutes));
@@ -316,7 +316,7 @@ fn an_operator_stops_when_another_has_claimed_a_newer_epoch() {
 /// A rollout can take the only replica of a login away. No node then says that its peer merely restarts.
 #[test]
 fn a_pod_in_transit_gets_no_advice_on_ports_although_no_node_answers() {
-    use group0_operator::testing::model::observe::{Home, PodState};
+    use group0_operator::testing::observation::{Home, PodState};
     let mut observed = seen("a-legacy-healthy", |_| ());
     for (name, view) in &mut observed.nodes {
         view.node = Part::Unknown("port 9042 is closed".into());

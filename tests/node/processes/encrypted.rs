@@ -2,7 +2,7 @@
 //! services. Clients change the schema meanwhile, and all certificates are replaced during the
 //! rolling restart.
 
-use group0_operator::testing::dialect::group0::client::admin::Admin;
+use group0_operator::testing::client::group0_node::admin::Admin;
 use group0_testkit::cluster::{Cluster, Start, WAIT_MAX, members::CHANGES_MIN, workload::Workload};
 use std::net::SocketAddr;
 

@@ -4,8 +4,8 @@
 use group0_api::v1::Status;
 use group0_node::cql::client::CqlClient;
 use group0_operator::testing::{
-    dialect::group0::client::admin::Admin,
-    model::act::{Failure, Order},
+    client::group0_node::admin::Admin,
+    plan::act::{Failure, Order},
 };
 use group0_testkit::cluster::{Cluster, Node, Start, WAIT_MAX};
 use std::{fs, net::SocketAddr};

@@ -5,7 +5,7 @@
 #![expect(clippy::unwrap_used, reason = "in tests a panic reports a failure")]
 
 use group0_core::random::Random;
-use group0_operator::testing::model::crd::Phase;
+use group0_operator::testing::crd::Phase;
 use group0_testkit::{
     binary,
     local::{Folder, UPGRADE},

@@ -6,15 +6,13 @@ use crate::recovery_model::{
 };
 use group0_core::recovery::{Mode, Record};
 use group0_operator::testing::{
-    dialect::group0::{NodeView, Observation, ObservedNode, Peer},
-    model::{
-        crd::{ClusterRef, Group0UpgradeSpec, GuardOverride, RecoveryMode},
-        journal::Journal,
-        observe::{
-            Evidence, GroupId, HostId, Incarnation, KubernetesNode, Micros, Part, Pod, PodName,
-            PodState, Position, Procedure, Set, UpgradeState, UpgradeStep,
-        },
+    crd::{ClusterRef, Group0UpgradeSpec, GuardOverride, RecoveryMode},
+    group0_node::{NodeView, Observation, ObservedNode, Peer},
+    observation::{
+        Evidence, GroupId, HostId, Incarnation, KubernetesNode, Micros, Part, Pod, PodName,
+        PodState, Position, Procedure, Set, UpgradeState, UpgradeStep,
     },
+    stored::journal::Journal,
 };
 use group0_testkit::observed::{self, known, new_node, new_pod, new_set};
 use k8s_openapi::{

@@ -6,13 +6,10 @@ use crate::recovery_model::{
     observation, person,
     world::{Hashed, Request, Setup, Violation, World},
 };
-use group0_operator::testing::engine::audit::audit;
 use group0_operator::testing::{
-    engine::plan::plan,
-    model::{
-        journal::{Action, Intent, Journal},
-        plan::Plan,
-    },
+    plan::Plan,
+    reconcile::{audit::audit, plan::plan},
+    stored::journal::{Action, Intent, Journal},
 };
 use std::{
     collections::HashMap,

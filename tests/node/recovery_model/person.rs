@@ -2,7 +2,7 @@
 //! that is not a hash, or the hash of an earlier plan.
 
 use crate::recovery_model::world::{Bits, Hashed, Request, Rule, Setup, Violation, World};
-use group0_operator::testing::model::journal::{Action, RecoveryStep, plan_hash};
+use group0_operator::testing::stored::journal::{Action, RecoveryStep, plan_hash};
 
 /// The content of `approvedPlanHash`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]

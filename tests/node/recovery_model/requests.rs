@@ -10,7 +10,7 @@ use group0_core::{
     status::PlanState,
     upgrade::UpgradeState,
 };
-use group0_operator::testing::model::journal::Action;
+use group0_operator::testing::stored::journal::Action;
 
 /// Starts the process from its durable state.
 pub fn start(world: &mut World, at: NodeIndex) {

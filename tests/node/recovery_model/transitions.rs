@@ -9,7 +9,7 @@ use crate::recovery_model::{
     world::{Bits, Hashed, NODES, Node, NodeIndex, Request, Rule, Setup, World, indexes, others},
 };
 use group0_core::{io::RecoveryStep, recovery::Mode, upgrade::UpgradeState};
-use group0_operator::testing::model::journal::Journal;
+use group0_operator::testing::stored::journal::Journal;
 use std::sync::Arc;
 
 /// An event.

@@ -10,7 +10,7 @@ use group0_core::{
     recovery::{Mode, Record, View},
     upgrade::UpgradeState,
 };
-use group0_operator::testing::model::journal::{Action, Journal, RecoveryPlan};
+use group0_operator::testing::stored::journal::{Action, Journal, RecoveryPlan};
 use std::{
     hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher, Hash, Hasher},
     ops::Deref,

@@ -6,7 +6,7 @@ use crate::roll_model::{
     verbs,
     world::{PODS, Place, Pod, Rule, Setup, Stage, World},
 };
-use group0_operator::testing::{engine::reconcile::Operator, model::journal::Action};
+use group0_operator::testing::{reconcile::operator::Operator, stored::journal::Action};
 use std::sync::Arc;
 
 /// An event.

@@ -11,17 +11,15 @@ use crate::roll_model::{
     world::{PODS, Set, View},
 };
 use group0_operator::testing::{
-    dialect::Observed,
-    engine::{
+    crd::{Group0Upgrade, Group0UpgradeStatus},
+    plan::act::{Event, Failure, Order, Stored},
+    reconcile::{
         act::Platform,
-        reconcile::{Operator, Reconciled},
+        database::Observed,
+        operator::{Operator, Reconciled},
         status,
     },
-    model::{
-        act::{Event, Failure, Order, Stored},
-        crd::{Group0Upgrade, Group0UpgradeStatus},
-        journal::{Action, Journal},
-    },
+    stored::journal::{Action, Journal},
 };
 use k8s_openapi::jiff::Timestamp;
 use std::{

@@ -5,13 +5,11 @@ use crate::roll_model::{
     world::{PODS, Place, Stage, View},
 };
 use group0_operator::testing::{
-    dialect::group0::{NodeView, Observation, ObservedNode, Peer},
-    model::{
-        crd::{ClusterRef, Group0UpgradeSpec},
-        observe::{
-            GroupId, HostId, Object, Owner, Part, Pod, PodName, PodState, Procedure, Reach, Set,
-            UpgradeState,
-        },
+    crd::{ClusterRef, Group0UpgradeSpec},
+    group0_node::{NodeView, Observation, ObservedNode, Peer},
+    observation::{
+        GroupId, HostId, Object, Owner, Part, Pod, PodName, PodState, Procedure, Reach, Set,
+        UpgradeState,
     },
 };
 use group0_testkit::observed::{self, known, new_node, new_pod, new_set};

@@ -7,7 +7,7 @@ use crate::roll_model::{
     seen,
     world::{Breach, Object, Place, Pod, Rule, Setup, Stage, World},
 };
-use group0_operator::testing::model::journal::{Action, Journal};
+use group0_operator::testing::stored::journal::{Action, Journal};
 use std::sync::Arc;
 
 /// Carries out an action, if its precondition holds.

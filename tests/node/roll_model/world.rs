@@ -7,8 +7,8 @@ use crate::roll_model::{
     seen,
 };
 use group0_operator::testing::{
-    engine::reconcile::Operator,
-    model::journal::{Action, Journal},
+    reconcile::operator::Operator,
+    stored::journal::{Action, Journal},
 };
 use std::{collections::BTreeSet, sync::Arc};
 

@@ -12,15 +12,12 @@ use group0_core::{
     io::{self, AdminReply, AdminRequest, CallError},
 };
 use group0_operator::testing::{
-    dialect,
-    dialect::group0::{NodeView, Observation, ObservedNode},
-    engine::act::Platform,
-    model::{
-        act::{Event, Failure, Order, Stored},
-        crd::{Group0Upgrade, Group0UpgradeStatus},
-        journal::Action,
-        observe::{Object, Part, PodName, Reach},
-    },
+    crd::{Group0Upgrade, Group0UpgradeStatus},
+    group0_node::{NodeView, Observation, ObservedNode},
+    observation::{Object, Part, PodName, Reach},
+    plan::act::{Event, Failure, Order, Stored},
+    reconcile::{act::Platform, database},
+    stored::journal::Action,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{
@@ -227,7 +224,7 @@ impl Platform for SimPlatform {
         }
     }
 
-    async fn observe(&mut self) -> dialect::Observed {
+    async fn observe(&mut self) -> database::Observed {
         let seen = match self.api(Request::Observe, false).await {
             Ok(Reply::Observed(seen)) => Ok(*seen),
             Ok(other) => Err(format!("{other:?} is nothing to see")),
@@ -236,7 +233,7 @@ impl Platform for SimPlatform {
         let mailbox = self.lock();
         let Observed { object, sets, budgets, pods, volumes } = match seen {
             Ok(seen) => seen,
-            Err(why) => return dialect::Observed::Group0(nothing(&mailbox, &why)),
+            Err(why) => return database::Observed::Group0(nothing(&mailbox, &why)),
         };
 
         let view = |(name, pod)| {
@@ -246,7 +243,7 @@ impl Platform for SimPlatform {
         let nodes = pods.into_iter().filter_map(view).collect();
         let observation = Observation { reach: Reach::default(), object, sets, budgets, nodes };
 
-        let mut observed = dialect::Observed::Group0(observation);
+        let mut observed = database::Observed::Group0(observation);
         if let Some(upgrade) = &self.object {
             volumes.show(upgrade, &mut observed);
         }

@@ -7,7 +7,7 @@ use crate::{
     setup::{Fault, Setup},
 };
 use group0_core::io::AdminRequest;
-use group0_operator::testing::model::crd::{Group0UpgradeStatus, MemberStatus};
+use group0_operator::testing::crd::{Group0UpgradeStatus, MemberStatus};
 use group0_testkit::dice::Dice;
 use std::time::Duration;
 

@@ -15,9 +15,11 @@ use crate::{
 };
 use group0_core::io::{AdminReply, AdminRequest, CallError};
 use group0_operator::testing::{
-    dialect::group0::client::status::observed_node,
-    engine::reconcile::{Operator, Reconciled},
-    model::{act::Failure, blocker::Blocker, crd::Phase, observe::PodName, plan::Plan},
+    client::group0_node::status::observed_node,
+    crd::Phase,
+    observation::PodName,
+    plan::{Plan, act::Failure, blocker::Blocker},
+    reconcile::operator::{Operator, Reconciled},
 };
 use group0_testkit::dice::Dice;
 use std::{

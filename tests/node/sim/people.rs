@@ -13,12 +13,12 @@ use crate::{
     setup::{Disaster, Fault, Setup},
 };
 use group0_core::io::AdminRequest;
-use group0_operator::testing::model::{
+use group0_operator::testing::{
     crd::{
         ClusterRef, ConfirmedDead, Group0UpgradeSpec, Group0UpgradeStatus, GuardOverride, Mode,
         Phase, RecoveryMode, UnresponsiveHostStatus,
     },
-    observe::PodName,
+    observation::PodName,
 };
 use group0_testkit::dice::Dice;
 use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};

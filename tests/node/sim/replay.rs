@@ -11,9 +11,9 @@ use crate::{
     setup::Setup,
 };
 use futures::executor::block_on;
-use group0_operator::testing::model::{
-    act::Stored,
+use group0_operator::testing::{
     crd::{ClusterRef, Group0UpgradeSpec, Group0UpgradeStatus},
+    plan::act::Stored,
 };
 use group0_testkit::script::{Cluster, Deed, State, play, scripts};
 use std::{process::ExitCode, time::Duration};

@@ -11,7 +11,7 @@ use crate::{
     setup::{Fault, Setup},
     world::{After, COMMIT_KNOWN_TO_LOST, Outcome, Step, StepAction, World},
 };
-use group0_operator::testing::model::crd::{ClusterRef, Group0UpgradeSpec};
+use group0_operator::testing::crd::{ClusterRef, Group0UpgradeSpec};
 use std::{collections::BTreeSet, process::ExitCode, time::Duration};
 
 /// The first operator in a world with three nodes. The nodes and their clients have lower numbers.

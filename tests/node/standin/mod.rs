@@ -2,7 +2,7 @@
 //! recorded together with its answers. The test sends the same requests to a `group0-node`. Every
 //! difference between the answers must be listed in this file, with its reason.
 
-use group0_operator::testing::dialect::scylla::client::cql::{Connection, CqlFailure};
+use group0_operator::testing::client::cql::{Connection, CqlFailure};
 use group0_testkit::cluster::{Cluster, Node, Start};
 use serde_json::Value;
 use std::{

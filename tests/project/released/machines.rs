@@ -4,7 +4,7 @@
 
 use crate::released::release::{Programs, Release};
 use flate2::read::GzDecoder;
-use group0_operator::testing::{cli::simulation, model::crd::Group0Upgrade};
+use group0_operator::testing::{cli::simulation, crd::Group0Upgrade};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 use std::{fs, io::BufReader, process::Command};

@@ -6,9 +6,12 @@ use crate::released::{
     release::{Programs, Release},
     stored,
 };
-use group0_operator::testing::model::crd::Phase;
-use group0_testkit::cluster::{Cluster, Start, members::CHANGES_MIN, workload::Workload};
-use group0_testkit::{local::UPGRADE, subnet::Subnet};
+use group0_operator::testing::crd::Phase;
+use group0_testkit::{
+    cluster::{Cluster, Start, members::CHANGES_MIN, workload::Workload},
+    local::UPGRADE,
+    subnet::Subnet,
+};
 use std::{path::Path, process::Command};
 
 fn with(program: &Path, flag_and_hold: bool) -> Start {

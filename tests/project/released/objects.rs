@@ -7,20 +7,17 @@
 //! facts.
 
 use crate::released::release::Release;
-use group0_operator::testing::engine::validate;
 use group0_operator::testing::{
-    dialect::group0::{NodeView, Observation},
-    engine::{
+    crd::{Group0Upgrade, Group0UpgradeStatus, validate},
+    group0_node::{NodeView, Observation},
+    observation::{Object, Owner, Part, PodName, Reach, Set},
+    plan::act::{Event, Failure, Order, Stored},
+    reconcile::{
         act::Platform,
-        reconcile::{Operator, Reconciled},
+        operator::{Operator, Reconciled},
         status,
     },
-    model::{
-        act::{Event, Failure, Order, Stored},
-        crd::{Group0Upgrade, Group0UpgradeStatus},
-        journal::{Action, Intent, Journal, plan_hash},
-        observe::{Object, Owner, Part, PodName, Reach, Set},
-    },
+    stored::journal::{Action, Intent, Journal, plan_hash},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::fs;
@@ -133,7 +130,7 @@ impl Platform for Blind {
         Ok(self.version.to_string())
     }
 
-    async fn observe(&mut self) -> group0_operator::testing::dialect::Observed {
+    async fn observe(&mut self) -> group0_operator::testing::reconcile::database::Observed {
         let unseen = || "nothing can be seen".to_owned();
         let set = self.owner.clone().map_or_else(|| Part::Unknown(unseen()), owned_by);
         let view =

@@ -14,7 +14,7 @@ use crate::released::{
     stored::{State, rows},
 };
 use group0_node::cql::client::{Answer, CqlClient};
-use group0_operator::testing::model::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
+use group0_operator::testing::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
 use group0_testkit::cluster::same_schema;
 use std::{
     collections::BTreeMap,

@@ -12,7 +12,7 @@ use crate::released::{
     release::{Programs, Release},
 };
 use group0_node::cql::client::Answer;
-use group0_operator::testing::model::crd::{Group0UpgradeStatus, Phase};
+use group0_operator::testing::crd::{Group0UpgradeStatus, Phase};
 use group0_testkit::cluster::{Node, WAIT_MAX, same_schema};
 use std::{
     fmt::Write as _,

@@ -32,7 +32,7 @@ const SCYLLA_LAYERS: [&[&str]; 12] = [
     &["report"],
     &["rules"],
 ];
-const SCYLLA_ROOT: &str = "src/dialect/scylla/mod.rs";
+const SCYLLA_ROOT: &str = "src/scylla/mod.rs";
 
 /// Returns the layer and the folder of a path from the root of the crate.
 fn place(path: &[String]) -> Option<(usize, &'static str)> {
@@ -127,11 +127,11 @@ fn a_module_of_scylla_may_name_only_those_below_it() {
 #[test]
 fn an_import_that_leads_upwards_or_sideways_is_found() {
     let found = |file: &str, code: &str| wrong_way(&[(file.into(), code.into())].into()).len();
-    assert!(found("src/model/plan.rs", "use crate::{engine::act, model::crd};") > 0);
-    assert!(found("src/dialect/scylla/mod.rs", "fn f() { super::group0::guard::f() }") > 0);
+    assert!(found("src/plan/mod.rs", "use crate::{engine::act, model::crd};") > 0);
+    assert!(found("src/scylla/mod.rs", "fn f() { super::group0::guard::f() }") > 0);
     assert!(found("src/other.rs", "") > 0);
     assert_eq!(
-        found("src/engine/plan.rs", "use crate::dialect::{Observed, scylla}; use super::act;"),
+        found("src/reconcile/plan.rs", "use crate::dialect::{Observed, scylla}; use super::act;"),
         0
     );
 }

@@ -85,13 +85,19 @@ fn the_core_asks_nothing_of_the_machine() {
 #[test]
 fn planning_knows_no_client() {
     let sources = Sources::read();
-    let pure = ["src/model/", "src/dialect/group0/", "src/dialect/scylla/", "src/engine/"];
+    let pure = [
+        "src/text/",
+        "src/observation/",
+        "src/stored/",
+        "src/crd/",
+        "src/members/",
+        "src/plan/",
+        "src/group0_node/",
+        "src/scylla/",
+        "src/reconcile/",
+    ];
     let files = pure.into_iter().flat_map(|folder| sources.under(folder));
-    let files = files.filter(|file| {
-        !file.path.contains("/client/")
-            && !circles::is_test(&file.path)
-            && file.path != "src/model/unique.rs"
-    });
+    let files = files.filter(|file| !circles::is_test(&file.path));
     each(files, purity::plan);
 }
 
@@ -171,7 +177,7 @@ fn the_manual_is_one_book() {
     let paths = sources.paths();
     let leaving = sources.documents().flat_map(|file| book::leaving(&file.path, &file.text));
     let named = [
-        ("src/model/blocker.rs", ".how_to(\""),
+        ("src/plan/blocker.rs", ".how_to(\""),
         ("charts/group0-operator/alerts.yaml", "runbook_url: "),
     ];
     let missing = named
@@ -212,7 +218,7 @@ fn each_metric_and_alert_is_in_the_document() {
     let (text, chart) =
         (sources.text(DOCUMENT), sources.text("charts/group0-operator/alerts.yaml"));
     let registered =
-        [sources.text("src/platform/kubernetes/metrics.rs"), sources.text("node/src/metrics.rs")];
+        [sources.text("src/kubernetes/controller/metrics.rs"), sources.text("node/src/metrics.rs")];
     let metrics = interface::differing_metrics(&registered, DOCUMENT, text);
     let unknown = interface::unknown_metrics(DASHBOARD, sources.text(DASHBOARD), text);
     let alerts = interface::untold_alerts(chart, ALERTS, sources.text(ALERTS));

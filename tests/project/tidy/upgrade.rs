@@ -3,7 +3,7 @@
 use crate::tidy::circles::{absolute, is_ours, module};
 use crate::tidy::code::Code;
 
-pub const FOLDER: &str = "src/dialect/scylla/upgrade/";
+pub const FOLDER: &str = "src/scylla/upgrade/";
 
 /// Each part imports only those before it.
 const PARTS: [&str; 7] = ["reason", "context", "checks", "wording", "steps", "policy", "drivers"];

@@ -3,14 +3,10 @@
 
 use crate::scenes::{expect_each, rows, scene::Scene};
 use group0_operator::testing::{
-    dialect::scylla::{
-        NodeView, Observation, ScyllaNode,
-        client::{ask::Access, route::Route},
-    },
-    model::{
-        journal::Journal,
-        observe::{Part, PodName},
-    },
+    client::{route::Route, scylla::ask::Access},
+    observation::{Part, PodName},
+    scylla::{NodeView, Observation, ScyllaNode},
+    stored::journal::Journal,
 };
 use group0_testkit::{
     observed::{known, new_pod, new_set, observation, scylla_node, scylla_spec},

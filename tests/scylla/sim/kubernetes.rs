@@ -2,16 +2,12 @@
 
 use crate::sim::recorder;
 use group0_operator::testing::{
-    dialect::{
-        Observed,
-        scylla::{NodeView, Observation, ScyllaNode},
-    },
-    model::{
-        act::{Failure, Stored},
-        crd::{Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
-        journal::{Action, DatabaseRecovery, MaintenanceTask},
-        observe::{Owner, Part, Pod, PodName, Reach, Set},
-    },
+    crd::{Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
+    observation::{Owner, Part, Pod, PodName, Reach, Set},
+    plan::act::{Failure, Stored},
+    reconcile::database::Observed,
+    scylla::{NodeView, Observation, ScyllaNode},
+    stored::journal::{Action, DatabaseRecovery, MaintenanceTask},
 };
 use group0_testkit::observed::{known, new_pod, new_set, observation, scylla_spec};
 use k8s_openapi::jiff::Timestamp;

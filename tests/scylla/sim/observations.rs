@@ -1,6 +1,6 @@
 //! Makes the parts of an observation that several simulated platforms need.
 
-use group0_operator::testing::model::observe::{
+use group0_operator::testing::observation::{
     Home, Hosting, Image, InEffect, Inspection, Mishap, PodName, Traffic,
 };
 use k8s_openapi::jiff::Timestamp;

@@ -7,16 +7,14 @@ use crate::sim::{
     trace,
 };
 use group0_operator::testing::{
-    dialect::Observed,
-    engine::{
+    crd::{ConfirmedDead, Group0UpgradeStatus},
+    plan::act::{Event, Failure, Order, Stored},
+    reconcile::{
         act::Platform,
-        reconcile::{Operator, Reconciled},
+        database::Observed,
+        operator::{Operator, Reconciled},
     },
-    model::{
-        act::{Event, Failure, Order, Stored},
-        crd::{ConfirmedDead, Group0UpgradeStatus},
-        journal::Action,
-    },
+    stored::journal::Action,
 };
 use group0_testkit::dice::Dice;
 use k8s_openapi::jiff::Timestamp;

@@ -23,7 +23,7 @@ def state(machine, manager):
 
 
 def jumps():
-    rows = [re.findall(r"\((\d+), (\d+)\)", it) for it in (ROOT / "src/dialect/scylla/cluster/jump.rs").read_text().splitlines() if "Row { series" in it]
+    rows = [re.findall(r"\((\d+), (\d+)\)", it) for it in (ROOT / "src/scylla/release/version_upgrade.rs").read_text().splitlines() if "Row { series" in it]
     table = [(".".join(first), ".".join(it)) for first, *others in rows for it in others]
     assert set(KINDS) < set(table)
     return table if os.environ.get("JUMPS") == "all" else KINDS

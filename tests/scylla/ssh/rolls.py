@@ -66,7 +66,7 @@ class Rolls(ThreeNodes):
 
     def test_a_late_request_spares_the_next_process_and_a_changed_file(self):
         def ask(variables):
-            script = (TESTS.parents[1] / "src/platform/machines/host/systemd.sh").read_text()
+            script = (TESTS.parents[1] / "src/servers/host/systemd.sh").read_text()
             return subprocess.check_output(self.machines[0].inside("sh", "-c", f"command= needs_clean_stop= unit=scylla-server {variables}\n{script}"), encoding="latin-1")
 
         outdated = ask("task=inspect").splitlines()[1]

@@ -1,7 +1,7 @@
 //! Approves the run before its point of no return, or the plan of a recovery.
 
 use super::{Change, ChangeRefusal, Upgrade, command, declarations, lacks_quorum};
-use crate::{dialect::profile, model::crd::RecoveryStatus};
+use crate::{crd::RecoveryStatus, reconcile::database::profile};
 use serde_json::json;
 
 pub(super) fn approve(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {

@@ -2,11 +2,9 @@
 
 use super::{Change, ChangeRefusal, Upgrade, command, guards, meant};
 use crate::{
-    dialect::{
-        group0::guard::{DONOR_BEHIND, Guard},
-        profile,
-    },
-    model::crd::GuardOverride,
+    crd::GuardOverride,
+    group0_node::guard::{DONOR_BEHIND, Guard},
+    reconcile::database::profile,
 };
 use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
 use serde_json::json;

@@ -1,7 +1,7 @@
 //! Declares that a host is permanently lost, or withdraws that declaration.
 
 use super::{Change, ChangeRefusal, Upgrade, command};
-use crate::model::crd::{
+use crate::crd::{
     ConfirmedDead, Dialect, Group0Upgrade, NodeStatus, Phase, UnresponsiveHostStatus,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};

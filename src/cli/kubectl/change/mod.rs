@@ -8,12 +8,12 @@ mod loss;
 mod run;
 pub(super) mod source;
 
-pub use crate::dialect::group0::guard::overridable as guards;
+pub use crate::group0_node::guard::overridable as guards;
 pub use guard::refusing;
 
-pub use crate::model::text::meant;
+pub use crate::text::meant;
 
-use crate::model::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
+use crate::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use serde_json::Value;

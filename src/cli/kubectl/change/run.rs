@@ -1,7 +1,7 @@
 //! Pauses, resumes, cancels and retries a run.
 
 use super::{Change, ChangeRefusal, Upgrade, command};
-use crate::{dialect::profile, model::crd::Phase};
+use crate::{crd::Phase, reconcile::database::profile};
 use serde_json::{Value, json};
 
 pub(super) fn pause(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {

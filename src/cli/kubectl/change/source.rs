@@ -1,6 +1,6 @@
 //! Notices that a change of `spec` would not last, because the object's manifest sets the same field.
 
-use crate::{model::crd::Group0Upgrade, platform::kubernetes::writers};
+use crate::{crd::Group0Upgrade, kubernetes::observe::writers};
 use serde_json::Value;
 
 /// Returns a warning if a tool that syncs the object would undo this merge patch.

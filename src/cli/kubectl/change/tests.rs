@@ -13,7 +13,7 @@ fn now() -> Timestamp {
 /// An upgrade with these fields in `spec` and `status`.
 fn upgrade(spec: Value, status: Value) -> Group0Upgrade {
     let mut object = json!({
-        "apiVersion": crate::model::crd::API_VERSION, "kind": crate::model::crd::KIND,
+        "apiVersion": crate::crd::API_VERSION, "kind": crate::crd::KIND,
         "metadata": {"name": "demo", "namespace": "db", "generation": 3},
         "spec": {"clusterRef": {"statefulSets": ["db"]}},
         "status": {"observedGeneration": 3, "runID": "run-1", "phase": "Rolling", "progress": "1/3"},

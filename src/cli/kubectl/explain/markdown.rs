@@ -2,7 +2,7 @@
 
 use crate::{
     cli::terminal::{Layout, Style, wrapped},
-    model::text::aligned,
+    text::aligned,
 };
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 use std::mem::take;

@@ -8,18 +8,16 @@ mod scylla;
 use super::{NAME, change};
 use crate::{
     cli::terminal::Layout,
-    dialect::{
-        group0::guard::{DONOR_BEHIND, Guard, overridable},
-        profile,
-    },
-    model::{
+    crd::Dialect,
+    group0_node::guard::{DONOR_BEHIND, Guard, overridable},
+    plan::{
         blocker::{Blocker, BlockerKind, Ends},
-        crd::Dialect,
-        journal::{StallClass, Step},
-        manual::{SCYLLA_FINDINGS, is_for_scylla},
-        plan::runbook,
+        node_runbook,
         runbook::Deployment,
     },
+    reconcile::database::profile,
+    stored::journal::{StallClass, Step},
+    text::manual::{SCYLLA_FINDINGS, is_for_scylla},
 };
 use pages::{PAGES, page};
 use std::{collections::BTreeSet, fmt::Write as _};
@@ -78,7 +76,7 @@ pub(super) fn command(topic: &str, dialect: Dialect) -> String {
     let is_ambiguous = DIALECTS.iter().any(|(it, _)| *it != dialect && has_topic(*it, topic));
     let value = DIALECTS.iter().find(|(it, _)| is_ambiguous && *it == dialect);
     let option = value.map(|(_, value)| format!(" --dialect {value}")).unwrap_or_default();
-    format!("{NAME} explain {}{option}", crate::model::text::shell_word(topic))
+    format!("{NAME} explain {}{option}", crate::text::shell_word(topic))
 }
 
 /// Explains a topic for the clusters of one dialect. Without a dialect, a topic that both have
@@ -287,7 +285,7 @@ fn page_about(name: &str) -> Option<String> {
             Some(format!("{path}#{anchor}"))
         })
     };
-    is_own.then(|| runbook(name)).or_else(linked).or_else(overrides).or_else(mentioned)
+    is_own.then(|| node_runbook(name)).or_else(linked).or_else(overrides).or_else(mentioned)
 }
 
 /// Lists the pages to which this page leads.
@@ -349,7 +347,7 @@ mod tests {
     #[test]
     fn a_user_on_machines_gets_no_kubectl() {
         let names: Vec<_> =
-            crate::model::finding::Code::ALL.iter().copied().map(|name| name.to_string()).collect();
+            crate::plan::finding::Code::ALL.iter().copied().map(|name| name.to_string()).collect();
         assert!(topics().is_superset(&names.iter().cloned().collect()));
 
         for topic in names.iter().map(|name| Some(name.as_str())).chain([None, Some("qwzx")]) {

@@ -2,9 +2,9 @@
 //! whose steps would harm ScyllaDB.
 
 use super::pages::page;
-use crate::model::{
-    manual::SCYLLA_FINDINGS,
-    runbook::{Deployment, Runbook},
+use crate::{
+    plan::runbook::{Deployment, Runbook},
+    text::manual::SCYLLA_FINDINGS,
 };
 
 /// The reasons with a runbook that `group0-node` has, too.
@@ -53,7 +53,10 @@ pub fn page_about(name: &str, deployment: Deployment) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{blocker::Blocker, journal::StallClass, runbook::BY_REASON};
+    use crate::{
+        plan::{blocker::Blocker, runbook::BY_REASON},
+        stored::journal::StallClass,
+    };
 
     #[test]
     fn each_reason_of_a_rollout_leads_to_its_runbook() {
@@ -66,7 +69,7 @@ mod tests {
 
     #[test]
     fn the_manual_has_each_code_and_no_other() {
-        use crate::model::finding::{Code, RefusalCode};
+        use crate::plan::finding::{Code, RefusalCode};
 
         let findings: Vec<_> = Code::ALL.iter().copied().map(|name| name.to_string()).collect();
         let refusals = RefusalCode::ALL.iter().map(|code| code.name().to_owned()).collect();

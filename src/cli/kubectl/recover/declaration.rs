@@ -6,8 +6,8 @@ use crate::{
         kubectl::{change::source, write},
         recover::args::{NEWER_RELEASE, NO_SNAPSHOT},
     },
-    dialect::scylla::cluster::jump::Target,
-    model::error::Error,
+    error::Error,
+    scylla::release::version_upgrade::Target,
 };
 use serde_json::{Value, json};
 

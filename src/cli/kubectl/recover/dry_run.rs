@@ -4,8 +4,10 @@
 use super::{Next, Run, next, setup::missing_to_read};
 use crate::{
     cli::terminal::{self, text_width},
-    model::{crd::Group0Upgrade, error::Error, text::listed},
-    platform::kubernetes::preview::Preview,
+    crd::Group0Upgrade,
+    error::Error,
+    kubernetes::controller::preview::Preview,
+    text::listed,
 };
 use serde_json::{Value, json};
 

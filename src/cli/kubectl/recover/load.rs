@@ -7,12 +7,10 @@ use crate::{
         kubectl::{check::source, place::Cluster},
         snapshot::load_in_place,
     },
-    dialect::scylla::procedure::commands::Commands,
-    model::{
-        crd::{DueCommand, Group0Upgrade},
-        error::Error,
-        text::printable,
-    },
+    crd::{DueCommand, Group0Upgrade},
+    error::Error,
+    scylla::procedure::commands::Commands,
+    text::printable,
 };
 use std::time::Duration;
 use tokio::time::sleep;

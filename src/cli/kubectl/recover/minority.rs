@@ -9,7 +9,7 @@ use crate::{
         advice,
         change::{command, is_declared},
     },
-    model::crd::{Group0Upgrade, Group0UpgradeStatus},
+    crd::{Group0Upgrade, Group0UpgradeStatus},
 };
 
 /// Returns `None` if there is nothing to replace. A pod is down during each restart, so only `named`
@@ -71,7 +71,7 @@ pub(super) fn offer(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Str
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::crd::{NodeStatus, RecoveryStatus};
+    use crate::crd::{NodeStatus, RecoveryStatus};
     use serde_json::{from_value, json};
 
     /// Host `a` answers in `db-0`. Host `b` is down, and was never seen in `db-1`.

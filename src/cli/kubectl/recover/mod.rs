@@ -29,15 +29,15 @@ use crate::{
         },
         terminal::{self, text_width},
     },
-    model::{
-        blocker::BlockerKind,
-        crd::{DueCommand, DueKind, Group0Upgrade, Group0UpgradeStatus},
-        error::Error,
-        journal::{RecoveryOutcome, RecoveryState},
+    crd::{DueCommand, DueKind, Group0Upgrade, Group0UpgradeStatus},
+    error::Error,
+    kubernetes::controller::{embedded::Embedded, preview::Preview},
+    plan::blocker::BlockerKind,
+    stored::journal::{RecoveryOutcome, RecoveryState},
+    text::{
         outline::{Entry, Section},
-        text::printable,
+        printable,
     },
-    platform::kubernetes::{embedded::Embedded, preview::Preview},
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;

@@ -1,6 +1,6 @@
 //! Finds the hosts that `--lost` means.
 
-use crate::model::crd::Group0UpgradeStatus;
+use crate::crd::Group0UpgradeStatus;
 
 /// A member that the survivors see down.
 pub(super) struct Down<'a> {

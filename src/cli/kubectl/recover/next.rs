@@ -3,11 +3,9 @@
 use super::names;
 use crate::{
     cli::kubectl::change::{is_declared, lacks_quorum, with_declared},
-    dialect::scylla::recovery::steps::StepKind,
-    model::blocker::BlockerKind as Kind,
-    model::consent::Consent,
-    model::crd::{DueCommand, Group0Upgrade, Group0UpgradeStatus, Phase, UnresponsiveHostStatus},
-    model::request::Target,
+    crd::{DueCommand, Group0Upgrade, Group0UpgradeStatus, Phase, UnresponsiveHostStatus},
+    plan::blocker::BlockerKind as Kind,
+    scylla::{consent::Consent, recovery::steps::StepKind, request::Target},
 };
 use serde_json::{Map, Value, json};
 
@@ -214,9 +212,9 @@ fn is_of_recovery(status: &Group0UpgradeStatus, host: &UnresponsiveHostStatus) -
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{
+    use crate::{
         crd::{DueKind, RecoveryStatus},
-        journal::{Declaration, DeclarationState, Journal},
+        stored::journal::{Declaration, DeclarationState, Journal},
     };
     use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
 

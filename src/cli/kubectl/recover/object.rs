@@ -3,13 +3,11 @@
 use super::{dry_run, setup};
 use crate::{
     cli::kubectl::{args::RecoverArguments, place::Cluster, write},
-    dialect::scylla::container,
-    model::{
-        crd::{ATTENDED_UNTIL, Dialect, Group0Upgrade, PERSON, ScyllaAccess},
-        error::Error,
-        text::listed,
-    },
-    platform::kubernetes::{scylla_operator::CLUSTER_LABEL, upgrades},
+    crd::{ATTENDED_UNTIL, Dialect, Group0Upgrade, PERSON, ScyllaAccess},
+    error::Error,
+    kubernetes::{api::upgrades, observe::scylla_operator::CLUSTER_LABEL},
+    scylla::container,
+    text::listed,
 };
 use k8s_openapi::{
     api::apps::v1::StatefulSet,

@@ -3,11 +3,12 @@
 use super::{Run, object, setup::missing_permissions};
 use crate::{
     cli::kubectl::presence::doubt,
-    model::{error::Error, text::listed},
-    platform::kubernetes::{
-        embedded::{Embedded, State},
-        presence::was_embedded,
+    error::Error,
+    kubernetes::{
+        api::presence::was_embedded,
+        controller::embedded::{Embedded, State},
     },
+    text::listed,
 };
 use std::time::{Duration, Instant};
 

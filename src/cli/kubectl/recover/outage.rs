@@ -1,7 +1,7 @@
 //! Keeps the command, and so its operator, alive while the API server is away or refuses the credentials.
 
 use super::{READ_EVERY, Run};
-use crate::model::error::Error;
+use crate::error::Error;
 use std::time::{Duration, Instant};
 use tokio::time::sleep;
 

@@ -15,11 +15,9 @@ use crate::{
         },
         terminal::{self, text_width},
     },
-    dialect::scylla::recovery::{pods::is_isolation, text},
-    model::{
-        crd::Group0Upgrade,
-        outline::{Line, Section},
-    },
+    crd::Group0Upgrade,
+    scylla::{procedure::pods::is_isolation, recovery::text},
+    text::outline::{Line, Section},
 };
 use k8s_openapi::jiff::Timestamp;
 use std::io::{self, IsTerminal as _};

@@ -3,13 +3,11 @@
 
 use crate::{
     cli::kubectl::place::Cluster,
-    dialect::scylla::procedure::pods::restart_script,
-    model::{
-        blocker::BlockerKind,
-        crd::{ClusterRef, DueCommand, DueKind, Group0Upgrade},
-        error::Error,
-    },
-    platform::kubernetes::{observed::container_of, scylla_operator::CLUSTER_LABEL},
+    crd::{ClusterRef, DueCommand, DueKind, Group0Upgrade},
+    error::Error,
+    kubernetes::observe::{observed::container_of, scylla_operator::CLUSTER_LABEL},
+    plan::blocker::BlockerKind,
+    scylla::procedure::pods::restart_script,
 };
 use k8s_openapi::api::core::v1::Pod;
 use kube::{

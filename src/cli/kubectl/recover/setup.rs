@@ -1,9 +1,6 @@
 //! Installs the CRD, and checks the permissions, for a recovery without an installed operator.
 
-use crate::{
-    cli::kubectl::place::Cluster,
-    model::{crd, error::Error},
-};
+use crate::{cli::kubectl::place::Cluster, crd, error::Error};
 use futures::future::join_all;
 use k8s_openapi::api::authorization::v1::{ResourceAttributes, SelfSubjectAccessReview};
 use kube::{

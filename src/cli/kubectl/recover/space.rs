@@ -10,8 +10,10 @@ use crate::{
             space::{of_removals, unchecked},
         },
     },
-    dialect::scylla::recovery::refusal::Refusal,
-    model::{crd::Group0Upgrade, finding::RefusalCode, outline::Section, text::listed},
+    crd::Group0Upgrade,
+    plan::finding::RefusalCode,
+    scylla::recovery::refusal::Refusal,
+    text::{listed, outline::Section},
 };
 
 /// Returns sentences for the plan, or a refusal. As on machines, unread disks refuse nothing.

@@ -10,12 +10,11 @@ use crate::{
         kubectl::{place::Cluster, screen, view::View},
         terminal::{Colours, Layout, WIDTH},
     },
-    dialect::{
-        profile,
-        scylla::client::{rest::Connection, route::Route},
-    },
-    model::{crd::Group0Upgrade, error::api_error_text},
-    platform::kubernetes::observed::container_of,
+    client::{rest::Connection, route::Route},
+    crd::Group0Upgrade,
+    error::api_error_text,
+    kubernetes::observe::observed::container_of,
+    reconcile::database::profile,
 };
 use futures::{StreamExt as _, stream};
 use k8s_openapi::{

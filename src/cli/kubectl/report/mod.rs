@@ -11,7 +11,7 @@ mod secrets;
 use super::{args::ReportArguments, place::Cluster};
 use crate::{
     cli::terminal::{self, text_width, wrapped},
-    model::error::Error,
+    error::Error,
 };
 use collect::Collected;
 use flate2::{Compression, write::GzEncoder};

@@ -3,11 +3,9 @@
 
 use crate::{
     cli::kubectl::place::Cluster,
-    model::{
-        crd::{Group0Upgrade, KIND},
-        error::api_error_text,
-    },
-    platform::kubernetes::set,
+    crd::{Group0Upgrade, KIND},
+    error::api_error_text,
+    kubernetes::observe::set,
 };
 use k8s_openapi::{
     NamespaceResourceScope,

@@ -4,17 +4,15 @@
 use super::{Case, Choices};
 use crate::world::{host, value};
 use group0_operator::testing::{
-    dialect::group0::{NodeView, ObservedNode},
-    model::{
-        crd::RecoveryMode,
-        journal::{
-            Commit, Donor, Loss, LossEvidence, Recovery, RecoveryPlan, ReplanEvent, ReplanReason,
-            StallClass, Step, UnresponsiveHost, frozen_plan, plan_hash,
-        },
-        observe::{
-            GroupId, HostId, KubernetesNode, Part, PlanState, PodName, PodState, Position,
-            Procedure, StoredPlan, UpgradeState,
-        },
+    crd::RecoveryMode,
+    group0_node::{NodeView, ObservedNode},
+    observation::{
+        GroupId, HostId, KubernetesNode, Part, PlanState, PodName, PodState, Position, Procedure,
+        StoredPlan, UpgradeState,
+    },
+    stored::journal::{
+        Commit, Donor, Loss, LossEvidence, Recovery, RecoveryPlan, ReplanEvent, ReplanReason,
+        StallClass, Step, UnresponsiveHost, frozen_plan, plan_hash,
     },
 };
 use k8s_openapi::jiff::SignedDuration;

@@ -1,9 +1,9 @@
 //! Acts of a person: changes of the spec and of the StatefulSets.
 
 use super::{World, grow_old, host};
-use group0_operator::testing::model::{
+use group0_operator::testing::{
     crd::{ConfirmedDead, GuardOverride, Mode, RecoveryMode, Weekday, Window},
-    observe::{Owner, Part},
+    observation::{Owner, Part},
 };
 use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
 

@@ -2,8 +2,8 @@
 
 use super::{GROUP, World, grow_old, host, known, new_node, peer};
 use group0_operator::testing::{
-    dialect::group0::{ObservedNode, Peer},
-    model::observe::{
+    group0_node::{ObservedNode, Peer},
+    observation::{
         GroupId, HostId, KubernetesNode, Micros, Part, PodState, Position, Procedure, UpgradeState,
         UpgradeStep, Wait, WaitKind,
     },

@@ -11,14 +11,12 @@ mod recover;
 pub use parts::{host, known, new_node, new_pod, new_set, peer};
 
 use group0_operator::testing::{
-    dialect::group0::{NodeView, Observation, ObservedNode, Peer},
-    engine::{audit::audit, plan::plan, status},
-    model::{
-        crd::{ClusterRef, Group0UpgradeSpec, Group0UpgradeStatus, Mode},
-        journal::{Action, FailedAction, Intent, Journal},
-        observe::{GroupId, HostId, Owner, Part, Pod, PodName, Procedure, Set},
-        plan::Plan,
-    },
+    crd::{ClusterRef, Group0UpgradeSpec, Group0UpgradeStatus, Mode},
+    group0_node::{NodeView, Observation, ObservedNode, Peer},
+    observation::{GroupId, HostId, Owner, Part, Pod, PodName, Procedure, Set},
+    plan::Plan,
+    reconcile::{audit::audit, plan::plan, status},
+    stored::journal::{Action, FailedAction, Intent, Journal},
 };
 use group0_testkit::observed::observation;
 use k8s_openapi::{

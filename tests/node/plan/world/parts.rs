@@ -3,8 +3,8 @@
 pub use group0_testkit::observed::{known, new_pod, new_set, peer};
 
 use group0_operator::testing::{
-    dialect::group0::{ObservedNode, Peer},
-    model::observe::{HostId, PodName},
+    group0_node::{ObservedNode, Peer},
+    observation::{HostId, PodName},
 };
 use group0_testkit::observed;
 use std::collections::BTreeMap;

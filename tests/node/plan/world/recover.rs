@@ -4,11 +4,9 @@
 use super::{World, known, new_node, new_pod, peer};
 use group0_core::recovery::{self, Mode, Record, View};
 use group0_operator::testing::{
-    dialect::group0::{Group, ObservedNode},
-    model::{
-        journal::{Action, Donor, Recovery, RecoveryStep},
-        observe::{GroupId, HostId, KubernetesNode, PodName, PodState, Procedure, UpgradeState},
-    },
+    group0_node::{Group, ObservedNode},
+    observation::{GroupId, HostId, KubernetesNode, PodName, PodState, Procedure, UpgradeState},
+    stored::journal::{Action, Donor, Recovery, RecoveryStep},
 };
 use group0_testkit::observed;
 use std::{

@@ -2,7 +2,7 @@
 
 use crate::process::Pid;
 use group0_core::ids::HostId;
-use group0_operator::testing::model::crd::Group0Upgrade;
+use group0_operator::testing::crd::Group0Upgrade;
 use std::{collections::BTreeSet, fmt, time::Duration};
 
 /// An action that has taken effect.

@@ -7,7 +7,7 @@
 
 use super::{Act, ClusterState, Invariant, Verdict};
 use crate::events::Events;
-use group0_operator::testing::model::crd::Mode;
+use group0_operator::testing::crd::Mode;
 
 #[derive(Default)]
 pub struct Approved {
@@ -23,10 +23,9 @@ impl Invariant for Approved {
         let (Act::Wrote { before: Some(before) }, Some(object)) = (act, cluster.object) else {
             return Ok(());
         };
-        let passed =
-            |status: &Option<group0_operator::testing::model::crd::Group0UpgradeStatus>| {
-                status.as_ref().is_some_and(|status| status.point_of_no_return_at.is_some())
-            };
+        let passed = |status: &Option<group0_operator::testing::crd::Group0UpgradeStatus>| {
+            status.as_ref().is_some_and(|status| status.point_of_no_return_at.is_some())
+        };
         match (passed(&before.status), passed(&object.status)) {
             (true, false) => return Err("the journal forgets the point of no return".into()),
             (false, true) => {}

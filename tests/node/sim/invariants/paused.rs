@@ -4,7 +4,7 @@
 
 use super::{Act, ClusterState, Invariant, Verdict};
 use crate::events::Events;
-use group0_operator::testing::model::crd::IntentStatus;
+use group0_operator::testing::crd::IntentStatus;
 
 pub struct Paused;
 

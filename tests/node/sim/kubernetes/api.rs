@@ -4,11 +4,11 @@
 //! precondition.
 
 use crate::process::Pid;
-use group0_operator::testing::cli::simulation::Volumes;
-use group0_operator::testing::model::{
-    act::Stored,
+use group0_operator::testing::{
+    cli::simulation::Volumes,
     crd::{Group0UpgradeSpec, Group0UpgradeStatus},
-    observe::{Object, Part, Pod, PodName, Set},
+    observation::{Object, Part, Pod, PodName, Set},
+    plan::act::Stored,
 };
 use std::{
     collections::BTreeMap,

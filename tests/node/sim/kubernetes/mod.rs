@@ -18,13 +18,15 @@ use crate::{
     setup::{Fault, Setup},
 };
 use api::{ManualChange, Observed, Reply, Request, SetChange};
-use group0_operator::testing::cli::simulation::Volumes;
-use group0_operator::testing::model::{
+use group0_operator::testing::{
+    cli::simulation::Volumes,
     crd::Group0Upgrade,
-    observe::{Owner, Part, PodName, Set},
+    observation::{Owner, Part, PodName, Set},
 };
-use group0_testkit::dice::Dice;
-use group0_testkit::observed::{self, known};
+use group0_testkit::{
+    dice::Dice,
+    observed::{self, known},
+};
 use k8s_openapi::jiff::Timestamp;
 use object::Etcd;
 use past::Past;

@@ -1,9 +1,9 @@
 //! The `Group0Upgrade` in etcd. Every write names the version on which it is based.
 
-use group0_operator::testing::model::{
-    act::Stored,
+use group0_operator::testing::{
     crd::{Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
-    observe::Object,
+    observation::Object,
+    plan::act::Stored,
 };
 
 /// The object, if it exists, and its version.

@@ -8,7 +8,7 @@ use crate::{
 };
 use group0_operator::testing::{
     cli::simulation::BoundClaim,
-    model::observe::{KubernetesNode, Pod, PodName, PodState, Set},
+    observation::{KubernetesNode, Pod, PodName, PodState, Set},
 };
 use std::time::Duration;
 

@@ -2,8 +2,8 @@
 //! was seen on a real server.
 
 use super::{Cluster, FORMER, Host, Millis, Process, Role, SECOND};
-use group0_operator::testing::dialect::scylla::{
-    placement::{Placement, Range, TabletTable},
+use group0_operator::testing::scylla::{
+    facts::placement::{Placement, Range, TabletTable},
     recovery::{losses::Replication, survivors::Details},
 };
 use serde::{Deserialize, Serialize};

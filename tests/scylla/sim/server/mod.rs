@@ -7,8 +7,8 @@ mod recovery;
 mod tables;
 
 use group0_operator::testing::{
-    dialect::scylla::{Heartbeat, HeartbeatPair, Heartbeats},
-    model::observe::HostId,
+    observation::HostId,
+    scylla::facts::heartbeats::{Heartbeat, HeartbeatPair, Heartbeats},
 };
 use k8s_openapi::jiff::SignedDuration;
 use serde::{Deserialize, Serialize};

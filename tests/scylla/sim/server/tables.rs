@@ -5,13 +5,13 @@ use super::{
     machine::{GOSSIP_KEY, RAFT_KEY},
     number,
 };
-use group0_operator::testing::dialect::scylla::{
+use group0_operator::testing::scylla::{
     ScyllaNode,
-    readiness::{
-        facts::{Answers, Facts, Row, Table, Unread},
-        may_read_cluster_status,
-        verdict::Api,
+    facts::{
+        node::{Answers, Facts, Row, Table, Unread},
+        safe_reading::may_read_cluster_status,
     },
+    readiness::verdict::Api,
     recovery::survivors::{Details, suggest_recovery},
 };
 use group0_testkit::observed::scylla_node;

@@ -2,19 +2,17 @@
 //! nothing else. That must never cost the last copy, found a second cluster, or go in a circle.
 
 use super::Story;
-use crate::sim::observations::hosting;
 use crate::sim::{
     kubernetes::pod_name,
+    observations::hosting,
     server::{Cluster, Family, Host, Millis, Process, Role, SECOND, Topology},
     world::World,
 };
 use group0_operator::testing::{
-    dialect::Observed,
-    model::{
-        act::{Failure, Stored},
-        journal::{Action, DatabaseTask},
-        observe::{Claim, Fence, Home, HostId, Inspection, Part, Pod, Reach, Seeding},
-    },
+    observation::{Claim, Fence, Home, HostId, Inspection, Part, Pod, Reach, Seeding},
+    plan::act::{Failure, Stored},
+    reconcile::database::Observed,
+    stored::journal::{Action, DatabaseTask},
 };
 use group0_testkit::{dice::Dice, observed::known};
 use std::{collections::BTreeSet, ops::Range};

@@ -9,12 +9,10 @@ mod upgrade;
 
 use crate::sim::{server::Millis, world::World};
 use group0_operator::testing::{
-    dialect::Observed,
-    model::{
-        act::{Failure, Stored},
-        crd::Group0UpgradeStatus,
-        journal::Action,
-    },
+    crd::Group0UpgradeStatus,
+    plan::act::{Failure, Stored},
+    reconcile::database::Observed,
+    stored::journal::Action,
 };
 use std::{collections::BTreeMap, fmt::Debug, ops::Range};
 

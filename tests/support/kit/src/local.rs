@@ -1,7 +1,7 @@
 //! A folder for `group0-operator local`, of any release.
 
 use crate::running::eventually;
-use group0_operator::testing::model::crd::{Group0Upgrade, Group0UpgradeStatus};
+use group0_operator::testing::crd::{Group0Upgrade, Group0UpgradeStatus};
 use rustix::process::{Pid, Signal, kill_process};
 use std::{
     fs::{self, File},

@@ -3,19 +3,16 @@
 //! observation to add their faults.
 
 use group0_operator::testing::{
-    dialect::{
-        group0::{Group, ObservedNode, Peer},
-        scylla::{
-            Samples, ScyllaNode,
-            readiness::{facts::Facts, verdict::Api},
-        },
+    crd::{ClusterRef, Dialect, Group0UpgradeSpec},
+    group0_node::{Group, ObservedNode, Peer},
+    observation::{
+        Evidence, GroupId, HostId, KubernetesNode, NodeView, Object, Observation, Owner, Part, Pod,
+        PodName, PodState, Procedure, Reach, Set, UpgradeState,
     },
-    model::{
-        crd::{ClusterRef, Dialect, Group0UpgradeSpec},
-        observe::{
-            Evidence, GroupId, HostId, KubernetesNode, NodeView, Object, Observation, Owner, Part,
-            Pod, PodName, PodState, Procedure, Reach, Set, UpgradeState,
-        },
+    scylla::{
+        ScyllaNode,
+        facts::{cluster::Samples, node::Facts},
+        readiness::verdict::Api,
     },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};

@@ -5,12 +5,10 @@ use group0_operator::testing::{
         kubectl::{screen, view::View},
         terminal::{Colours, Layout},
     },
-    dialect::scylla::Observation,
-    engine::decision::decide,
-    model::{
-        crd::{Group0Upgrade, Group0UpgradeSpec},
-        journal::Journal,
-    },
+    crd::{Group0Upgrade, Group0UpgradeSpec},
+    reconcile::decision::decide,
+    scylla::Observation,
+    stored::journal::Journal,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::fmt::Write as _;

@@ -20,13 +20,11 @@ use crate::sim::{
 use git::{Git, Release};
 use group0_operator::testing::{
     cli::simulation::Webhook,
-    dialect::Observed,
-    model::{
-        act::{Failure, Stored},
-        crd::Group0UpgradeStatus,
-        journal::Action,
-        observe::PodName,
-    },
+    crd::Group0UpgradeStatus,
+    observation::PodName,
+    plan::act::{Failure, Stored},
+    reconcile::database::Observed,
+    stored::journal::Action,
 };
 use group0_testkit::dice::Dice;
 use machines::{Machine, Terminal};

@@ -5,15 +5,15 @@ use super::{
     git::{Release, Revision, SETTING, TIMEOUT},
     script::{FOUNDERS, Flaw},
 };
-use crate::sim::observations::{add_setting, traffic};
 use crate::sim::{
+    observations::{add_setting, traffic},
     server::{Cluster, Family, Host, Millis, SECOND, leader::time_id, machine::File},
     world::World,
 };
 use group0_operator::testing::{
     cli::simulation::samples,
-    dialect::scylla::{ScyllaNode, recovery::rehearsal::Rehearsal},
-    model::observe::{Inspection, Part, Traffic},
+    observation::{Inspection, Part, Traffic},
+    scylla::{ScyllaNode, recovery::rehearsal::Rehearsal},
 };
 use group0_testkit::observed::known;
 use k8s_openapi::jiff::Timestamp;

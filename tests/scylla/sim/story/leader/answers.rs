@@ -8,11 +8,13 @@ use crate::sim::{
     },
     world::World,
 };
-use group0_operator::testing::cli::simulation::samples;
-use group0_operator::testing::dialect::scylla::{
-    ScyllaNode,
-    readiness::facts::{Facts, Table},
-    recovery::rehearsal::Rehearsal,
+use group0_operator::testing::{
+    cli::simulation::samples,
+    scylla::{
+        ScyllaNode,
+        facts::node::{Facts, Table},
+        recovery::rehearsal::Rehearsal,
+    },
 };
 use serde_json::json;
 use std::sync::Arc;

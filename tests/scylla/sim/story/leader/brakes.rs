@@ -5,10 +5,10 @@ use crate::sim::{
     server::{Cluster, FORMER, SECOND},
     world::World,
 };
-use group0_operator::testing::model::{
+use group0_operator::testing::{
     crd::{DueKind, Phase, RecoveryMode},
-    journal::DatabaseTask,
-    observe::Fence,
+    observation::Fence,
+    stored::journal::DatabaseTask,
 };
 
 const SEEDS: u64 = 5;

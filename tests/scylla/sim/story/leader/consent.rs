@@ -2,7 +2,7 @@
 
 use super::{Leader, new_world};
 use crate::sim::{server::SECOND, world::World};
-use group0_operator::testing::model::crd::{DueKind, Group0UpgradeSpec, Group0UpgradeStatus};
+use group0_operator::testing::crd::{DueKind, Group0UpgradeSpec, Group0UpgradeStatus};
 
 impl World<Leader> {
     fn present_status(&self) -> &Group0UpgradeStatus {

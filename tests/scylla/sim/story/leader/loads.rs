@@ -2,9 +2,9 @@
 
 use super::{Leader, new_world};
 use crate::sim::{server::SECOND, world::World};
-use group0_operator::testing::model::{
+use group0_operator::testing::{
     crd::DueKind,
-    journal::{Action, DatabaseTask},
+    stored::journal::{Action, DatabaseTask},
 };
 
 /// Returns recoveries that wait for a person to load the snapshot. The second one has a second data

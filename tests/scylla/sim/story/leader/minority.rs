@@ -5,7 +5,7 @@ use crate::sim::{
     server::{Family, SECOND},
     world::World,
 };
-use group0_operator::testing::model::journal::{Action, MaintenanceTask};
+use group0_operator::testing::stored::journal::{Action, MaintenanceTask};
 
 /// Returns whole clusters of plain pods with at least this many nodes.
 fn whole(family: Family, nodes: usize) -> impl Iterator<Item = World<Leader>> {

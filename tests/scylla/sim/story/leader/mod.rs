@@ -13,9 +13,9 @@ mod silence;
 mod tasks;
 
 use super::{Story, assert_harmless, assert_needed};
-use crate::sim::observations::{hosting, image};
 use crate::sim::{
     kubernetes::pod_name,
+    observations::{hosting, image},
     server::{
         Cluster, FORMER, Family, Host, Millis, SECOND,
         leader::{KEY, TABLETS},
@@ -24,14 +24,11 @@ use crate::sim::{
     world::World,
 };
 use group0_operator::testing::{
-    dialect::Observed,
-    engine::{act::Platform as _, reconcile::Reconciled},
-    model::{
-        act::{Failure, Stored},
-        crd::DueKind,
-        journal::{Action, Advance, MaintenanceTask},
-        observe::{Fence, Home, HostId, Part, PodState, Reach, Seeding, Traces},
-    },
+    crd::DueKind,
+    observation::{Fence, Home, HostId, Part, PodState, Reach, Seeding, Traces},
+    plan::act::{Failure, Stored},
+    reconcile::{act::Platform as _, database::Observed, operator::Reconciled},
+    stored::journal::{Action, Advance, MaintenanceTask},
 };
 use group0_testkit::{dice::Dice, observed::known};
 use std::ops::Range;

@@ -2,10 +2,10 @@
 
 use super::{Leader, new_world};
 use crate::sim::{server::SECOND, world::World};
-use group0_operator::testing::model::{
+use group0_operator::testing::{
     crd::Group0UpgradeStatus,
-    journal::{DatabaseTask, UnresponsiveHost},
-    observe::HostId,
+    observation::HostId,
+    stored::journal::{DatabaseTask, UnresponsiveHost},
 };
 use k8s_openapi::jiff::Timestamp;
 use uuid::Uuid;

@@ -6,10 +6,10 @@ use crate::sim::{
     story::Story as _,
     world::World,
 };
-use group0_operator::testing::model::{
-    act::Failure,
-    journal::{DatabaseTask, Exposure, Write},
-    observe::Claim,
+use group0_operator::testing::{
+    observation::Claim,
+    plan::act::Failure,
+    stored::journal::{DatabaseTask, Exposure, Write},
 };
 use std::collections::BTreeMap;
 use uuid::Uuid;

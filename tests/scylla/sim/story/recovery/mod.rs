@@ -11,14 +11,12 @@ use crate::sim::{
     world::World,
 };
 use group0_operator::testing::{
-    dialect::{Observed, scylla::ScyllaNode},
-    engine::reconcile::Reconciled,
-    model::{
-        act::{Failure, Stored},
-        crd::Group0UpgradeStatus,
-        journal::Action,
-        observe::{Part, Reach},
-    },
+    crd::Group0UpgradeStatus,
+    observation::{Part, Reach},
+    plan::act::{Failure, Stored},
+    reconcile::{database::Observed, operator::Reconciled},
+    scylla::ScyllaNode,
+    stored::journal::Action,
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::{collections::BTreeMap, ops::Range};

@@ -6,8 +6,8 @@ use crate::sim::{
     world::World,
 };
 use group0_operator::testing::{
-    dialect::scylla::recovery::writes::is_in_recovery_mode,
-    model::{act::Failure, journal::DatabaseTask},
+    plan::act::Failure, scylla::procedure::writes::is_in_recovery_mode,
+    stored::journal::DatabaseTask,
 };
 use uuid::Uuid;
 

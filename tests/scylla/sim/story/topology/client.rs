@@ -3,8 +3,11 @@
 use super::{Missing, Move};
 use crate::sim::{server::Millis, world::World};
 use group0_operator::testing::{
-    dialect::scylla::{Heartbeat, HeartbeatLog, ScyllaNode},
-    model::observe::Part,
+    observation::Part,
+    scylla::{
+        ScyllaNode,
+        facts::heartbeats::{Heartbeat, HeartbeatLog},
+    },
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::time::Duration;

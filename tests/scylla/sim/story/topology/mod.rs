@@ -11,14 +11,11 @@ use crate::sim::{
     world::World,
 };
 use group0_operator::testing::{
-    dialect::Observed,
-    engine::reconcile::Reconciled,
-    model::{
-        act::{Failure, Stored},
-        crd::{Group0UpgradeStatus, Phase},
-        journal::{Action, MaintenanceTask},
-        observe::{HostId, Pod, Reach, RemoteNode},
-    },
+    crd::{Group0UpgradeStatus, Phase},
+    observation::{HostId, Pod, Reach, RemoteNode},
+    plan::act::{Failure, Stored},
+    reconcile::{database::Observed, operator::Reconciled},
+    stored::journal::{Action, MaintenanceTask},
 };
 use std::ops::Range;
 

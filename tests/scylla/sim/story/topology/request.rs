@@ -5,7 +5,7 @@ use crate::sim::{
     server::{Host, Millis, Topology},
     world::World,
 };
-use group0_operator::testing::model::act::Failure;
+use group0_operator::testing::plan::act::Failure;
 
 /// When the request to move the topology arrives, the proof that all members are alive may have at
 /// most this age.
@@ -76,7 +76,7 @@ impl World<Move> {
     }
 
     /// Sends the request to move the topology to Raft. Like the real client in
-    /// [`group0_operator::testing::dialect::scylla::client`], this function first checks the node once more, on the
+    /// [`group0_operator::testing::client::scylla`], this function first checks the node once more, on the
     /// connection that then carries the request.
     pub(super) fn ask_for_topology(&mut self, to: usize) -> Result<(), Failure> {
         let host = &self.cluster.hosts[to];

@@ -7,11 +7,11 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     cli::simulation::samples,
-    dialect::scylla::{
+    observation::Part,
+    scylla::{
         ScyllaNode,
         recovery::{losses::Replication, rehearsal::Rehearsal},
     },
-    model::observe::Part,
 };
 use group0_testkit::observed::known;
 use k8s_openapi::jiff::Timestamp;

@@ -18,7 +18,7 @@ use crate::sim::{
     world::World,
 };
 use flate2::read::GzDecoder;
-use group0_operator::testing::{cli::simulation, model::crd::Group0Upgrade};
+use group0_operator::testing::{cli::simulation, crd::Group0Upgrade};
 use group0_testkit::dice::Dice;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};

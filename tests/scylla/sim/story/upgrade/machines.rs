@@ -1,9 +1,9 @@
 //! An administrator runs `upgrade`, `roll` and `recover`, each again after a kill.
 
 use super::{MOMENTS, Moment, Trap, Upgrade};
-use crate::sim::observations::{add_setting, crash, failed_inspection, traffic};
 use crate::sim::{
     kubernetes::pod_name,
+    observations::{add_setting, crash, failed_inspection, traffic},
     recorder,
     server::{
         Cluster, Family, Host, Millis, Role, SECOND, Topology,
@@ -16,13 +16,11 @@ use crate::sim::{
 use futures::FutureExt as _;
 use group0_operator::testing::{
     cli::simulation,
-    dialect::scylla::ScyllaNode,
-    engine::act::Platform as _,
-    model::{
-        act::Failure,
-        journal::{Action, DatabaseTask, MaintenanceTask, Write},
-        observe::{Home, HostId, Inspection, Part, PodName, Service},
-    },
+    observation::{Home, HostId, Inspection, Part, PodName, Service},
+    plan::act::Failure,
+    reconcile::act::Platform as _,
+    scylla::ScyllaNode,
+    stored::journal::{Action, DatabaseTask, MaintenanceTask, Write},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde_json::Value;

@@ -30,12 +30,10 @@ use crate::sim::{
     world::World,
 };
 use group0_operator::testing::{
-    dialect::Observed,
-    model::{
-        act::{Failure, Stored},
-        crd::Group0UpgradeStatus,
-        journal::Action,
-    },
+    crd::Group0UpgradeStatus,
+    plan::act::{Failure, Stored},
+    reconcile::database::Observed,
+    stored::journal::Action,
 };
 use group0_testkit::dice::Dice;
 use serde::{Deserialize, Serialize};

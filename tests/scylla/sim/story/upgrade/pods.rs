@@ -1,9 +1,9 @@
 //! The operator rolls the pods and moves the topology. A person runs the statement that it only prints.
 
 use super::Upgrade;
-use crate::sim::observations::hosting;
 use crate::sim::{
     kubernetes::pod_name,
+    observations::hosting,
     server::{
         SECOND,
         machine::{GOSSIP_KEY, RAFT_KEY, inspection},
@@ -11,13 +11,11 @@ use crate::sim::{
     world::World,
 };
 use group0_operator::testing::{
-    dialect::Observed,
-    model::{
-        act::Failure,
-        crd::{Group0UpgradeStatus, Phase},
-        journal::Action,
-        observe::{Home, PodState, Reach},
-    },
+    crd::{Group0UpgradeStatus, Phase},
+    observation::{Home, PodState, Reach},
+    plan::act::Failure,
+    reconcile::database::Observed,
+    stored::journal::Action,
 };
 use serde_json::json;
 use std::net::IpAddr;

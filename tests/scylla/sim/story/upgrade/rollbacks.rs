@@ -9,7 +9,7 @@ use crate::sim::{
     server::{Family, SECOND, machine::GOSSIP_KEY},
     world::World,
 };
-use group0_operator::testing::engine::act::Platform as _;
+use group0_operator::testing::reconcile::act::Platform as _;
 use std::collections::BTreeSet;
 
 const UNDO: &str = "upgrade --rollback --yes";

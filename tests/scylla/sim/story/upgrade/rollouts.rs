@@ -1,19 +1,17 @@
 //! With `spec.rollout`, a person only commits, approves and reverts.
 
 use super::{Upgrade, machines::SETTING, routes::on_gossip, schema::without_raft};
-use crate::sim::observations::{self, add_setting, crash};
 use crate::sim::{
+    observations::{self, add_setting, crash},
     server::{Family, SECOND, Topology, machine::File},
     world::World,
 };
 use group0_operator::testing::{
-    dialect::Observed,
-    model::{
-        act::Failure,
-        crd::{Group0UpgradeStatus, Phase},
-        journal::{Action, MaintenanceTask},
-        observe::{Part, PodState, Space},
-    },
+    crd::{Group0UpgradeStatus, Phase},
+    observation::{Part, PodState, Space},
+    plan::act::Failure,
+    reconcile::database::Observed,
+    stored::journal::{Action, MaintenanceTask},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;

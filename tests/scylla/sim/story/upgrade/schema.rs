@@ -8,7 +8,7 @@ use crate::sim::{
     },
     world::World,
 };
-use group0_operator::testing::model::crd::Phase;
+use group0_operator::testing::crd::Phase;
 use std::collections::BTreeSet;
 
 pub(super) fn without_raft() -> World<Upgrade> {

@@ -1,8 +1,8 @@
 //! The machines of a history, as `roll` and `upgrade` see them through ssh.
 
-use crate::sim::observations::{crash, failed_inspection};
 use crate::sim::{
     kubernetes::pod_name,
+    observations::{crash, failed_inspection},
     server::{
         Millis, SECOND,
         machine::{File, inspection},
@@ -18,13 +18,11 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     cli::simulation,
-    dialect::scylla::ScyllaNode,
-    engine::act::Platform as _,
-    model::{
-        act::Failure,
-        journal::{Action, DatabaseTask, Install, MaintenanceTask},
-        observe::{Home, HostId, Inspection, Mishap, Part, PodName, Service},
-    },
+    observation::{Home, HostId, Inspection, Mishap, Part, PodName, Service},
+    plan::act::Failure,
+    reconcile::act::Platform as _,
+    scylla::ScyllaNode,
+    stored::journal::{Action, DatabaseTask, Install, MaintenanceTask},
 };
 use k8s_openapi::jiff::Timestamp;
 use serde_json::Value;

@@ -16,11 +16,9 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     cli::simulation::Volumes,
-    model::{
-        crd::{ConfirmedDead, Group0UpgradeStatus, Phase},
-        journal::DatabaseTask,
-        observe::Claim,
-    },
+    crd::{ConfirmedDead, Group0UpgradeStatus, Phase},
+    observation::Claim,
+    stored::journal::DatabaseTask,
 };
 
 const LEFT: &str = "ClaimOfRemovedHost";

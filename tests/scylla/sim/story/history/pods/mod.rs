@@ -18,8 +18,8 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     cli::simulation,
-    engine::reconcile::Reconciled,
-    model::crd::{Group0UpgradeStatus, Phase},
+    crd::{Group0UpgradeStatus, Phase},
+    reconcile::operator::Reconciled,
 };
 use group0_testkit::observed::scylla_spec;
 use platform::NAMESPACE;

@@ -1,8 +1,8 @@
 //! Shows the pods to the operator, and judges each eviction.
 
 use super::statefulset::{Pod, RACK};
-use crate::sim::observations::{crash, hosting, image};
 use crate::sim::{
+    observations::{crash, hosting, image},
     server::{Host, Millis, SECOND, machine::inspection},
     story::history::{
         Team,
@@ -14,14 +14,12 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     cli::simulation::{BoundClaim, Volumes},
-    dialect::{Observed, scylla::NodeView},
-    engine::act::Platform as _,
-    model::{
-        act::Failure,
-        crd::Group0Upgrade,
-        journal::Action,
-        observe::{self, Home, HostId, Part, PodState, Reach, RemoteNode, Set, Space},
-    },
+    crd::Group0Upgrade,
+    observation::{self, Home, HostId, Part, PodState, Reach, RemoteNode, Set, Space},
+    plan::act::Failure,
+    reconcile::{act::Platform as _, database::Observed},
+    scylla::NodeView,
+    stored::journal::Action,
 };
 use group0_testkit::observed::{known, new_pod};
 use std::iter::empty;
@@ -99,7 +97,7 @@ impl World<Team> {
         volumes
     }
 
-    fn shown_pod(&self, of: usize, pod: &Pod) -> observe::Pod {
+    fn shown_pod(&self, of: usize, pod: &Pod) -> observation::Pod {
         let has_process = self.cluster.hosts.get(of).is_some_and(|host| host.ended.is_none());
 
         let state = if pod.end.is_some() {
@@ -115,7 +113,7 @@ impl World<Team> {
         };
 
         let template_hash = pod.revision.template();
-        observe::Pod { state, template_hash, ..new_pod(pod.uid, false, timestamp(pod.since)) }
+        observation::Pod { state, template_hash, ..new_pod(pod.uid, false, timestamp(pod.since)) }
     }
 
     fn home(&self, of: usize) -> Home {

@@ -12,7 +12,7 @@ use crate::sim::{
     },
     world::World,
 };
-use group0_operator::testing::model::observe::PodName;
+use group0_operator::testing::observation::PodName;
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 

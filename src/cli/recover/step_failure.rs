@@ -1,0 +1,163 @@
+//! Tells a step that has failed from one that works, and prints the one command that goes on.
+
+use crate::{
+    cli::driver::console::Console,
+    plan::{
+        Plan,
+        blocker::Blocker,
+        finding::{Code, Severity},
+        step_failure::Setback,
+    },
+    servers::{
+        progress::Events,
+        site::{Replacements, Site},
+    },
+    stored::journal::RecoveryState,
+    text::shell_word,
+};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use std::{
+    collections::BTreeSet,
+    io::{self, IsTerminal as _},
+    time::{Duration, Instant},
+};
+
+/// The survivors may see a new node down for a moment, so a setback must last this long.
+const LASTS: Duration = Duration::from_secs(10);
+
+/// The time after which the user hears that no new node has appeared.
+const APPEARS_WITHIN: SignedDuration = SignedDuration::from_secs(50);
+
+#[derive(Default)]
+pub(super) struct Watch {
+    /// When this run of the command has first seen the recovery.
+    started_at: Option<Timestamp>,
+    /// Since when the plan reports a setback.
+    since: Option<Instant>,
+    /// When the log of the lost node's machine was last read.
+    read: Option<Instant>,
+    /// The start of the replacement whose absence was reported.
+    told: Option<Timestamp>,
+    /// The findings that were shown, by code and hosts.
+    causes: BTreeSet<(String, Vec<String>)>,
+}
+
+impl Watch {
+    /// Names each problem that delays a long step, once. The others are the loss itself.
+    pub fn name_causes(&mut self, events: &Events, plan: &Plan, begun: &RecoveryState) {
+        const CAUSES: [Code; 4] =
+            [Code::BarrierStuck, Code::TabletMoveSlow, Code::OperationSlow, Code::DiskFull];
+        if !begun.moves_data() {
+            return;
+        }
+
+        for finding in plan.report.health.iter().flat_map(|health| &health.findings) {
+            if finding.severity != Severity::Note.name()
+                && CAUSES.iter().any(|code| code.name() == finding.code)
+                && self.causes.insert((finding.code.clone(), finding.hosts.clone()))
+            {
+                events.say(format!(
+                    "stuck: {} `group0-operator health` prints the commands.",
+                    finding.message
+                ));
+            }
+        }
+    }
+
+    /// Returns whether the command must end, after saying why.
+    pub async fn has_failed(
+        &mut self,
+        console: &Console,
+        plan: &Plan,
+        begun: &RecoveryState,
+        site: &mut (impl Site + Replacements),
+    ) -> bool {
+        let events = &console.events;
+        let started_at = *self.started_at.get_or_insert(site.now());
+        let failed_hook = site.failed_hook();
+        let setback =
+            if let Some(Blocker::RecoveryStepFailed { setback }) = plan.report.blockers.first() {
+                let is_final = matches!(setback, Setback::ReplacementFailed { .. });
+                (is_final || self.since.get_or_insert_with(Instant::now).elapsed() >= LASTS)
+                    .then(|| setback.clone())
+            } else {
+                self.since = None;
+                self.of_new_node(events, begun, site, failed_hook).await
+            };
+        let Some(setback) = setback else { return false };
+
+        let (option, error) = match &setback {
+            Setback::ReplacementEnded { host, node } => {
+                (format!("--lost {host}"), site.last_error(node, begun.began_at).await)
+            }
+            Setback::ReplacementFailed { .. } => (retry(begun), None),
+            Setback::SettingIgnored { .. } => (String::new(), None),
+            Setback::NoRoom { host, .. } => (format!("--replace-host {host}"), None),
+        };
+        let log = error.map(|error| format!(" Its log says: {error}.")).unwrap_or_default();
+
+        // A script that repeats the command must not wipe a server each time, so --yes does not answer this.
+        let is_of_earlier_run = begun.replacing().is_some_and(|(_, last)| last.at < started_at);
+        if matches!(setback, Setback::ReplacementFailed { .. })
+            && is_of_earlier_run
+            && io::stdin().is_terminal()
+            && console.asks(&format!("{setback} Begin the replacement again?")).await
+        {
+            if let Some(journal) = site.object().status.as_mut().and_then(|it| it.journal.as_mut())
+            {
+                journal.update_recovery(RecoveryState::retry);
+            }
+            self.since = None;
+            return false;
+        }
+
+        events.instruct(
+            format!("{setback}{log} The recovery has stopped. This command goes on:"),
+            vec![again(&option)],
+        );
+        true
+    }
+
+    /// Returns the failure of a new node that no survivor has seen yet.
+    async fn of_new_node(
+        &mut self,
+        events: &Events,
+        begun: &RecoveryState,
+        site: &(impl Site + Replacements),
+        failed_hook: Option<String>,
+    ) -> Option<Setback> {
+        let (host, last) = begun.replacing().filter(|(host, _)| site.awaits_successor(*host))?;
+
+        let mut logged = None;
+        if failed_hook.is_some() || self.read.is_none_or(|at| at.elapsed() >= LASTS) {
+            logged = site.last_error(&last.node.name, last.at).await;
+            self.read = Some(Instant::now());
+        }
+        if let Some(error) = logged.or(failed_hook) {
+            return Some(Setback::ReplacementFailed { host, error });
+        }
+
+        if site.now().duration_since(last.at) >= APPEARS_WITHIN
+            && self.told.replace(last.at) != Some(last.at)
+        {
+            let text = format!(
+                "No new node has asked to replace host {host} yet. If its machine is still \
+                 being set up, wait. Otherwise read its log, and check its seeds. To begin \
+                 again, end this command, and run:"
+            );
+            events.instruct(text, vec![again(&retry(begun))]);
+        }
+
+        None
+    }
+}
+
+fn retry(begun: &RecoveryState) -> String {
+    format!("--retry {}", begun.retries + 1)
+}
+
+/// Returns this command with a further option.
+fn again(option: &str) -> String {
+    let words: Vec<_> = crate::cli::words::given().map(|word| shell_word(&word)).collect();
+    format!("{} {option}", words.join(" "))
+}

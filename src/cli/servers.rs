@@ -1,0 +1,138 @@
+//! Connects a command to a ScyllaDB cluster on machines.
+
+use super::{
+    connection::{
+        args::CheckArguments,
+        source::{Cluster, Purpose, Source},
+    },
+    terminal::{self, WIDTH},
+};
+use crate::{
+    crd::Group0Upgrade,
+    error::Error,
+    observation::Service,
+    scylla::{facts::answer::Node, recovery::snapshot},
+    servers::{
+        host::hooks::Hooks,
+        inspections,
+        polled::{Machines, Member},
+        progress::Events,
+        record::{journal_store::Keeper, store::Store},
+    },
+    stored::journal::{Journal, RecoveryState},
+    text::{outline::Section, printable, shell_word},
+};
+use clap::Arg;
+use std::{collections::BTreeSet, path::Path};
+use uuid::Uuid;
+
+/// Begins to poll the members of this cluster.
+pub(super) fn machines(
+    mut journal: (Keeper<Store>, Group0Upgrade),
+    source: &Source,
+    cluster: Cluster,
+    hooks: Hooks,
+    events: Events,
+) -> Machines {
+    let mut commands = source.commands(&cluster);
+    commands.0.unit.clone_from(&hooks.unit);
+    let (access, routes) = (source.settings.access.clone(), cluster.found.routes);
+    journal.1.spec.deadlines.rpc = access.limit.into();
+
+    let member = |node: Node| {
+        let host = node.host_id?;
+        Some(Member {
+            route: routes.get(&node.name)?.clone(),
+            host,
+            stillness: cluster.stillness.get(&host).copied(),
+            is_lost_and_silent: node.answer.is_err() && source.lost.contains(&host),
+            name: node.name,
+        })
+    };
+    let members = cluster.survey.nodes.into_iter().filter_map(member).collect();
+
+    let mut site = Machines::new(journal, access, members, hooks, events);
+    (site.ssh, site.commands) = (source.ssh.clone(), commands);
+    site
+}
+
+pub(super) fn demand_hosts(arguments: &CheckArguments) -> Result<(), Error> {
+    if arguments.hosts.is_empty() {
+        return Err(Error::mistake(
+            "give the address of a node with --hosts or --context; in Kubernetes, a Group0Upgrade \
+             does this",
+        ));
+    }
+    Ok(())
+}
+
+/// Finds the cluster, and makes sure that a stored journal is its own. `lost` are the declared hosts.
+pub(super) async fn read(
+    (arguments, hooks): (&CheckArguments, &Hooks),
+    stored: Option<&Group0Upgrade>,
+    save: Option<&Path>,
+    lost: BTreeSet<Uuid>,
+) -> Result<(Source, Cluster), Error> {
+    let mut source = Source::of(arguments).await?.saving(arguments.save.as_deref().or(save))?;
+    source.lost = lost;
+
+    let cluster = source.read(Purpose::Recovery).await?.swap_remove(0);
+    let nodes = &cluster.survey.nodes;
+    let journal = stored.and_then(|it| it.status.as_ref()?.journal.as_deref());
+
+    if let Some(Err(why)) = nodes.first().map(|it| &it.answer).filter(|_| cluster.name().is_none())
+    {
+        let recovery = journal.and_then(Journal::active_recovery_state);
+        let text = ended_server(&source, &cluster, hooks, recovery.as_ref()).await;
+        return Err(Error::mistake(text.unwrap_or_else(|| {
+            printable(&format!("no node can be read: {why}. If it is starting, try again"))
+        })));
+    }
+
+    let known: BTreeSet<_> =
+        journal.iter().flat_map(|it| it.nodes.values()).filter_map(|it| it.host).collect();
+    if !known.is_empty()
+        && !nodes.iter().any(|node| known.iter().any(|host| node.host_id == Some(host.0)))
+    {
+        return Err(Error::mistake(
+            "the journal belongs to another cluster; give another file with --journal",
+        ));
+    }
+    Ok((source, cluster))
+}
+
+/// Quotes the log of a server that has ended, and returns the ways on.
+async fn ended_server(
+    source: &Source,
+    cluster: &Cluster,
+    hooks: &Hooks,
+    recovery: Option<&RecoveryState>,
+) -> Option<String> {
+    let seen = inspections::read(&source.settings.access, hooks, cluster.found.routes.iter()).await;
+    let (node, error) = seen.iter().find_map(|(node, seen)| match &seen.service {
+        Some(Service::Ended(error)) => Some((node, error.lines().next()?)),
+        _ => None,
+    })?;
+
+    let mut text = printable(&format!(
+        "no node can be read. On {node}, {}. Keep its data. Remove that cause, run `sudo systemctl \
+         start {}` there, and run this command again",
+        error.trim_end_matches('.'),
+        shell_word(hooks.unit())
+    ));
+
+    let way_on = recovery
+        .map(|state| snapshot::from_net(state, &source.commands(cluster)))
+        .unwrap_or_default();
+    if !way_on.is_empty() {
+        text += ".\n";
+        text += terminal::plan(&Section::lines(&way_on), "", WIDTH).trim_end();
+    }
+    Some(text)
+}
+
+/// Hides the options of `check` that mean nothing for a live cluster on machines.
+pub(crate) fn on_machines(option: Arg) -> Arg {
+    let others = ["namespace", "kubeconfig", "as_user", "as_groups", "credentials_secret", "from"];
+    if others.contains(&option.get_id().as_str()) { option.hide(true) } else { option }
+}

@@ -1,0 +1,30 @@
+//! Cancels a run when `spec.cancel` is set before the point of no return. Removes the Raft flag
+//! (`consistent_cluster_management`) from the pod templates. Then recreates each pod that has the
+//! flag, one at a time.
+
+use super::{node::PlanInput, restart};
+use crate::{
+    crd::Phase,
+    observation::UpgradeState,
+    plan::{Plan, ownership::cancelled},
+};
+
+/// Returns the plan for the next step of a cancellation. If the Raft flag is already gone from all
+/// pods, returns the plan that ends the run.
+pub(super) fn next(input: &PlanInput<'_>) -> Plan {
+    if let Some(waiting) = restart::unreadable_pods(input) {
+        return input.wait(Phase::Cancelling, waiting);
+    }
+    if let Some(plan) = restart::templates_first(input, Phase::Cancelling, false) {
+        return plan;
+    }
+    if let Some(plan) = restart::recreate_corrected(input, Phase::Cancelling) {
+        return plan;
+    }
+    match restart::next_pod(input, |pod| pod.flag || pod.hold) {
+        Some(next) => {
+            restart::recreate_gated(input, Phase::Cancelling, next, &[UpgradeState::PreRaft])
+        }
+        None => cancelled(input),
+    }
+}

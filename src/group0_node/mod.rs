@@ -1,0 +1,42 @@
+//! The dialect of `group0-node`: nodes with the Admin service, which move their schema to Raft after
+//! a rolling restart.
+//!
+//! One of these modules chooses the next action:
+//!
+//! - [`recovery`], while a recovery is in progress.
+//! - [`preflight`], before the first restart. It evaluates the safety checks in [`guard`].
+//! - [`rolling`], which restarts each node with the Raft flag, its setting
+//!   `consistent_cluster_management`.
+//! - [`forming`], from the point of no return on. It follows the nodes while they upgrade.
+//! - [`cancel`], which restarts the nodes without the Raft flag.
+//!
+//! [`restart`] restarts one pod at a time, after the health check in [`gate`] has passed. [`intents`]
+//! delays actions while an earlier one may still take effect. [`stall`] reacts if the upgrade makes
+//! no progress, and [`diagnosis`] finds the cause. Only [`client`] does I/O.
+
+mod audit;
+mod cancel;
+mod diagnosis;
+pub(crate) mod eviction;
+mod forming;
+mod gate;
+pub mod guard;
+mod health;
+mod intents;
+pub(crate) mod node;
+mod outlook;
+mod preflight;
+mod profile;
+mod quorum;
+mod record;
+mod recovery;
+mod removal;
+mod report;
+mod restart;
+mod rolling;
+mod rules;
+mod stall;
+mod template;
+
+pub use node::{Group, NodeView, Observation, ObservedNode, Peer, UpgradeTimes};
+pub(crate) use profile::PROFILE;

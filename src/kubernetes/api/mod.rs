@@ -1,0 +1,10 @@
+//! Connects to the API server, and reads the objects that every command needs: credentials and `Group0Upgrade`s.
+
+pub(crate) mod certificate;
+pub mod credentials;
+pub(crate) mod kubeconfig;
+pub(crate) mod namespace;
+pub(crate) mod node_credentials;
+pub(crate) mod presence;
+pub(crate) mod server;
+pub(crate) mod upgrades;

@@ -1,0 +1,215 @@
+//! Reads which volumes a server writes, and what becomes of them when its pod ends.
+
+use crate::{
+    error::api_error_text,
+    kubernetes::{
+        actions::requests::find,
+        observe::{observed::Reader, pod, volume},
+    },
+    observation::{Backing, ClaimState, Mount, Reading, Storage},
+    scylla::cluster::storage::LASTING_DATA,
+};
+use futures::future::join_all;
+use k8s_openapi::api::{
+    apps::v1::StatefulSet,
+    core::v1::{Container, Node, PersistentVolumeClaim, Pod, PodSpec, Volume},
+};
+use kube::{Api, Client, ResourceExt as _, api::ListParams};
+use std::collections::{BTreeMap, BTreeSet};
+
+const HOSTNAME: &str = "kubernetes.io/hostname";
+
+/// Cluster Autoscaler and Karpenter set these taints before they drain a machine and delete it.
+const DELETION_TAINTS: [&str; 3] =
+    ["ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted", "karpenter.sh/disruption"];
+
+/// Returns the mounts that the server of the pod with this name can write.
+pub(super) fn mounts(
+    set: &StatefulSet,
+    name: &str,
+    pod: &PodSpec,
+    server: &Container,
+) -> Vec<Mount> {
+    let templates = || set.spec.iter().flat_map(|spec| &spec.volume_claim_templates).flatten();
+
+    let mut mounts = Vec::new();
+    for mount in server.volume_mounts.iter().flatten().filter(|it| it.read_only != Some(true)) {
+        // A template of a claim wins over a volume of the same name.
+        let volume = pod.volumes.iter().flatten().find(|volume| volume.name == mount.name);
+        let backing = match volume {
+            Some(volume) if templates().all(|claim| claim.name_any() != mount.name) => {
+                backing(volume, pod)
+            }
+            _ => Backing::Claim(format!("{}-{name}", mount.name)),
+        };
+
+        mounts.push(Mount {
+            volume: mount.name.clone(),
+            path: mount.mount_path.clone(),
+            sub_path: mount.sub_path.clone().or(mount.sub_path_expr.clone()).unwrap_or_default(),
+            backing,
+        });
+    }
+
+    mounts
+}
+
+fn backing(volume: &Volume, pod: &PodSpec) -> Backing {
+    if let Some(claim) = &volume.persistent_volume_claim {
+        return Backing::Claim(claim.claim_name.clone());
+    }
+    if let Some(folder) = &volume.host_path {
+        return Backing::HostPath { path: folder.path.clone(), is_pinned: is_pinned(pod) };
+    }
+
+    // The one field beside the name is the type. The API server takes none for `emptyDir`.
+    let fields = serde_json::to_value(volume).unwrap_or_default();
+    let kind = fields.as_object().and_then(|fields| fields.keys().find(|key| *key != "name"));
+
+    match kind.map_or("emptyDir", String::as_str) {
+        kind @ ("emptyDir" | "ephemeral" | "csi" | "configMap" | "secret" | "projected"
+        | "downwardAPI" | "gitRepo" | "image") => Backing::Scratch(kind.into()),
+        _ => Backing::Network,
+    }
+}
+
+/// Whether the pod can run on only one machine.
+fn is_pinned(pod: &PodSpec) -> bool {
+    if pod.node_name.is_some() || pod.node_selector.iter().any(|all| all.contains_key(HOSTNAME)) {
+        return true;
+    }
+
+    let affinity = pod.affinity.as_ref().and_then(|affinity| affinity.node_affinity.as_ref());
+    let required =
+        affinity.and_then(|it| it.required_during_scheduling_ignored_during_execution.as_ref());
+    let Some([term]) = required.map(|selector| &selector.node_selector_terms[..]) else {
+        return false;
+    };
+
+    term.match_expressions.iter().chain(&term.match_fields).flatten().any(|rule| {
+        let names_one =
+            rule.operator == "In" && rule.values.as_ref().is_some_and(|it| it.len() == 1);
+        names_one && matches!(rule.key.as_str(), HOSTNAME | "metadata.name")
+    })
+}
+
+fn is_going(machine: &Node) -> bool {
+    machine.metadata.deletion_timestamp.is_some()
+        || DELETION_TAINTS.iter().any(|key| pod::has_taint(machine, key))
+}
+
+fn claim_names(pod: &Pod) -> impl Iterator<Item = &String> {
+    let volumes = pod.spec.iter().flat_map(|spec| &spec.volumes).flatten();
+    volumes.flat_map(|volume| &volume.persistent_volume_claim).map(|claim| &claim.claim_name)
+}
+
+fn volume_name(claim: &PersistentVolumeClaim) -> Option<&str> {
+    claim.spec.as_ref()?.volume_name.as_deref()
+}
+
+/// The claims, machines and volumes of some pods.
+pub(crate) struct Disks {
+    claims: Reading<BTreeMap<String, PersistentVolumeClaim>>,
+    going_machines: BTreeSet<String>,
+    /// The volumes of the pods on those machines, unless they are known to be elsewhere.
+    local_volumes: BTreeSet<String>,
+}
+
+impl Disks {
+    /// Asks the API server. A machine that cannot be read is not known to be going.
+    pub async fn read(client: &Client, namespace: &str, pods: &[&Pod]) -> Self {
+        let api = Api::<PersistentVolumeClaim>::namespaced(client.clone(), namespace);
+        let claims = match api.list(&ListParams::default()).await {
+            Ok(list) => Ok(list.into_iter().map(|claim| (claim.name_any(), claim)).collect()),
+            Err(error) => Err(api_error_text(&error)),
+        };
+
+        let names: BTreeSet<_> = pods.iter().filter_map(|pod| pod::node_name(pod)).collect();
+        let machines =
+            join_all(names.iter().map(|name| find(Api::all(client.clone()), name))).await;
+        let going = machines.into_iter().flatten().flatten().filter(is_going);
+        let going_machines = going.map(|machine| machine.name_any()).collect();
+
+        let mut disks = Self { claims, going_machines, local_volumes: BTreeSet::new() };
+        for name in disks.endangered_volumes(pods) {
+            let found = find(Api::all(client.clone()), &name).await;
+            if found.map_or(true, |found| found.as_ref().is_some_and(volume::is_local)) {
+                disks.local_volumes.insert(name);
+            }
+        }
+
+        disks
+    }
+
+    /// Returns the same for one pod, from the operator's caches.
+    pub(in crate::kubernetes) fn cached(reader: &Reader, pod: Option<&Pod>) -> Self {
+        let caches = &reader.cluster_caches;
+
+        let claims = pod.into_iter().flat_map(claim_names).filter_map(|name| {
+            let claim = reader.claim(name).transpose()?;
+            Some(claim.map(|claim| (name.clone(), (*claim).clone())))
+        });
+
+        let name = pod.and_then(pod::node_name);
+        let machine = name.and_then(|name| caches.kubernetes_nodes.get(None, name).ok()?);
+        let going = machine.filter(|machine| is_going(machine));
+
+        let mut disks = Self {
+            claims: claims.collect(),
+            going_machines: going.iter().map(|machine| machine.name_any()).collect(),
+            local_volumes: BTreeSet::new(),
+        };
+        for name in disks.endangered_volumes(pod.as_slice()) {
+            let found = caches.volumes.get(None, &name);
+            if found.map_or(true, |found| found.as_deref().is_some_and(volume::is_local)) {
+                disks.local_volumes.insert(name);
+            }
+        }
+
+        disks
+    }
+
+    fn going_machine(&self, pod: &Pod) -> Option<&String> {
+        self.going_machines.get(pod::node_name(pod)?)
+    }
+
+    /// Returns the names of the volumes whose pod runs on a machine that is going.
+    fn endangered_volumes(&self, pods: &[&Pod]) -> Vec<String> {
+        let Ok(claims) = &self.claims else { return Vec::new() };
+
+        let endangered = pods.iter().filter(|pod| self.going_machine(pod).is_some());
+        let used = endangered.flat_map(|pod| claim_names(pod)).filter_map(|name| claims.get(name));
+        used.filter_map(volume_name).map(str::to_owned).collect()
+    }
+
+    pub fn of_pod(&self, set: &StatefulSet, pod: &Pod) -> Storage {
+        let claims = self.claims.as_ref().map_err(String::clone).map(|all| {
+            let own = claim_names(pod).filter_map(|name| all.get_key_value(name));
+            own.map(|(name, claim)| (name.clone(), self.state(claim, pod))).collect()
+        });
+
+        let own =
+            self.claims.iter().flat_map(|all| claim_names(pod).filter_map(|name| all.get(name)));
+
+        Storage {
+            claims,
+            claimed_at: own.filter_map(|claim| Some(claim.creation_timestamp()?.0)).max(),
+            going_machine: self.going_machine(pod).cloned(),
+            is_vouched: set.annotations().get(LASTING_DATA).is_some_and(|value| value == "true"),
+        }
+    }
+
+    fn state(&self, claim: &PersistentVolumeClaim, pod: &Pod) -> ClaimState {
+        let mut owners = claim.owner_references().iter();
+
+        if claim.metadata.deletion_timestamp.is_some() {
+            ClaimState::Deleted
+        } else if owners.any(|owner| Some(&owner.uid) == pod.metadata.uid.as_ref()) {
+            ClaimState::OwnedByPod
+        } else if volume_name(claim).is_some_and(|name| self.local_volumes.contains(name)) {
+            ClaimState::OnGoingMachine
+        } else {
+            ClaimState::Lasting
+        }
+    }
+}

@@ -1,0 +1,25 @@
+//! Turns the cached objects of Kubernetes into an observation: pods ([`pod`]), StatefulSets ([`set`]),
+//! templates ([`template`]), and the [`layout`] of ScyllaDB pods. Follows the nodes in those pods.
+
+pub(crate) mod caches;
+pub(crate) mod capacity;
+pub(crate) mod crashes;
+pub(crate) mod followed;
+pub(crate) mod group0_node;
+pub(crate) mod instances;
+pub(crate) mod kubernetes_node;
+pub(crate) mod layout;
+pub(crate) mod measurements;
+pub(crate) mod network;
+pub(crate) mod observed;
+pub(crate) mod places;
+pub(crate) mod pod;
+pub(crate) mod protected_sets;
+pub(crate) mod readiness;
+pub(crate) mod scylla;
+pub(crate) mod scylla_operator;
+pub(crate) mod set;
+pub(crate) mod settings;
+pub(crate) mod template;
+pub(crate) mod volume;
+pub(crate) mod writers;

@@ -1,0 +1,208 @@
+//! Finds the members that have lost their pod or their volume, and words the cure.
+
+use super::{Census, runbook};
+use crate::{
+    crd::{Dialect, MemberStatus},
+    observation::{HostId, NodeFacts, PodName},
+    text::{listed, manual},
+};
+use serde_json::json;
+use std::collections::BTreeSet;
+
+/// The reason and the message of a condition, and of its event.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Fault {
+    pub reason: &'static str,
+    pub message: String,
+}
+
+/// The reasons that a [`Fault`] can have.
+pub(crate) const REASONS: [&str; 4] = [EMPTY_VOLUME, WITHOUT_POD, LEFT, UNLISTED];
+const EMPTY_VOLUME: &str = "EmptyVolume";
+const WITHOUT_POD: &str = "MemberWithoutPod";
+const LEFT: &str = "ClaimOfRemovedHost";
+const UNLISTED: &str = "StatefulSetUnlisted";
+
+impl<N: NodeFacts> Census<'_, N> {
+    /// Returns the fault of the first member that no restart of a pod brings back. A missing pod
+    /// comes first, because its return may restore the majority that each other cure needs.
+    pub fn homeless(&self, lacks_quorum: bool) -> Option<Fault> {
+        let silent = self.members.iter().filter(|(_, member)| !member.answers);
+        let mut faults: Vec<_> =
+            silent.filter_map(|(host, member)| self.fault(*host, member)).collect();
+        faults.extend(self.surplus().filter(|_| lacks_quorum));
+        faults.sort_by_key(|fault| fault.reason != WITHOUT_POD);
+
+        let mut faults = faults.into_iter();
+        let mut first = faults.next()?;
+        let others = match faults.count() {
+            0 => String::new(),
+            count => format!(". Further members without their pod or volume: {count}"),
+        };
+        first.message = format!("{}{others}; see {}", first.message, self.link());
+        Some(first)
+    }
+
+    /// Returns the first pod that has the data of a former member, with which no node can start.
+    pub fn leftover(&self) -> Option<Fault> {
+        let has_pod = |former: &MemberStatus| {
+            self.places.volumes.iter().any(|(pod, volumes)| {
+                former.pod_name.as_ref() == Some(&pod.name) && *volumes == former.volumes
+            })
+        };
+        let former =
+            self.former_members().filter(|former| !former.volumes.is_empty()).find(has_pod)?;
+
+        let claims: Vec<_> = former.volumes.iter().map(|volume| volume.claim.as_str()).collect();
+        let message = format!(
+            "{pod} has the data of the host {}, which has left the cluster and cannot return. If \
+             the cluster is to shrink, lower replicas; see {}. For a new node in that pod, save \
+             what you need of that data, and run: kubectl delete -n {} pvc/{} pod/{pod}",
+            former.host_id,
+            self.link(),
+            self.observed.object.namespace,
+            claims.join(" pvc/"),
+            pod = former.pod_name.as_deref()?,
+        );
+
+        Some(Fault { reason: LEFT, message })
+    }
+
+    /// Returns the change of the object that is due for a new rack.
+    pub fn unlisted(&self) -> Option<Fault> {
+        self.addition(
+            &Vec::from_iter(self.unlisted_sets()),
+            "Members of the cluster run there, but no run and no recovery includes them",
+        )
+    }
+
+    /// Returns that change for a rack without a member. Ask for it only while an eviction fails.
+    pub fn unborn_rack(&self) -> Option<Fault> {
+        let racks = self.places.neighbours.values().filter(|neighbour| neighbour.shares_service);
+        let sets: BTreeSet<_> = racks.map(|neighbour| neighbour.set.as_str()).collect();
+
+        self.addition(
+            &Vec::from_iter(sets),
+            "It shares the Service of this cluster. Its pods can use up the disruption budget, and \
+             no rollout reaches them. If its nodes have left, scale it to zero. Otherwise it is a \
+             new rack",
+        )
+    }
+
+    fn addition(&self, sets: &[&str], harm: &str) -> Option<Fault> {
+        if sets.is_empty() {
+            return None;
+        }
+
+        let addition =
+            |set| json!({"op": "add", "path": "/spec/clusterRef/statefulSets/-", "value": set});
+        let patch = json!(sets.iter().map(addition).collect::<Vec<_>>());
+        let message = format!(
+            "spec.clusterRef.statefulSets lacks {}. {harm}. Change that list in Git, or run: \
+             kubectl patch -n {} group0upgrade/{} --type=json -p '{patch}'",
+            listed(sets),
+            self.observed.object.namespace,
+            self.places.object,
+        );
+
+        Some(Fault { reason: UNLISTED, message })
+    }
+
+    fn fault(&self, host: HostId, member: &MemberStatus) -> Option<Fault> {
+        let Some(pod) = &member.pod_name else { return self.never_seen(host) };
+        let Some((name, view)) = self.observed.nodes.iter().find(|(name, _)| name.name == *pod)
+        else {
+            let has_pod = self.places.neighbours.contains_key(pod);
+            return (!has_pod).then(|| Fault {
+                reason: WITHOUT_POD,
+                message: format!(
+                    "{pod} is gone, but its host {host} is still a member, and counts as down. \
+                     Raise replicas again, and decommission that node first. If its volume is gone, \
+                     too, remove the host"
+                ),
+            });
+        };
+
+        let mut present = self.places.volumes.get(name).into_iter().flatten();
+        let has_other_volume = present.any(|volume| {
+            member.volumes.iter().any(|own| own.claim == volume.claim && own.uid != volume.uid)
+        });
+        let has_other_host = view.node.known().is_some();
+        if !has_other_volume && !has_other_host && !self.places.wiped.contains(&host) {
+            return None;
+        }
+
+        let retained = member.volumes.iter().filter(|volume| volume.retained);
+        let retained: Vec<_> = retained.map(|volume| &volume.name).collect();
+        let is_proven = self.places.dialect == Dialect::Group0 && self.places.wiped.contains(&host);
+        let rescue = if is_proven {
+            "Its volume is deleted, so".into()
+        } else if has_other_volume && !retained.is_empty() {
+            format!("The retained volume {} may still have it. Otherwise", listed(&retained))
+        } else {
+            "If that data is lost,".into()
+        };
+        let cure = match self.places.dialect {
+            Dialect::Group0 if is_proven => {
+                "the host counts as lost after spec.recovery.deadAfter. status.message then has \
+                 the next step"
+                    .into()
+            }
+            Dialect::Group0 => {
+                "add the host to spec.recovery.confirmDead. status.message then has the next step"
+                    .into()
+            }
+            Dialect::ScyllaDb => format!(
+                "replace the host with `kubectl group0 recover -n {} --lost {pod}`",
+                self.observed.object.namespace
+            ),
+        };
+
+        let message = format!(
+            "{pod} has lost the data of its host {host}, which is still a member, and counts as \
+             down. {rescue} {cure}"
+        );
+        Some(Fault { reason: EMPTY_VOLUME, message })
+    }
+
+    /// A member of ScyllaDB may run in another Kubernetes cluster, and `health` names it if it is down.
+    fn never_seen(&self, host: HostId) -> Option<Fault> {
+        let is_homeless = self.places.dialect == Dialect::Group0
+            && self.all_pods_answer()
+            && !self.seen_up.contains(&host);
+
+        is_homeless.then(|| Fault {
+            reason: WITHOUT_POD,
+            message: format!(
+                "the member {host} runs in none of the pods, and no node sees it up. Start it \
+                 again. If its volume is gone, remove the host"
+            ),
+        })
+    }
+
+    /// Counts the members that an object has never seen in a pod, as after a scale-down before its
+    /// creation. Some of them have no pod if they outnumber the pods without a known member.
+    fn surplus(&self) -> Option<Fault> {
+        let is_unplaced = |(host, member): &(&HostId, &MemberStatus)| {
+            member.pod_name.is_none() && !self.seen_up.contains(host)
+        };
+        let is_vacant = |pod: &&PodName| {
+            self.members.values().all(|member| member.pod_name.as_ref() != Some(&pod.name))
+        };
+
+        let unplaced = self.members.iter().filter(is_unplaced).count();
+        let vacant = self.observed.nodes.keys().filter(is_vacant).count();
+        (unplaced > vacant).then(|| Fault {
+            reason: WITHOUT_POD,
+            message:
+                "a member that is down runs in none of the pods. If you have lowered replicas, \
+                      raise it again: that may restore the majority. If an earlier pod is not Ready, the \
+                      StatefulSet also needs podManagementPolicy: Parallel"
+                    .into(),
+        })
+    }
+
+    fn link(&self) -> String {
+        manual::link(runbook(self.places.dialect))
+    }
+}

@@ -1,0 +1,780 @@
+//! Defines the reasons for which the operator waits. Each reason is one row of the table below. The
+//! status, conditions, events, metrics and the manual are all derived from that table.
+//!
+//! To add a reason, add its row below and run `UPDATE=1 cargo test --workspace --test plan`. That
+//! command writes the reason into `docs/operator/reasons.md`.
+
+use super::{
+    finding::{Finding, RefusalCode},
+    runbook::{Deployment, Runbook},
+    step_failure::Setback,
+};
+use crate::{
+    crd::{FLAG, HOLD},
+    observation::{HostId, PodName, UpgradeState},
+    stored::journal::{Action, ReplanEvent, ReplanReason},
+};
+use k8s_openapi::jiff::Timestamp;
+use std::fmt;
+
+pub use super::approval::Approval;
+
+/// The way in which a wait ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Ends {
+    /// A person decides when the wait ends. The wait is intended and never becomes a stall.
+    ByDecision,
+    /// The wait is intended, needs no action and never becomes a stall. It either ends by itself,
+    /// or lasts while a setting such as `spec.dryRun` is set.
+    AsSpecified,
+    /// A person has to repair something.
+    ByRepair,
+    /// The cluster or the operator's next attempt ends the wait. If nothing moves, the wait becomes
+    /// a stall.
+    ByItself,
+}
+
+/// The values of a row besides its name.
+struct Row<'a> {
+    text: String,
+    node: Option<&'a PodName>,
+    page: Option<&'static str>,
+    how_to: Option<&'static str>,
+    refuses_recovery: bool,
+}
+
+fn row<'a>(text: impl Into<String>) -> Row<'a> {
+    Row { text: text.into(), node: None, page: None, how_to: None, refuses_recovery: false }
+}
+
+impl<'a> Row<'a> {
+    /// Sets the node that the reason concerns.
+    const fn of(mut self, node: &'a PodName) -> Self {
+        self.node = Some(node);
+        self
+    }
+
+    /// Marks a reason as part of a recovery. The manual explains it on the page of this step or
+    /// stall class.
+    const fn page(mut self, page: &'static str) -> Self {
+        self.page = Some(page);
+        self
+    }
+
+    /// Sets the page of the manual that says how to end the wait. The reasons of ScyllaDB have a [`Runbook`] instead.
+    const fn how_to(mut self, page: &'static str) -> Self {
+        self.how_to = Some(page);
+        self
+    }
+
+    /// Marks the reason as a guard that forbids a recovery.
+    const fn refuses_recovery(mut self, page: &'static str) -> Self {
+        self.refuses_recovery = true;
+        self.page(page)
+    }
+}
+
+/// Defines [`Blocker`] from a table. Each row defines one reason for waiting: its doc comment,
+/// name, fields, variant of [`Ends`] and message. Never rename a released reason, because users'
+/// alerts and scripts may contain the name. The doc comment is copied into the manual and must
+/// contain a sentence that begins with "Ends".
+macro_rules! blockers {
+    ($($(#[doc = $doc:literal])+ $name:ident $({ $($field:ident: $type:ty),+ $(,)? })?: $ends:ident => $row:expr,)+) => {
+        /// One reason for which the operator waits.
+        #[derive(Clone, Debug, PartialEq, Eq)]
+        #[expect(missing_docs, reason = "the fields are explained by the text that shows them")]
+        pub enum Blocker { $($(#[doc = $doc])+ $name $({ $($field: $type),+ })?,)+ }
+
+        /// The kind of a [`Blocker`], for those who read it from `status.blockedBy`.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub(crate) enum BlockerKind { $($name,)+ }
+
+        impl BlockerKind {
+            /// Returns `None` for no reason, and for one of a later release.
+            pub(crate) fn of(code: &str) -> Option<Self> {
+                match code { $(stringify!($name) => Some(Self::$name),)+ _ => None }
+            }
+        }
+
+        impl Blocker {
+            /// For the manual: code, who ends the wait, and what it means.
+            pub const REFERENCE: &[(&str, Ends, &str)] = &[$((stringify!($name), Ends::$ends, concat!($($doc),+))),+];
+
+            /// One word for conditions, columns and metrics. Released codes never change.
+            pub const fn code(&self) -> &'static str {
+                match self { $(Self::$name { .. } => stringify!($name),)+ }
+            }
+
+            /// The way in which the wait ends.
+            pub const fn ends(&self) -> Ends {
+                match self { $(Self::$name { .. } => Ends::$ends,)+ }
+            }
+
+            #[expect(unused_variables, reason = "a text need not show every field")]
+            fn row(&self) -> Row<'_> {
+                match self { $(Self::$name $({ $($field),+ })? => $row,)+ }
+            }
+        }
+    };
+}
+
+blockers! {
+    /// `spec.paused` is set. Ends when it is unset.
+    Paused: ByDecision => row("spec.paused is set, so the operator begins no action: unset it to \
+                               continue"),
+    /// `spec.dryRun` is set: `status.plan` shows the steps and the result of each guard, and
+    /// nothing is changed. Ends when `spec.dryRun` is unset.
+    DryRun: AsSpecified => row("spec.dryRun is set, so the operator only shows its plan and \
+                                changes nothing: unset it to begin"),
+    /// `spec.window` is closed. Ends at the time in the message.
+    OutsideWindow { until: Timestamp }: AsSpecified => row(format!(
+        "the next step waits until {until}, when spec.window opens"
+    )),
+    /// The time zone of `spec.window` is unknown, so the window never opens. Ends when the name of
+    /// the time zone is corrected.
+    WindowUnknown { zone: String }: ByDecision => row(format!(
+        "the time zone '{zone}' in spec.window.timeZone is not in the IANA database, so the window \
+         never opens: use a name such as Europe/Berlin"
+    )),
+    /// `pacing.minSecondsBetweenNodes` has not passed since the last restart. Ends at the time in
+    /// the message.
+    Pacing { until: Timestamp }: AsSpecified => row(format!(
+        "the next restart waits until {until}, because spec.pacing.minSecondsBetweenNodes requires \
+         a pause between two restarts"
+    )),
+    /// The nodes have not been healthy for `pacing.bakeSeconds` without a break yet. Ends at the
+    /// time in the message.
+    Baking { until: Timestamp }: AsSpecified => row(format!(
+        "the next step waits until {until}, because all nodes must first stay healthy for \
+         spec.pacing.bakeSeconds"
+    )),
+    /// The operator waits for a person's approval, either to pass the point of no return or to
+    /// carry out a recovery plan. Ends when `spec.approvedRunID` or `recovery.approvedPlanHash` is
+    /// set to the value in the message.
+    AwaitingApproval { of: Approval }: ByDecision => match of {
+        Approval::Run { .. } | Approval::Topology { .. } | Approval::Roll { .. } | Approval::Schema { .. } | Approval::Release { .. }
+        | Approval::DatabaseRecovery { .. } => row(of.to_string()),
+        Approval::Plan { .. } => row(of.to_string()).page("Approve"),
+    },
+    /// `spec.cancel` was set after the point of no return, and the upgrade continues. Ends when
+    /// `spec.cancel` is unset.
+    CancelRefused: ByItself => row(
+        "spec.cancel has no effect, because it was set after the point of no return. The upgrade \
+         continues. Unset spec.cancel"
+    ),
+    /// The run is cancelled. Ends when `spec.cancel` is unset: a new run begins.
+    Cancelled: ByDecision => row("the upgrade was cancelled: unset spec.cancel to begin it again"),
+
+    /// A problem prevents the topology of this ScyllaDB cluster from moving to Raft;
+    /// `group0-operator check` reports the same problem. Ends when the problem is fixed.
+    ClusterNotReady { finding: Finding }: ByItself => row(if finding.nodes.is_empty() {
+        finding.message.clone()
+    } else {
+        format!("{}: {}", finding.nodes.join(", "), finding.message)
+    }),
+    /// Some pods of a StatefulSet do not have its present pod template yet. Ends when the rolling
+    /// restart that replaces them is finished.
+    RollUnderWay { set: String }: ByItself => row(format!(
+        "some pods of the StatefulSet {set} do not have its present pod template yet: wait until a \
+         rolling restart has recreated them, or recreate them yourself"
+    )),
+    /// A ScyllaDB pod that the operator has evicted is not back yet. Ends when it serves, all nodes see it
+    /// up, and it has caught up in group 0.
+    RollWaits { why: String }: ByItself => row(format!("the roll waits for {why}")),
+    /// Another writer has reverted the same change of `scylla.yaml` or of a pod template again and again, so the
+    /// operator no longer repeats it. Ends when the object has the change, or when that writer is
+    /// [suspended](gitops.md#if-a-change-is-reverted).
+    ChangeReverted { action: Action, cure: String }: ByRepair => row(format!(
+        "another writer keeps reverting this change: {action}. {cure}. Restart no node until then"
+    )),
+    /// The next step depends on the `scylla.yaml` with which a ScyllaDB node would start. Ends when its
+    /// ConfigMap can be read.
+    ConfigurationUnread { node: PodName, why: String }: ByItself => row(format!(
+        "the next step needs scylla.yaml of {node}, which cannot be read: {why}"
+    )).of(node),
+    /// The next ScyllaDB pod of a roll must not stop. Ends when the cause in the message does.
+    StopRefused { why: String }: ByItself => row(format!("the next pod must not stop now: {why}")),
+    /// No ScyllaDB pod of a roll may stop, although all nodes are up. Ends when a person has made the change
+    /// in the message.
+    StopNeedsChange { why: String }: ByRepair => row(format!("the next pod must not stop: {why}")),
+    /// A ScyllaDB pod that the operator has evicted is not back after 30 minutes, or still forces gossip. Ends
+    /// when it serves without that key.
+    RollFailed { pod: String, why: String }: ByRepair => row(format!(
+        "{pod} has failed after its restart, so no further pod stops: {why}. Read its log with \
+         `kubectl logs --all-containers {pod}`, also with --previous, and fix the cause. Then delete the pod once \
+         `kubectl group0 ok-to-stop {pod}` says yes"
+    )),
+    /// With `spec.rollout`, a pod starts, clients are counted, or `spec.pacing` applies. Ends by itself, or with
+    /// `RolloutHalted`.
+    RolloutWaits { why: String }: AsSpecified => row(format!("the rollout waits for {why}")),
+    /// The new image or `scylla.yaml` must reach no further pod. Ends with the commit that the message names.
+    RolloutRefused { why: String }: ByRepair => row(format!("no further pod gets the change: {why}")),
+    /// `spec.rollout` is on, but the StatefulSet lacks `OnDelete`, the `ScyllaCluster` lacks the readiness gate, or the
+    /// server's container is not found. Ends with the change that the message names.
+    RolloutUnguarded { why: String }: ByRepair => row(format!("spec.rollout guards nothing yet: {why}")),
+    /// A pod has failed with the new image or `scylla.yaml`. Ends when the change is reverted or corrected.
+    RolloutHalted { pod: String, why: String, way: String }: ByRepair => row(format!(
+        "the rollout has halted at {pod}: {why}. {way}"
+    )),
+    /// scylla-operator may replace a node by itself. If it did so during the upgrade, both the
+    /// replacement and the upgrade would hang. Ends when automatic replacement is turned off.
+    NodesReplaced { set: String, remedy: String }: ByRepair => row(format!(
+        "scylla-operator may replace nodes of the StatefulSet {set} by itself: {remedy}"
+    )),
+    /// A repair or a topology change is under way on a node. Ends when it is finished.
+    WorkUnderWay { node: PodName, what: String }: ByItself => row(format!(
+        "{node} reports that {what}: wait until this is finished"
+    )).of(node),
+    /// Too few nodes have received recent heartbeats from the members listed in the message. Before
+    /// the topology moves to Raft, heartbeats must prove that every member is alive. Ends by itself
+    /// if the listed members are alive.
+    NoProofOfLife { hosts: Vec<HostId> }: ByItself => row(format!(
+        "waiting for heartbeats to prove that these hosts are alive: {}. If one of them is down, \
+         start it",
+        hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+    )),
+    /// The operator has asked a node to move the topology to Raft, but no node reports the move
+    /// yet. Ends by itself, when a node reports the move. If no node does so by the time in the
+    /// message, the operator repeats the request.
+    TopologyRequested { until: Timestamp }: ByItself => row(format!(
+        "the operator has asked a node to move the topology to Raft; if no node reports the move \
+         by {until}, the operator asks again"
+    )),
+    /// A node does not answer while the topology moves to Raft, and the upgrade needs every node.
+    /// Ends when the node is up again.
+    NodeNeeded { name: String }: ByItself => row(format!(
+        "{name} does not answer, and the upgrade needs every node. Start this node again. Do not \
+         replace it, and do not delete its volume claim"
+    )),
+    /// The topology has moved to Raft, but nodes must not be added, removed or replaced yet. Ends a
+    /// minute after the last node has completed the move.
+    TopologySettling { until: Timestamp }: AsSpecified => row(format!(
+        "every node has moved its topology to Raft: do not add, remove or replace nodes until \
+         {until}"
+    )),
+
+    /// Nodes of a ScyllaDB cluster are declared lost, and the problem in the
+    /// message prevents or interrupts their recovery. Ends when that problem is fixed.
+    RecoveryRefused { code: RefusalCode, nodes: Vec<String>, why: String }: ByRepair => row(if nodes.is_empty() {
+        why.clone()
+    } else {
+        format!("{}: {why}", nodes.join(", "))
+    }),
+    /// A ScyllaDB cluster has permanently lost the majority of its voters, and people must carry
+    /// out the recovery plan. Ends when they have done so. If the cause is a stored
+    /// `recovery.carryOut: false`, it also ends when that field is true or removed.
+    RecoveryByHand { why: &'static str }: ByRepair => row(format!(
+        "group 0 has lost its majority and needs a recovery: run group0-operator recovery-plan and \
+         follow the steps that it prints; {why}"
+    )),
+    /// The operator carries out the recovery of a ScyllaDB cluster, but leaves the command in
+    /// `status.recovery.due` to a person. Ends when the nodes show its effect.
+    RecoveryNeedsCommand { why: &'static str }: ByRepair => row(format!(
+        "the recovery waits for a person: {why}"
+    )),
+    /// A step in the recovery of a ScyllaDB cluster has failed, and is not repeated. Ends when a person
+    /// has done what the message says.
+    RecoveryStepFailed { setback: Setback }: ByRepair => row(setback.to_string()),
+    /// Audit writes of logins wait for a lost ScyllaDB node, and block its replacement. Ends at the
+    /// time that the message states, or when each node that has such writes has restarted.
+    RecoveryAwaitsAuditWrites { why: String }: AsSpecified => row(why.clone()),
+    /// The operator waits for the effect of a step in the recovery of a ScyllaDB cluster. Removing
+    /// a node or starting a node may take hours. Ends when the nodes show the effect.
+    RecoveryStepRunning { step: String }: AsSpecified => row(format!(
+        "the recovery of group 0 waits for the end of this step: {step}"
+    )),
+
+    /// A node reports that another operator process with a newer epoch has taken over, so this
+    /// process has stopped acting. Ends by itself, when an operator process takes over again with
+    /// an even newer epoch.
+    NewerOperator { node: PodName, epoch: u64 }: AsSpecified => row(format!(
+        "{node} reports that another operator process has taken over (epoch {epoch}), so this \
+         process has stopped acting"
+    )).of(node),
+    /// The outcome of an earlier action is not known. Ends by itself, once the operator sees the
+    /// outcome or has made sure that the action can no longer take effect.
+    IntentOpen { action: Action }: ByItself => row(if action.is_lost() {
+        "making sure that no request of an earlier Group0Upgrade can still take effect".into()
+    } else {
+        format!("waiting until it is known whether an earlier action took effect: {action}")
+    }),
+    /// The last attempt at the present action failed. Ends by itself, once the problem in the
+    /// message is gone: the operator tries again.
+    NotDone { action: Action, why: String }: ByItself => row(format!(
+        "an action failed and will be repeated: {action}; reason: {why}"
+    )),
+    /// The operator checks each plan by separate rules before it acts. These rules forbid the
+    /// present plan, so the operator does nothing. A forbidden plan is a defect of the operator, so
+    /// report it. Ends when a later plan passes the rules.
+    AuditFailed { violation: String }: ByRepair => row(format!(
+        "the operator does nothing, because its own safety rules forbid what it has planned: \
+         {violation}. This is a defect of the operator: report it"
+    )),
+    /// The schema of a node is not backed up yet. Ends by itself, with the backup.
+    BackupPending { node: PodName }: ByItself => row(format!(
+        "the upgrade waits until the schema of {node} is backed up"
+    )).of(node),
+    /// The first pod that was restarted with `consistent_cluster_management` did not become ready,
+    /// and the operator rolls this setting back. Ends when a person fixes the cause and then
+    /// changes `spec` or the pod template.
+    CanaryFailed { node: PodName, why: String }: ByDecision => row(format!(
+        "{node} did not become ready with consistent_cluster_management, so the operator rolls \
+         this setting back. Cause: {why}. After you have fixed the cause, any change of spec or of \
+         the pod template makes the operator try again"
+    )).of(node),
+
+    /// A StatefulSet cannot be read, or only in an outdated version. Ends when its present version
+    /// is read.
+    SetUnknown { set: String, why: String }: ByItself => row(format!(
+        "the StatefulSet {set} cannot be read: {why}"
+    )),
+    /// Another `Group0Upgrade` owns a StatefulSet. Ends when the owner's run is cancelled, or when
+    /// one of the two `Group0Upgrade` objects is deleted.
+    ClusterTaken { set: String, by: String }: ByDecision => row(format!(
+        "the StatefulSet {set} belongs to another Group0Upgrade, with UID {by}: \
+         delete one of the two Group0Upgrades, and keep the StatefulSet"
+    )),
+    /// A StatefulSet restarts its pods by itself. Ends when `updateStrategy.type` is `OnDelete`.
+    NotOnDelete { set: String }: ByRepair => row(format!(
+        "the StatefulSet {set} restarts its pods by itself when its template changes: set \
+         updateStrategy.type to OnDelete in its manifest"
+    )),
+    /// A StatefulSet starts its pods one after the other. Ends when it is recreated with
+    /// `podManagementPolicy: Parallel`.
+    OrderedReady { set: String }: ByRepair => row(format!(
+        "the StatefulSet {set} starts each pod only when the previous pod is ready. This deadlocks \
+         if a pod cannot become ready without later pods. Delete the StatefulSet with \
+         --cascade=orphan and recreate it with podManagementPolicy: Parallel"
+    )),
+    /// Somebody else has set `GROUP0_CONSISTENT_CLUSTER_MANAGEMENT` or
+    /// `GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD` in a pod template that must have neither
+    /// variable. Ends when both are removed from the template.
+    FlagOfOthers { set: String }: ByRepair => row(format!(
+        "somebody else has set {FLAG} or {HOLD} in the pod template of the StatefulSet {set}, and \
+         the operator removes only its own settings. Remove both variables where they were set, or \
+         run kubectl set env statefulset/{set} {FLAG}- {HOLD}-"
+    )),
+    /// The StatefulSets are scaled to zero. Ends when they are scaled up.
+    NoPods: ByRepair => row(
+        "all StatefulSets in spec.clusterRef.statefulSets are scaled to zero: scale them up"
+    ),
+    /// The controller of a StatefulSet has not processed its template yet. Ends by itself.
+    TemplateUnsettled { set: String }: ByItself => row(format!(
+        "waiting until Kubernetes has processed the pod template of the StatefulSet {set}"
+    )),
+    /// The pod template was changed during the run. Ends when the change is undone.
+    TemplateChanged { set: String }: ByRepair => row(format!(
+        "the pod template of the StatefulSet {set} was changed during the upgrade: undo the \
+         change. To apply the change in the upgrade's rolling restart instead, override \
+         TemplateChanged in spec.overrides"
+    )),
+    /// A StatefulSet does not have as many pods as it should have. Ends by itself, when the number
+    /// is right.
+    Scaling { set: String, pods: usize, replicas: u32 }: ByItself => row(format!(
+        "the StatefulSet {set} has {pods} pods and should have {replicas}: the upgrade continues \
+         when the two numbers match"
+    )),
+    /// The PodDisruptionBudgets cannot be read. Ends when they are read.
+    BudgetsUnknown { why: String }: ByItself => row(format!(
+        "PodDisruptionBudgets cannot be read: {why}"
+    )),
+    /// No PodDisruptionBudget selects the pods. Ends when there is one.
+    BudgetMissing: ByRepair => row(
+        "no PodDisruptionBudget selects the pods: create one with maxUnavailable: 1 and \
+         unhealthyPodEvictionPolicy: AlwaysAllow"
+    ),
+    /// More than one PodDisruptionBudget selects the pods. Ends when only one is left.
+    BudgetsOverlap { budgets: Vec<String> }: ByRepair => row(format!(
+        "more than one PodDisruptionBudget selects the pods, so no pod can be evicted: keep only \
+         one of {}",
+        budgets.join(", ")
+    )),
+
+    /// A pod cannot run with its present template. Ends when the template is corrected: the pod is
+    /// then replaced at once.
+    PodBroken { node: PodName, why: String }: ByItself => row(format!(
+        "{node} cannot run with its pod template: {why}. Correct the template. The operator then \
+         recreates the pod"
+    )).of(node),
+    /// A pod does not run. Ends when it runs again, or when its node is found to be [permanently
+    /// lost](../node/stalls.md#nodedownrestartable).
+    PodDown { node: PodName, why: String }: ByItself => row(format!(
+        "{node} does not run: {why}"
+    )).of(node),
+    /// A pod was deleted, and its Kubernetes node does not confirm that the pod has ended. Ends
+    /// when the Kubernetes node answers, or when a person marks it as out of service.
+    PodHangs { node: PodName, kubernetes_node: String }: ByRepair => row(format!(
+        "{node} was deleted, but its Kubernetes node {kubernetes_node} does not confirm that the \
+         pod has ended. Bring {kubernetes_node} back, or make sure that it is powered off and then \
+         run: kubectl taint nodes {kubernetes_node} \
+         node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
+    )).of(node),
+    /// A pod is being started or stopped, or its node does not serve clients yet. Ends when the
+    /// node serves clients.
+    PodNotReady { node: PodName, why: String }: ByItself => row(format!(
+        "{node} is not ready: {why}"
+    )).of(node),
+    /// A pod or node does not answer, or its last answer is too old. Ends when it answers.
+    NodeUnknown { node: PodName, why: String }: ByItself => row(format!(
+        "the state of {node} is not known: {why}"
+    )).of(node),
+    /// A node reports an upgrade state that this release of the operator does not know. Ends when
+    /// the operator is upgraded to a release that knows the state.
+    UnknownNodeState { node: PodName, state: String }: ByRepair => row(format!(
+        "{node} reports the upgrade state '{state}', which the running operator does not know: \
+         install a newer release of the operator"
+    )).of(node),
+    /// A node runs without `consistent_cluster_management`, although its pod has this setting. Ends
+    /// when the node has restarted with the setting. See [what to
+    /// check](../node/stalls.md#wrongconfig).
+    FlagNotTaken { node: PodName }: ByItself => row(format!(
+        "{node} runs without consistent_cluster_management, although its pod has this setting: \
+         check that the container passes its environment to the node's process, then restart the \
+         node"
+    )).of(node),
+    /// A pod has `consistent_cluster_management` without the setting that holds the upgrade back,
+    /// so its node could begin the upgrade by itself. This operator always sets the two together,
+    /// so somebody else configured this pod. Ends when a person cancels the run, which removes
+    /// `consistent_cluster_management`.
+    LeftoverRun { node: PodName }: ByRepair => row(format!(
+        "{node} has consistent_cluster_management without consistent_cluster_management_hold, so \
+         it could begin the upgrade by itself: set spec.cancel, wait for phase Cancelled, then \
+         unset spec.cancel"
+    )).of(node),
+    /// A node does not see another node up. Ends by itself, when it sees that node up.
+    PeerSeesNodeDown { by: PodName, of: PodName }: ByItself => row(format!(
+        "{by} does not see {of} up"
+    )).of(of),
+    /// A node has not noticed the restart of another node. Ends by itself, when it has noticed the
+    /// restart.
+    PeerKnowsEarlierStart { by: PodName, of: PodName }: ByItself => row(format!(
+        "{by} has not noticed the last restart of {of} yet"
+    )).of(of),
+    /// Two nodes have not compared their schemas since one of them last started. Ends by itself,
+    /// when the two schemas have been compared.
+    SchemaNotExchanged { by: PodName, from: PodName }: ByItself => row(format!(
+        "{by} has not compared its schema with that of {from} since one of them last started"
+    )).of(by),
+    /// The clock of a node is off by more than a second. Ends when the clock is synchronized.
+    ClockOff { node: PodName, millis: i64 }: ByRepair => row(format!(
+        "the clock of {node} is off by {millis} ms, and at most 1000 ms are allowed: synchronize \
+         the clock"
+    )).of(node),
+    /// A node has less than 64 MiB of free disk space. Ends when the node has at least 64 MiB.
+    DiskFull { node: PodName, free: u64 }: ByRepair => row(format!(
+        "{node} has {} MiB of free disk space and needs 64 MiB: free some space",
+        free >> 20
+    )).of(node),
+    /// Two nodes run different releases. Ends when all nodes run the same release.
+    ReleaseDiffers { node: PodName, other: PodName, releases: Box<[String; 2]> }: ByRepair =>
+        row(format!(
+            "{node} runs release {}, {other} runs {}: bring all nodes to one release first",
+            releases[0], releases[1]
+        )).of(node),
+    /// The nodes report a host that does not run in any pod of the StatefulSets. Ends when the host
+    /// is [removed](../node/remove-a-node.md), or when this `Group0Upgrade` is replaced by one
+    /// that also names the host's StatefulSet.
+    ForeignMembers { by: PodName, host: HostId }: ByRepair => row(format!(
+        "{by} knows host {host}, which does not run in any pod of the listed StatefulSets. If the \
+         host runs elsewhere, delete this Group0Upgrade and create one that names all \
+         StatefulSets. If the host is permanently lost, remove it from the cluster"
+    )).of(by).how_to("node/remove-a-node"),
+    /// A node is in recovery mode. Ends when [its recovery is
+    /// finished](../node/recover-by-hand.md#put-one-node-into-recovery-and-take-it-out).
+    InRecovery { node: PodName }: ByRepair => row(format!(
+        "{node} is in recovery mode: finish its recovery first"
+    )).of(node).how_to("node/recover-by-hand#put-one-node-into-recovery-and-take-it-out"),
+    /// A node is in an upgrade state that is not expected now. Ends when the node has completed the
+    /// upgrade, or when a person has [changed its state by hand](../node/recover-by-hand.md#put-one-node-into-recovery-and-take-it-out).
+    UnexpectedState { node: PodName, state: UpgradeState }: ByRepair => row(format!(
+        "{node} is in upgrade state {state}, which is not expected now: wait until it has \
+         completed the upgrade, or change the state by hand"
+    )).of(node).how_to("node/recover-by-hand#put-one-node-into-recovery-and-take-it-out"),
+    /// A node has not enabled the cluster feature `SUPPORTS_RAFT_CLUSTER_MANAGEMENT` yet, and the
+    /// upgrade cannot begin without it. Ends by itself, once every node advertises the feature.
+    FeatureNotEnabled { node: PodName }: ByItself => row(format!(
+        "{node} has not enabled the cluster feature SUPPORTS_RAFT_CLUSTER_MANAGEMENT yet: it does \
+         so once every node supports it"
+    )).of(node),
+    /// A node is in a step of its upgrade procedure. Ends by itself, when the condition in the
+    /// message is met.
+    ProcedureRunning { node: PodName, step: String, waiting: String }: ByItself => row(
+        match step.as_str() {
+            "" => format!("the upgrade of {node} has not started yet"),
+            step if waiting.is_empty() => format!("the upgrade of {node} is in step {step}"),
+            step => format!("the upgrade of {node} is in step {step}, waiting for {waiting}"),
+        }
+    ).of(node),
+    /// The upgrade procedure of a node has failed. Ends by itself, when a retry by the operator
+    /// succeeds. If all retries fail, a person must [repair the
+    /// node](../node/stalls.md#upgradefiberfailed).
+    UpgradeFiberFailed { node: PodName, cause: String }: ByItself => row(format!(
+        "the upgrade of {node} has failed: {cause}. The operator retries it. If it keeps failing, \
+         fix the cause and restart the node"
+    )).of(node),
+    /// A node that has completed the upgrade does not list another node as a voter of group 0 yet.
+    /// Ends by itself, when the Raft configuration of the first node lists the second as a voter.
+    NotVoter { node: PodName, of: PodName }: ByItself => row(format!(
+        "according to {of}, {node} is not a voter of group 0 yet"
+    )).of(node),
+    /// Two nodes are in different Raft groups, because one of them was recovered by hand without
+    /// the other. Ends when [all nodes are recovered](../node/recovery-steps.md#freeze).
+    GroupsDiffer { node: PodName, other: PodName }: ByRepair => row(format!(
+        "{node} and {other} are in different Raft groups, because one of them was recovered by \
+         hand without the other: recover all nodes"
+    )).of(node).how_to("node/recover-by-hand"),
+    /// A member of the cluster answers in no pod. Ends when the member answers, or when it is
+    /// removed.
+    HostMissing { host: HostId }: ByItself => row(format!(
+        "host {host} is a member of the cluster, but none of the pods that answer runs this host: \
+         start the host again, or remove it if it is permanently lost"
+    )),
+
+    /// Nodes are permanently lost, and no node is a member of group 0 yet. Ends when the lost nodes
+    /// are [removed from the ring](../node/stalls.md#nodelost).
+    RemoveLost { lost: Vec<String>, by: Remover }: ByRepair => row(format!(
+        "{} permanently lost, and group 0 does not exist yet: {by}. New nodes can join once all \
+         remaining nodes have completed the upgrade",
+        are(lost)
+    )),
+    /// Nodes are permanently lost, and group 0 works without them. Ends when the lost nodes are
+    /// [removed from the ring](../node/stalls.md#minoritylost).
+    ReplaceLost { lost: Vec<String>, by: Remover }: ByRepair => row(format!(
+        "{} permanently lost, but group 0 still has a majority and needs no recovery: {by}. A new \
+         node can then join",
+        are(lost)
+    )),
+    /// Some nodes are permanently lost, and group 0 needs them. Ends with a recovery; the other
+    /// reasons in `status` say what the recovery waits for.
+    RecoveryRequired { lost: Vec<String> }: ByRepair => row(format!(
+        "{} permanently lost, and group 0 needs a recovery that removes exactly the lost nodes: \
+         status.recovery says what the recovery waits for",
+        are(lost)
+    )),
+    /// `recovery.mode` is `Disabled`, so that the operator makes no recovery plan. Ends when
+    /// another mode is set.
+    RecoveryDisabled: ByRepair => row(
+        "spec.recovery.mode is Disabled, so the operator prepares no recovery plan: set the mode \
+         to Approve"
+    ).refuses_recovery("Freeze"),
+    /// No member answers, so that there is nothing to recover from. Ends when a member is back with
+    /// its volume.
+    NobodyLeft: ByRepair => row(
+        "no node of the cluster answers, so there is nothing to recover from: bring a node back \
+         with its volume, or create a new cluster. If there is a schema backup (spec.backup), use \
+         it to recreate the schema by hand"
+    ).refuses_recovery("Freeze"),
+    /// A host does not answer, and does not count as permanently lost. Ends when the host is back,
+    /// or when its loss is [proven or declared](../node/recover.md#declare-a-host-or-a-machine-lost).
+    NotProvenDead { host: HostId, name: String, why: String }: ByRepair => row(format!(
+        "{name} (host {host}) does not answer, but does not count as permanently lost: {why}"
+    )).refuses_recovery("Freeze"),
+    /// Other nodes see a host up, but the host does not answer the operator. Ends when the host
+    /// answers the operator.
+    MemberUnreachable { host: HostId, name: String, why: String }: ByRepair => row(format!(
+        "{name} (host {host}) does not answer the operator, but is alive ({why}). A recovery needs \
+         every live node: restore the connection between the operator and this node"
+    )).refuses_recovery("Freeze"),
+    /// Two survivors belong to different Raft groups, because one of them was recovered by hand.
+    /// Ends when [all nodes are recovered](../node/recovery-steps.md#freeze).
+    ForeignGroup { node: PodName, other: PodName }: ByRepair => row(format!(
+        "{node} and {other} belong to different Raft groups, and the operator cannot choose \
+         between them: finish the recovery that was begun by hand"
+    )).of(node).refuses_recovery("Freeze"),
+    /// A member has not finished joining. Ends when the member has joined, or when it is removed.
+    StillJoining { node: PodName }: ByRepair => row(format!(
+        "{node} has not finished joining the cluster: wait until it has, or remove it"
+    )).of(node).refuses_recovery("Freeze"),
+    /// The recovery plan is larger than nodes can store. Ends with a recovery [by
+    /// hand](../node/recover-by-hand.md).
+    PlanTooLarge { bytes: usize }: ByRepair => row(format!(
+        "the recovery plan has {bytes} bytes, which is more than nodes can store: recover the \
+         cluster by hand"
+    )).refuses_recovery("Freeze"),
+    /// A node has stored a recovery plan that is not in the status of this `Group0Upgrade`. Ends
+    /// when this `Group0Upgrade` [withdraws](../node/recovery-steps.md#fence) its own recovery plan and
+    /// makes a new one. A withdrawal is possible only before the plan's point of no return.
+    OtherPlan { node: PodName, number: u64, may_be_withdrawn: bool }: ByRepair => row(format!(
+        "{node} has stored recovery plan {number}, which is not the one in the status of this \
+         Group0Upgrade. Find out who made the node's plan. {}",
+        if *may_be_withdrawn {
+            "Then set spec.recovery.mode to Disabled to withdraw the plan of this Group0Upgrade. \
+             When status.history says Withdrawn, set the mode to Approve to get a new plan"
+        } else {
+            "The plan of this Group0Upgrade can no longer be withdrawn"
+        }
+    )).of(node).refuses_recovery("Fence"),
+    /// A survivor was lost during a recovery, so a new recovery plan replaces the current one. Ends
+    /// when the new plan is approved.
+    SurvivorLost { text: String }: ByItself => row(text).page("Approve"),
+    /// The recovery had chosen to keep the Raft log of one survivor, and that survivor was then
+    /// lost. Choosing another log needs a new recovery plan. Ends when the new plan is approved.
+    DonorLost { text: String }: ByItself => row(text).page("Approve"),
+    /// A recovery plan excludes a host as lost, but the host is alive. The next plan counts this
+    /// host as a survivor. Ends when the next plan is approved.
+    Returned { text: String }: ByItself => row(text).page("Approve"),
+    /// The longest remaining Raft log lacks entries that are known to be committed. Ends when a
+    /// lost host that has these entries is back, or when the guard is overridden.
+    DonorBehindKnownCommit { donor: PodName, index: u64, commit: u64 }: ByRepair => row(format!(
+        "some committed schema changes exist only on lost hosts: index {commit} is known to be \
+         committed, but the longest remaining Raft log (on {donor}) ends at index {index}. Bring a \
+         lost host back. To continue without these changes instead, override \
+         DonorBehindKnownCommit in spec.overrides"
+    )).of(donor).refuses_recovery("RollForward"),
+    /// The nodes have begun a recovery plan that is not in the status of this `Group0Upgrade`, for
+    /// example because the object was recreated. The operator takes the plan over. Ends by itself,
+    /// with the next reconcile.
+    Adopted { number: u64 }: ByItself => row(format!(
+        "recovery plan {number} is stored on the nodes, but not in this Group0Upgrade: the \
+         operator adopts the plan"
+    )).page("Approve"),
+    /// A recovery plan is being withdrawn. Ends by itself, when all nodes have undone the plan's
+    /// steps: they no longer ignore the excluded hosts, and are no longer in recovery mode for this
+    /// plan.
+    Withdrawing { number: u64, why: String }: ByItself => row(format!(
+        "recovery plan {number} is being withdrawn: {why}"
+    )).page("Withdraw"),
+    /// A node is in recovery mode without a recovery plan, while the other nodes work. Ends when
+    /// the person who is recovering the node has finished, or when [the stored `recovery` state is
+    /// deleted](../node/stalls.md#strayrecovery). With mode `Automatic` the operator deletes
+    /// this state after `recovery.deadAfter`.
+    StrayMarker { node: PodName, is_stored: bool }: ByRepair => row(if *is_stored {
+        format!(
+            "{node} is in recovery mode without a recovery plan. If somebody is recovering it by \
+             hand, let that person finish. Otherwise run DELETE value FROM system.scylla_local \
+             WHERE key = 'group0_upgrade_state' on this node, then restart the node. If \
+             spec.recovery.mode is Automatic, the operator takes both steps itself after \
+             spec.recovery.deadAfter"
+        )
+    } else {
+        format!("{node} is still in recovery mode, which ends with its next start: restart it")
+    }).of(node).page("StrayRecovery"),
+    /// A permanently removed host is running, but its peers ignore it. Ends when the volume and the
+    /// pod of this host are deleted.
+    ExcludedAlive { node: PodName, host: HostId }: ByRepair => row(format!(
+        "{node} runs host {host}, which was permanently removed from the cluster, so the other \
+         nodes ignore it. To start a new node in its place, delete its volume claim and its pod"
+    )).of(node).page("Replace"),
+}
+
+/// The actor that removes lost hosts from the ring.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Remover {
+    /// The operator, because `recovery.mode` is `Automatic`.
+    Operator,
+    /// A person, or the operator if `recovery.mode` is set to `Automatic`.
+    HumanOrOperator,
+    /// A person, because Kubernetes does not prove the loss.
+    Human,
+}
+
+impl fmt::Display for Remover {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Operator => {
+                "the operator removes each node whose loss is proven, as soon as no other node is \
+                 in recovery mode or still upgrading"
+            }
+            Self::HumanOrOperator => {
+                "remove the lost nodes from the cluster by hand, or set spec.recovery.mode to \
+                 Automatic"
+            }
+            Self::Human => {
+                "remove the lost nodes from the cluster by hand, because the operator removes only \
+                 nodes whose loss is proven by Kubernetes"
+            }
+        })
+    }
+}
+
+impl Blocker {
+    /// Returns the code of the finding that this reason stands for, with the nodes that it names.
+    pub(crate) fn finding(&self) -> Option<(&'static str, &[String])> {
+        match self {
+            Self::ClusterNotReady { finding } => Some((finding.code.name(), &finding.nodes)),
+            Self::RecoveryRefused { code, nodes, .. } => Some((code.name(), nodes)),
+            _ => None,
+        }
+    }
+
+    /// The most specific code: that of the finding, if there is one.
+    pub(crate) fn reason(&self) -> &'static str {
+        self.finding().map_or(self.code(), |(code, _)| code)
+    }
+
+    /// Returns the node that the reason concerns, if it concerns one.
+    pub fn node(&self) -> Option<&PodName> {
+        self.row().node
+    }
+
+    /// Returns the page of the manual that explains this reason, as the name of a recovery step or
+    /// a stall class. Returns `None` for reasons that are not part of a recovery.
+    pub fn page(&self) -> Option<&'static str> {
+        self.row().page
+    }
+
+    /// Returns the page of the manual that says how to end the wait, for
+    /// [`manual::link`](crate::text::manual::link).
+    pub fn how_to(&self) -> Option<&'static str> {
+        self.how_to_on(Deployment::Pods)
+    }
+
+    pub(crate) fn how_to_on(&self, deployment: Deployment) -> Option<&'static str> {
+        let runbook = match self {
+            // These waits are short, and leave nothing to do.
+            Self::RolloutWaits { .. }
+            | Self::TopologyRequested { .. }
+            | Self::TopologySettling { .. } => None,
+            Self::AwaitingApproval { of: Approval::DatabaseRecovery { .. } } => {
+                Some(Runbook::Recovery)
+            }
+            Self::ClusterNotReady { finding } => {
+                Runbook::of(finding.code.name()).or(Runbook::of(self.code()))
+            }
+            _ => Runbook::of(self.code()),
+        };
+        runbook.map(|runbook| runbook.page(deployment)).or_else(|| self.row().how_to)
+    }
+
+    /// Whether the reason is part of a recovery.
+    pub fn is_of_recovery(&self) -> bool {
+        self.page().is_some()
+    }
+
+    /// Whether the reason is a guard that forbids a recovery. `status.recovery.blockedBy` lists
+    /// these.
+    pub fn refuses_recovery(&self) -> bool {
+        self.row().refuses_recovery || matches!(self, Self::RecoveryRefused { .. })
+    }
+
+    /// Whether the wait is intended, so that it never becomes a stall.
+    pub const fn is_intended(&self) -> bool {
+        matches!(self.ends(), Ends::ByDecision | Ends::AsSpecified)
+    }
+
+    /// Whether only a person can end the wait.
+    pub const fn needs_human(&self) -> bool {
+        matches!(self.ends(), Ends::ByDecision | Ends::ByRepair)
+    }
+}
+
+impl fmt::Display for Blocker {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.row().text)
+    }
+}
+
+impl From<ReplanReason> for Blocker {
+    fn from(ReplanReason { event, text }: ReplanReason) -> Self {
+        match event {
+            ReplanEvent::SurvivorLost => Self::SurvivorLost { text },
+            ReplanEvent::DonorLost => Self::DonorLost { text },
+            ReplanEvent::Returned => Self::Returned { text },
+        }
+    }
+}
+
+/// `db-1 is`, or `db-1, db-2 are`.
+fn are(names: &[String]) -> String {
+    format!("{} {}", names.join(", "), if names.len() == 1 { "is" } else { "are" })
+}

@@ -1,0 +1,105 @@
+//! The details of a plan: the needs of the next observation, and what
+//! a terminal and a status show beside the reasons.
+
+use crate::{
+    crd::Protection,
+    observation::PodName,
+    scylla::request::{Origin, Scope, Target},
+    text::outline::{Entry, Section},
+};
+use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
+
+/// The details that only a command shows.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ForTerminal {
+    pub notice: Option<Notice>,
+    /// Facts that the person sees once each.
+    pub news: Vec<String>,
+    /// The plan of a recovery, or its ending. The status has the same as lines.
+    pub recovery: Vec<Section>,
+    /// That plan without the commands, while it awaits its approval.
+    pub brief: Vec<Section>,
+}
+
+/// The details that the status of a `Group0Upgrade` shows.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ForStatus {
+    /// Further sentences for `status.message`, after the first reason.
+    pub remark: Option<String>,
+    /// The lines of `status.protection`.
+    pub protection: Vec<Protection>,
+    pub pods: BTreeMap<PodName, RolloutPod>,
+    /// The value of `status.recovery.keepsGroup`.
+    pub keeps_group: bool,
+}
+
+/// One pod on the screen of a rollout.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct RolloutPod {
+    pub release: Option<String>,
+    pub is_ready: Option<bool>,
+}
+
+/// The facts that the next observation must have. Each of them puts load on the servers.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Needs {
+    /// The machines to inspect.
+    pub machines: BTreeSet<PodName>,
+    /// The nodes that restart. While there are any, a brief reading is enough.
+    pub awaited: BTreeSet<PodName>,
+    /// Whether heartbeats and running repairs are read.
+    pub heartbeats: bool,
+    /// For how long the requests of clients are counted. That takes the place of the pause.
+    pub traffic: Option<std::time::Duration>,
+    /// The nodes whose latency is read with that count.
+    pub latencies: BTreeSet<PodName>,
+    /// The nodes for which the user's check runs.
+    pub checks: BTreeSet<PodName>,
+    /// Whether the use of each pod's volume is read.
+    pub space: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Notice {
+    /// The person must approve this plan.
+    Ask(Scope, Vec<Section>),
+    /// The person must agree to the last restart, which has this consequence.
+    AskLast(String),
+    /// The run has come as far as the person wanted.
+    Paused(String),
+    /// News about the action.
+    Remark(String),
+    /// The restarting nodes lack these things. The planner watches the time.
+    Returning(Vec<String>),
+    /// These obstacles may pass within `--wait`.
+    Held(Vec<Entry>),
+    /// No wait can help.
+    Refused(Vec<Entry>),
+    /// The wanted release needs several runs, of which the first goes to `next`.
+    Detour {
+        reasons: Vec<Entry>,
+        next: Target,
+    },
+    /// A node of the roll has failed.
+    Failed {
+        summary: String,
+        advice: Vec<Advice>,
+    },
+    /// Only the return of the dead hosts or a recovery lets the upgrade go on.
+    Stalled {
+        text: String,
+        dead: Vec<Uuid>,
+        survivors: Vec<String>,
+    },
+    Complete(String),
+}
+
+/// A task for a person.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Advice {
+    pub text: String,
+    pub commands: Vec<String>,
+    /// The rollback that the text leads to. Only the terminal knows the options of that command.
+    pub rollback: Option<Origin>,
+}

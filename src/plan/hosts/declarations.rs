@@ -1,0 +1,91 @@
+//! Ends the declaration of a loss when its host is alive again.
+
+use crate::{
+    crd::Group0UpgradeSpec,
+    observation::{HostId, NodeFacts, Observation},
+    plan::timing::{answer_max, fresh},
+    stored::journal::{Declaration, DeclarationState, Journal, RecoveryPhase},
+};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The peers of a host that has stopped see it up for 30 s at most.
+const PEERS_NOTICE_WITHIN: SignedDuration = SignedDuration::from_mins(1);
+/// The limit of ended declarations whose entries have got another reason since.
+const REPLACED_MAX: usize = 100;
+
+/// `last_signs` says when each host last showed a sign of life.
+pub(super) fn update(
+    spec: &Group0UpgradeSpec,
+    observed: &Observation<impl NodeFacts>,
+    removed: &BTreeSet<HostId>,
+    last_signs: &BTreeMap<HostId, Timestamp>,
+    now: Timestamp,
+    journal: &mut Journal,
+) {
+    // On machines, each run of `recover` declares its hosts anew.
+    if observed.reach.hosting.is_on_machines {
+        return;
+    }
+
+    let mut former = std::mem::take(&mut journal.declarations);
+    let given_up = &given_up(journal) | removed;
+    let doubt_max = answer_max(spec).saturating_add(PEERS_NOTICE_WITHIN);
+    let answers = observed.nodes.values().filter_map(|view| fresh(spec, &view.node).ok());
+    let answering: BTreeSet<_> = answers.map(NodeFacts::host).collect();
+
+    for entry in &spec.recovery.confirm_dead {
+        let Some(mut declaration) = Declaration::new(entry, DeclarationState::Doubtful(now)) else {
+            continue;
+        };
+        let host = declaration.host;
+        let is_same = |stored: &Declaration| {
+            stored.host == host && stored.reason_digest == declaration.reason_digest
+        };
+        if let Some(position) = former.iter().position(is_same) {
+            declaration = former.remove(position);
+        }
+
+        let seems_alive = last_signs.get(&host) == Some(&now);
+        declaration.state = match declaration.state {
+            _ if given_up.contains(&host) => DeclarationState::InForce,
+            DeclarationState::Ended => DeclarationState::Ended,
+            DeclarationState::InForce if answering.contains(&host) => DeclarationState::Ended,
+            DeclarationState::InForce if seems_alive => DeclarationState::Doubtful(now),
+            DeclarationState::Doubtful(since) if now.duration_since(since) > doubt_max => {
+                DeclarationState::Ended
+            }
+            DeclarationState::Doubtful(since) if seems_alive => {
+                DeclarationState::Doubtful(since.min(now))
+            }
+            DeclarationState::InForce | DeclarationState::Doubtful(_) => DeclarationState::InForce,
+        };
+        journal.declarations.push(declaration);
+    }
+
+    // A sync from Git, or a declined `recover`, may bring the former reason back.
+    let named: BTreeSet<_> = spec.recovery.declared_dead().collect();
+    former.retain(|stored| stored.state == DeclarationState::Ended && named.contains(&stored.host));
+    journal.declarations.extend(former.into_iter().take(REPLACED_MAX));
+}
+
+/// Returns the hosts that cannot return, because their recovery is past its point of no return.
+fn given_up(journal: &Journal) -> BTreeSet<HostId> {
+    let mut hosts = BTreeSet::new();
+
+    if let Some(recovery) = &journal.recovery
+        && recovery.withdrawn.is_none()
+        && (recovery.reset_at.is_some() || recovery.forward_only)
+    {
+        hosts.extend(&recovery.plan.excluded);
+    }
+
+    if let Some(state) = journal.recovery_state() {
+        hosts.extend(state.settled_hosts());
+        if state.phase() != RecoveryPhase::Reversible {
+            hosts.extend(&state.lost);
+        }
+    }
+
+    hosts
+}

@@ -1,0 +1,197 @@
+//! Checks the tasks of a recovery with `recovery_leader` against the state of the survivors.
+
+use crate::{
+    crd::Group0UpgradeSpec,
+    observation::{HostId, NodeFacts as _, PodName},
+    scylla::{
+        node::{NodeView, Observation, ScyllaNode},
+        procedure::writes::{IGNORE_KEY, LEADER_KEY, REPLACE_KEY},
+        release::Behavior,
+    },
+    stored::journal::{
+        Action, DatabaseTask, Journal, LeaderPlan, MaintenanceTask, RecoveryState, Write,
+    },
+};
+
+fn starts_with_key(observed: &Observation, led: &LeaderPlan, node: &PodName) -> bool {
+    super::would_start(observed, node, |it| it.has(LEADER_KEY, Some(&led.leader.to_string())))
+}
+
+/// Whether each node that answers has the snapshot of this recovery, or needs none.
+pub(super) fn has_snapshots(
+    spec: &Group0UpgradeSpec,
+    observed: &Observation,
+    recovery: &RecoveryState,
+) -> bool {
+    let is_covered = |(name, view): (&PodName, &NodeView)| {
+        let stores_rows = view.node.known().is_some_and(|node| {
+            !node.facts.is_group0_node() && !recovery.lost.contains(&node.host())
+        });
+        !stores_rows || recovery.has_snapshot(&name.name)
+    };
+
+    (spec.recovery.skip_snapshot && recovery.jump.is_none())
+        || observed.nodes.iter().all(is_covered)
+}
+
+/// Whether this action prepares an approved recovery, and changes no setting.
+pub(super) fn permits_maintenance(
+    observed: &Observation,
+    journal: &Journal,
+    action: &Action,
+) -> bool {
+    let recovery = journal.active_recovery_state();
+    let (Some(recovery), Action::Maintain { task, .. }) = (recovery, action) else { return false };
+
+    match task {
+        MaintenanceTask::Prepare(work) => {
+            recovery.owns(task) && work.settings.is_empty() && work.command.is_none()
+        }
+        MaintenanceTask::SaveSchema { .. } | MaintenanceTask::CheckSuperuser { .. } => true,
+        MaintenanceTask::TidySettings { lost, seeds } => {
+            let mut members = observed.answers().flat_map(|node| node.facts.member_ids());
+            let have_left = members.all(|host| !recovery.lost.contains(&HostId(host)));
+            have_left && !seeds.is_empty() && seeds.iter().all(|seed| !lost.contains(seed))
+        }
+        MaintenanceTask::MovePeer { present, .. } if recovery.jump.is_some() => {
+            let leader = recovery.led.as_ref().map(|led| led.leader.0);
+            let mut members = observed.answers().flat_map(|node| &node.facts.members);
+            members.any(|member| member.host_id == leader && member.peer == *present)
+        }
+        _ => false,
+    }
+}
+
+/// Whether this task gives a silent survivor without a group id the start that was meant for it.
+pub(super) fn is_rescue(
+    observed: &Observation,
+    recovery: &RecoveryState,
+    node: &PodName,
+    task: &DatabaseTask,
+) -> bool {
+    let is_silent = observed.nodes.get(node).is_some_and(|it| it.node.known().is_none());
+    let led = recovery.led.as_ref().filter(|led| led.fates.values().all(|it| it.node != node.name));
+    led.filter(|_| is_silent && recovery.without_group.contains(node)).is_some_and(|led| match task
+    {
+        DatabaseTask::Configure { key, value } => {
+            key == LEADER_KEY && *value == Some(led.leader.to_string())
+        }
+        DatabaseTask::RestartPod { .. } => starts_with_key(observed, led, node),
+        _ => false,
+    })
+}
+
+/// Whether this task on this node can do no harm now.
+pub(super) fn is_harmless(
+    spec: &Group0UpgradeSpec,
+    observed: &Observation,
+    (recovery, led): (&RecoveryState, &LeaderPlan),
+    node: &PodName,
+    task: &DatabaseTask,
+) -> bool {
+    let former = recovery.group.0;
+    let Some(leader) = observed.answers().find(|it| it.host() == led.leader) else { return false };
+    let is_new = |it: &ScyllaNode| {
+        it.facts.group.is_some_and(|group| group != former) && it.facts.group == leader.facts.group
+    };
+    let have_joined = observed.answers().all(is_new);
+    let are_clear = have_joined && observed.answers().all(|it| it.facts.recovery_leader.is_none());
+    let own = observed.nodes.get(node).and_then(|view| view.node.known());
+    let leads = own.is_some_and(|own| own.host() == led.leader);
+    let is_in_pods = !observed.reach.hosting.is_on_machines;
+    let has_key = |it: &ScyllaNode| it.facts.recovery_leader == Some(led.leader.0);
+    let is_doomed = |host, is_replaced| {
+        let fate = led.fates.get(host).filter(|fate| fate.is_replaced == is_replaced);
+        let is_barred =
+            leader.facts.excluded.contains(&host.0) || !leader.facts.has(Behavior::ExcludeNode);
+        fate.filter(|_| are_clear && is_barred)
+    };
+    let jumps = own.zip(recovery.jump).is_some_and(|(own, target)| {
+        !own.facts.version.parse().is_ok_and(|release| target.is(release))
+    });
+    match (task, own) {
+        (DatabaseTask::Configure { key, value }, _) if key == IGNORE_KEY => {
+            let mut hosts = value.iter().flat_map(|hosts| hosts.split(','));
+            are_clear && hosts.all(|host| led.fates.keys().any(|lost| lost.to_string() == host))
+        }
+        (DatabaseTask::Configure { key, value: Some(value) }, None) if key == REPLACE_KEY => led
+            .fates
+            .keys()
+            .any(|host| host.to_string() == *value && is_doomed(host, true).is_some()),
+        (DatabaseTask::Configure { key, value: Some(value) }, _) => {
+            key == LEADER_KEY && *value == led.leader.to_string() && !have_joined
+        }
+        (DatabaseTask::Configure { key, value: None }, _) => {
+            have_joined && (key == LEADER_KEY || key == REPLACE_KEY)
+        }
+        (DatabaseTask::Replace { host, claims }, None) => {
+            is_doomed(host, true).is_some_and(|fate| {
+                let may_delete =
+                    claims.is_empty() || spec.recovery.powers(&recovery.plan_hash).deletes_claims;
+                fate.node == node.name
+                    && (claims.is_empty() || fate.claims == *claims)
+                    && may_delete
+            })
+        }
+        (DatabaseTask::RestartPod { uid }, None) => {
+            recovery.restarted.get(node) == Some(uid)
+                && led
+                    .fates
+                    .keys()
+                    .filter_map(|host| is_doomed(host, true))
+                    .any(|it| it.node == node.name)
+        }
+        (_, None)
+        | (
+            DatabaseTask::Replace { .. }
+            | DatabaseTask::AddNode { .. }
+            | DatabaseTask::RemoveHost { .. },
+            _,
+        ) => false,
+        (DatabaseTask::Write { write, group }, Some(own)) => {
+            let position = |it: &ScyllaNode| it.facts.commit_index;
+            let is_furthest = observed.answers().all(|it| position(it) <= position(leader));
+            let agree = || {
+                observed
+                    .answers()
+                    .filter(|it| is_new(it))
+                    .all(|it| it.facts.schema_version == leader.facts.schema_version)
+            };
+            group.0 == former
+                && match write {
+                    Write::ForgetMembership if own.facts.group != Some(former) => false,
+                    Write::ForgetMembership
+                        if !jumps && !own.facts.has(Behavior::RecoveryLeader) =>
+                    {
+                        false
+                    }
+                    Write::ForgetMembership if !jumps && is_in_pods && !has_key(own) => false,
+                    Write::ForgetMembership if !starts_with_key(observed, led, node) => false,
+                    Write::ForgetMembership if leads => {
+                        is_furthest
+                            && recovery.loss.is_some()
+                            && has_snapshots(spec, observed, recovery)
+                    }
+                    Write::ForgetMembership => is_new(leader) && agree(),
+                    Write::ClearLeader | Write::DeleteLog => have_joined,
+                    Write::OrderRecovery | Write::ForgetGroup | Write::LeaveRecovery => false,
+                }
+        }
+        (DatabaseTask::RestartPod { .. }, Some(own)) => match own.facts.group {
+            None => (leads || is_new(leader)) && starts_with_key(observed, led, node),
+            Some(group) if group == former => is_in_pods && !has_key(own) && !jumps,
+            Some(_) => is_in_pods && have_joined && own.facts.recovery_leader.is_some(),
+        },
+        (DatabaseTask::Exclude { hosts }, Some(own)) => {
+            is_new(own) && hosts.iter().all(|it| recovery.lost.contains(it))
+        }
+        (DatabaseTask::RemoveExcluded { host }, _) => is_doomed(host, false).is_some(),
+        (
+            DatabaseTask::Repair { .. }
+            | DatabaseTask::RepairTable { .. }
+            | DatabaseTask::Load { .. }
+            | DatabaseTask::Refill { .. },
+            _,
+        ) => are_clear,
+    }
+}

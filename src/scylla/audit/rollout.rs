@@ -1,0 +1,125 @@
+//! Checks the writes of `spec.rollout`. Only the pod that ends the way back needs an approval.
+
+use crate::{
+    crd::Group0UpgradeSpec,
+    observation::PodName,
+    plan::Plan,
+    scylla::{
+        node::Observation,
+        release::Release,
+        request::{Risk, Target},
+    },
+    stored::journal::{Action, Journal, MaintenanceTask as Task, Preparation, RunState, TurnStage},
+};
+
+/// Only a rollout names a snapshot by its time, so that of a recovery never passes.
+fn replaces_own_snapshots(before: &Journal, work: &Preparation) -> bool {
+    let recorded = RunState::load(before).snapshot_tags;
+    work.replaced_tags.iter().all(|tag| {
+        let is_time = tag.chars().all(|letter| letter.is_ascii_digit() || letter == 'T');
+        is_time && recorded.contains(tag) && *tag < work.tag && work.snapshot
+    })
+}
+
+pub(super) fn permits(
+    spec: &Group0UpgradeSpec,
+    observed: &Observation,
+    before: &Journal,
+    plan: &Plan,
+) -> bool {
+    let is_approved = spec.approved_run_id.as_ref() == Some(&before.run_id);
+    let is_same_change = before.rolls_out()
+        && before.rollout.as_ref().map(|it| &it.ledger.wanted)
+            == plan.journal.rollout.as_ref().map(|it| &it.ledger.wanted);
+    let is_reported = before.rollout.as_ref().is_some_and(|it| it.ledger.reported.is_some());
+    let owes_repair = |it: &Journal| it.logins.as_ref().is_some_and(|it| it.owes_repair);
+    match &plan.actions[..] {
+        [Action::Maintain { task: Task::Admit { .. }, .. }] => true,
+        _ if spec.enabled_rollout(&plan.journal).is_none() => false,
+        [Action::Maintain { task: Task::VersionSchema, .. }] => is_approved,
+        [Action::Maintain { task: Task::CompareViews, .. }] => true,
+        _ if !is_same_change || spec.cancel => false,
+        [Action::Maintain { task: Task::Prepare(work), .. }] => {
+            work.settings.is_empty() && replaces_own_snapshots(before, work)
+        }
+        [Action::Maintain { task: Task::RaiseLogins { .. }, .. }] => owes_repair(&plan.journal),
+        [Action::Recreate { node, uid, .. }] => {
+            let away = plan.journal.roll.iter().flat_map(|it| it.in_stage(TurnStage::Restarting));
+            let away: Vec<_> = away.map(|turn| turn.pod.as_ref()).collect();
+            let serves = observed.nodes.get(node).is_some_and(|view| view.node.known().is_some());
+
+            let consent = format!("{}@{}", Risk::EarlierPatch.name(), before.run_id);
+            let may_go_back = spec.rollout.iter().any(|field| field.accept.contains(&consent));
+
+            away.contains(&Some(uid))
+                && (away.len() == 1 || !serves || is_repeated(before, uid))
+                && !owes_repair(before)
+                && may_get_image(observed, node, is_approved, is_reported)
+                && !is_too_late(observed, node, may_go_back)
+        }
+        _ => false,
+    }
+}
+
+fn may_get_image(
+    observed: &Observation,
+    node: &PodName,
+    is_approved: bool,
+    is_reported: bool,
+) -> bool {
+    let Some(image) = observed.reach.hosting.homes.get(node).map(|it| &it.image) else {
+        return false;
+    };
+    let running = |name: &PodName| {
+        observed.nodes.get(name)?.node.known()?.facts.version.parse::<Release>().ok()
+    };
+    let target = image.next_release.as_ref().and_then(|release| release.parse::<Target>().ok());
+
+    // Whatever its image claims, the successor of the last older node may be like the others.
+    let mut others =
+        observed.nodes.keys().filter(|name| *name != node).filter_map(running).peekable();
+    if let Some(own) = running(node)
+        && others.peek().is_some()
+        && others.all(|release| release > own)
+        && target != Some(own.into())
+        && !is_approved
+    {
+        return false;
+    }
+
+    let Some(target) = target else {
+        return !image.changes || (is_approved && is_reported);
+    };
+    let is_older = |release: Option<Release>| {
+        release.is_some_and(|release| release < target.release() && !target.is(release))
+    };
+
+    // Only the image tells the release of a node that is down.
+    let own = running(node).or_else(|| image.release.as_ref()?.parse().ok());
+    let is_last =
+        is_older(own) && !observed.nodes.keys().any(|it| it != node && is_older(running(it)));
+    !image.changes || is_approved || !is_last
+}
+
+fn is_repeated(before: &Journal, uid: &String) -> bool {
+    let mut away = before.roll.iter().flat_map(|roll| roll.in_stage(TurnStage::Restarting));
+    away.any(|turn| turn.pod.as_ref() == Some(uid))
+}
+
+/// Whether a serving pod would get an older release than all nodes run. Within their series, a
+/// person may permit that.
+fn is_too_late(observed: &Observation, node: &PodName, may_go_back: bool) -> bool {
+    let image = observed.reach.hosting.homes.get(node).map(|home| &home.image);
+    let next = image.filter(|image| image.changes).and_then(|image| image.next_release.as_ref());
+    let Some(target) = next.and_then(|release| release.parse::<Target>().ok()) else {
+        return false;
+    };
+
+    let is_later = |release: Release| {
+        release > target.release() && !(may_go_back && release.series() == target.series)
+    };
+    let mut releases = observed.answers().filter_map(|answer| answer.facts.version.parse().ok());
+
+    observed.nodes.get(node).is_some_and(|view| view.node.known().is_some())
+        && releases.all(is_later)
+}

@@ -1,0 +1,21 @@
+//! The one [`view`] of a cluster, made from the answers of its nodes: [`members`] with their [`liveness`],
+//! [`voters`] and [`operations`].
+//!
+//! [`start`] says whether a node would start again, [`storage`] whether it would find its data, and
+//! [`absence`] what it has missed.
+
+pub(crate) mod absence;
+pub(crate) mod audit_writes;
+pub(crate) mod downgrade;
+pub(crate) mod impediments;
+pub(crate) mod interrupted_join;
+pub(crate) mod liveness;
+pub(crate) mod members;
+pub(crate) mod operations;
+pub(crate) mod shortfall;
+pub(crate) mod start;
+pub(crate) mod storage;
+pub(crate) mod upgrade_path;
+pub(crate) mod view;
+pub(crate) mod voters;
+pub(crate) mod way;

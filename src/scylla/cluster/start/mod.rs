@@ -1,0 +1,134 @@
+//! Says whether a member would start again, with the release and the [`options`] of its next start.
+//!
+//! [`table`] lists each refusal in ScyllaDB's start. The checks are in [`settings`] and [`racks`].
+
+mod racks;
+mod settings;
+mod table;
+
+use super::view::View;
+use crate::{
+    observation::FileSource,
+    scylla::{
+        facts::{
+            cluster::Vitals,
+            node::Facts,
+            options::{self, Options},
+        },
+        release::{Release, version_upgrade::Target},
+    },
+};
+use table::{Check, TABLE};
+
+pub(crate) use settings::is_optional_feature;
+
+/// The reason why a server would not start.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Violation {
+    /// A clause without a full stop.
+    pub cause: String,
+    /// Whole sentences.
+    pub remedy: String,
+    /// Whether no option cures it, but only a change of the schema or the topology.
+    pub needs_majority: bool,
+}
+
+impl Violation {
+    fn of_options(cause: impl Into<String>, remedy: impl Into<String>) -> Self {
+        Self { cause: cause.into(), remedy: remedy.into(), needs_majority: false }
+    }
+}
+
+/// One start of a member that answers now.
+#[derive(Clone)]
+pub(crate) struct Start<'a> {
+    pub release: Release,
+    pub options: Options,
+    running: Release,
+    /// The options of the running server.
+    present: Options,
+    facts: &'a Facts,
+    vitals: &'a Vitals,
+    view: &'a View<'a>,
+}
+
+impl View<'_> {
+    /// Returns the next start of each node that answers, with the node's name.
+    pub fn starts(&self) -> impl Iterator<Item = (&String, Start<'_>)> {
+        self.survey.nodes.iter().filter_map(|node| {
+            Some((&node.name, Start::next(self, &node.name, node.answer.as_ref().ok()?)?))
+        })
+    }
+}
+
+impl<'a> Start<'a> {
+    /// Returns the next start of this node, as far as the survey shows it. Without a file, the
+    /// running options stand for the next ones. `None` for a server that is no known ScyllaDB.
+    pub fn next(view: &'a View<'a>, name: &str, facts: &'a Facts) -> Option<Self> {
+        let running = facts.version.parse::<Release>().ok().filter(|it| it.can_recover())?;
+        let vitals = view.survey.vitals.get(&facts.host_id)?;
+        let pod = view.survey.pods.get(name);
+
+        // Facts that a former release has saved have no options.
+        let unread = options::RunningOptions::default();
+        let values = vitals.options.as_ref().unwrap_or(&unread);
+
+        let options = match pod.and_then(|pod| Some((pod, pod.layout.as_ref()?))) {
+            _ if vitals.options.is_none() => Options::default(),
+            Some((pod, layout)) => {
+                let is_exact =
+                    matches!(layout.file, FileSource::Mounted(_)) && !layout.is_managed();
+                values.in_pod(pod.options.as_ref(), is_exact, layout)
+            }
+            None => values.on_machine(view.survey.files.get(name)),
+        };
+        let target = pod.and_then(|pod| pod.next_release.as_ref()?.parse::<Target>().ok());
+
+        Some(Self {
+            release: target.map_or(running, Target::release),
+            options,
+            running,
+            present: values.present(),
+            facts,
+            vitals,
+            view,
+        })
+    }
+
+    pub fn with_release(self, target: Option<Target>) -> Self {
+        Self { release: target.map_or(self.release, Target::release), ..self }
+    }
+
+    /// Returns the start with the release that `check` calls a cluster ready for.
+    pub fn after_upgrade(&self) -> Option<(Target, Self)> {
+        let series = match self.running.lineage() {
+            series if series < (6, 0) => return None,
+            series if series < (2026, 1) => (2026, 1),
+            (2026, 1) => (2026, 2),
+            _ => return None,
+        };
+
+        let target = Target { series, patch: None };
+        Some((target, self.clone().with_release(Some(target))))
+    }
+
+    /// Returns each reason why the server would refuse this start.
+    pub fn violations(&self) -> Vec<Violation> {
+        let present = Self { release: self.running, options: self.present.clone(), ..self.clone() };
+
+        let mut violations = Vec::new();
+        for row in TABLE.iter().filter(|row| row.applies_to(self.release)) {
+            match row.check {
+                Check::Options(check) => {
+                    // The server runs. If the row says that it could not, we misread its options.
+                    let is_misread = row.applies_to(self.running) && check(&present).is_some();
+                    violations.extend(check(self).filter(|_| !is_misread));
+                }
+                Check::Keyspaces(check) => violations.extend(check(self)),
+                Check::Elsewhere(_) | Check::Unknown(_) => {}
+            }
+        }
+
+        violations
+    }
+}

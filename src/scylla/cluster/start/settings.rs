@@ -1,0 +1,260 @@
+//! The start conditions that depend on the options, and on what the node has stored.
+//!
+//! Each check returns `None` if the condition holds, or if a value is unknown.
+
+use super::{Start, Violation};
+use crate::scylla::{facts::options::SEEDS, release::Release};
+use std::ops::Range;
+
+type Series = (u32, u32);
+
+const ALWAYS: Range<Series> = (0, 0)..(u32::MAX, 0);
+const EXPERIMENTAL: &str = "experimental_features";
+const REPLACE_KEYS: [&str; 3] =
+    ["replace_node_first_boot", "replace_address_first_boot", "replace_address"];
+
+/// The way in which an option supports a feature of the cluster.
+enum Support {
+    /// The switch with this name and this default is on.
+    Switch(&'static str, bool),
+    Experimental(&'static str),
+}
+
+/// The features that a node supports only with an option, and the series in which that is so.
+#[rustfmt::skip]
+const FEATURES: [(&str, Support, Range<Series>); 11] = [
+    ("ALTERNATOR_STREAMS",                 Support::Experimental("alternator-streams"),                 (0, 0)..(2026, 2)),
+    ("FRAGMENTED_COMMITLOG_ENTRIES",       Support::Switch("commitlog_use_fragmented_entries", true),   ALWAYS),
+    ("KEYSPACE_STORAGE_OPTIONS",           Support::Experimental("keyspace-storage-options"),           (0, 0)..(2026, 3)),
+    ("LOGSTOR",                            Support::Experimental("logstor"),                            ALWAYS),
+    ("STRONGLY_CONSISTENT_TABLES",         Support::Experimental("strongly-consistent-tables"),         ALWAYS),
+    ("TABLETS",                            Support::Experimental("tablets"),                            (0, 0)..(6, 0)),
+    ("TABLETS",                            Support::Switch("enable_tablets", false),                    (6, 0)..(2025, 1)),
+    ("TABLE_DIGEST_INSENSITIVE_TO_EXPIRY", Support::Switch("table_digest_insensitive_to_expiry", true), ALWAYS),
+    ("UDF",                                Support::Switch("enable_user_defined_functions", false),     ALWAYS),
+    ("UUID_SSTABLE_IDENTIFIERS",           Support::Switch("uuid_sstable_identifiers_enabled", true),   (0, 0)..(2025, 3)),
+    ("VIEWS_WITH_TABLETS",                 Support::Experimental("views-with-tablets"),                 (2025, 1)..(2025, 4)),
+];
+
+pub(crate) fn is_optional_feature(name: &str) -> bool {
+    FEATURES.iter().any(|(feature, ..)| *feature == name)
+}
+
+/// Returns the name of a class without its package. ScyllaDB accepts both.
+fn short(class: &str) -> &str {
+    class.rsplit('.').next().unwrap_or(class)
+}
+
+fn restore(key: &str, value: &str) -> String {
+    format!("Set {key} to {value} again.")
+}
+
+impl Start<'_> {
+    /// Returns the running and the next value of a key, if they differ.
+    fn change<'s>(&'s self, key: &str, default: &'s str) -> Option<(&'s str, &'s str)> {
+        let values = (self.present.text(key, default)?, self.options.text(key, default)?);
+        (values.0 != values.1).then_some(values)
+    }
+
+    /// Returns the address at which the other nodes know this one.
+    fn address(&self) -> Option<String> {
+        let own = Some(self.facts.host_id);
+        Some(self.facts.members.iter().find(|member| member.host_id == own)?.peer.to_string())
+    }
+}
+
+pub(super) fn wildcard_address(start: &Start<'_>) -> Option<Violation> {
+    let is_wildcard = start.options.text("rpc_address", "")? == "0.0.0.0";
+
+    (is_wildcard && !start.options.is_set("broadcast_rpc_address")?).then(|| {
+        Violation::of_options(
+            "rpc_address is 0.0.0.0, and broadcast_rpc_address is missing",
+            "Set broadcast_rpc_address to the node's address.",
+        )
+    })
+}
+
+pub(super) fn no_tokens(start: &Start<'_>) -> Option<Violation> {
+    let options = &start.options;
+    let lacks_tokens =
+        options.text("num_tokens", "1")? == "0" && !options.is_set("initial_token")?;
+
+    (lacks_tokens && options.flag("join_ring", true)?).then(|| {
+        Violation::of_options("num_tokens is 0", "Give num_tokens its former value again.")
+    })
+}
+
+pub(super) fn functions(start: &Start<'_>) -> Option<Violation> {
+    let is_on = start.options.flag("enable_user_defined_functions", false)?;
+
+    (is_on && !start.options.lists(EXPERIMENTAL, "udf")?).then(|| {
+        Violation::of_options(
+            "enable_user_defined_functions is on, and experimental_features lacks udf",
+            "Add udf to experimental_features.",
+        )
+    })
+}
+
+pub(super) fn tablets_on_gossip(start: &Start<'_>) -> Option<Violation> {
+    let options = &start.options;
+    let has_tablets = match options.text("tablets_mode_for_new_keyspaces", "")? {
+        "enabled" | "enforced" => true,
+        "disabled" => false,
+        _ => options.flag("enable_tablets", false)?,
+    };
+
+    (has_tablets && options.flag("force_gossip_topology_changes", false)?).then(|| {
+        Violation::of_options(
+            "force_gossip_topology_changes is on, and new keyspaces get tablets",
+            "Remove enable_tablets and tablets_mode_for_new_keyspaces while the topology is on \
+             gossip.",
+        )
+    })
+}
+
+pub(super) fn seed_that_replaces(start: &Start<'_>) -> Option<Violation> {
+    let key = REPLACE_KEYS.into_iter().find(|key| start.options.is_set(key) == Some(true))?;
+
+    start.options.lists(SEEDS, &start.address()?)?.then(|| {
+        Violation::of_options(
+            format!("the node is one of its own seeds, and has {key}"),
+            format!("Remove {key}, which a member does not need."),
+        )
+    })
+}
+
+pub(super) fn seed_at_listen_address(start: &Start<'_>) -> Option<Violation> {
+    let listen = start.options.text("listen_address", "")?;
+    let broadcast = start.options.text("broadcast_address", "")?;
+
+    // Two names may have the same address.
+    let is_address = |text: &str| text.parse::<std::net::IpAddr>().is_ok();
+    let differ = is_address(listen) && is_address(broadcast) && listen != broadcast;
+
+    (differ && start.options.lists(SEEDS, listen)?).then(|| {
+        Violation::of_options(
+            "the seeds have the node's listen_address, and not its broadcast_address",
+            "Name each seed by its broadcast_address.",
+        )
+    })
+}
+
+pub(super) fn features(start: &Start<'_>) -> Option<Violation> {
+    let (enabled, series) = (&start.vitals.optional_features, start.release.lineage());
+
+    FEATURES.iter().find_map(|(feature, support, releases)| {
+        if !enabled.contains(*feature) || !releases.contains(&series) {
+            return None;
+        }
+
+        let (is_supported, remedy) = match support {
+            Support::Switch(key, default) => {
+                (start.options.flag(key, *default)?, restore(key, "true"))
+            }
+            Support::Experimental(name) => (
+                start.options.lists(EXPERIMENTAL, name)?,
+                format!("Add {name} to {EXPERIMENTAL} again."),
+            ),
+        };
+        let cause = format!("the cluster has enabled {feature}, and the options switch it off");
+        (!is_supported).then(|| Violation::of_options(cause, remedy))
+    })
+}
+
+/// A pod's file has a finding of its own for this, which knows whether a script may override it.
+/// A node that has stored no name takes any.
+pub(super) fn cluster_name(start: &Start<'_>) -> Option<Violation> {
+    let (_, next) = start.change("cluster_name", "")?;
+    let stored = &start.facts.cluster;
+
+    (start.view.survey.pods.is_empty() && !stored.is_empty() && next != stored).then(|| {
+        Violation::of_options(
+            format!("cluster_name is \"{next}\", and the node has stored \"{stored}\""),
+            restore("cluster_name", stored),
+        )
+    })
+}
+
+pub(super) fn replace_address(start: &Start<'_>) -> Option<Violation> {
+    let [node, address, always] = REPLACE_KEYS.map(|key| start.options.is_set(key));
+
+    (always? && !node? && !address?).then(|| {
+        Violation::of_options(
+            "replace_address is set, although the node is a member",
+            "Remove replace_address.",
+        )
+    })
+}
+
+pub(super) fn snitch(start: &Start<'_>) -> Option<Violation> {
+    let (present, next) = start.change("endpoint_snitch", "SimpleSnitch")?;
+
+    // A cluster can change its snitch by one restart of all nodes, and a single node has no peer.
+    (short(present) != short(next) && start.view.members.len() > 1).then(|| {
+        Violation::of_options(
+            format!("endpoint_snitch changes to {}, while the other nodes run", short(next)),
+            restore("endpoint_snitch", short(present)),
+        )
+    })
+}
+
+pub(super) fn join_ring(start: &Start<'_>) -> Option<Violation> {
+    let has_tokens = !start.running.has_arbiters() || start.present.flag("join_ring", true)?;
+    if start.options.flag("join_ring", true)? == has_tokens {
+        return None;
+    }
+
+    let cause = if has_tokens {
+        "join_ring is false, although the node has tokens"
+    } else {
+        "join_ring is true, although the node is an arbiter"
+    };
+    Some(Violation::of_options(cause, format!("Set join_ring to {has_tokens}.")))
+}
+
+pub(super) fn token_count(start: &Start<'_>) -> Option<Violation> {
+    let (present, next) = start.change("num_tokens", "1")?;
+
+    start.facts.is_on_gossip().then(|| {
+        Violation::of_options(
+            format!("num_tokens changes to {next}, and the topology is on gossip"),
+            restore("num_tokens", present),
+        )
+    })
+}
+
+pub(super) fn role_manager(start: &Start<'_>) -> Option<Violation> {
+    const KNOWN: [&str; 2] = ["CassandraRoleManager", "LDAPRoleManager"];
+
+    let (_, class) = start.change("role_manager", KNOWN[0])?;
+    let is_known = KNOWN.iter().any(|name| name.eq_ignore_ascii_case(short(class)));
+
+    // A later release may have further classes.
+    (!is_known && start.release < Release::new(2026, 3, 0)).then(|| {
+        Violation::of_options(
+            format!("role_manager is {class}, which the server does not know"),
+            format!("Choose one of {}.", KNOWN.join(", ")),
+        )
+    })
+}
+
+pub(super) fn alternator(start: &Start<'_>) -> Option<Violation> {
+    let is_open = |key| Some(start.options.text(key, "0")? != "0");
+    let is_on = is_open("alternator_port")? || is_open("alternator_https_port")?;
+
+    (is_on && !start.options.is_set("alternator_write_isolation")?).then(|| {
+        Violation::of_options(
+            "Alternator has a port, and alternator_write_isolation is missing",
+            "Set alternator_write_isolation, for example to only_rmw_uses_lwt.",
+        )
+    })
+}
+
+pub(super) fn maintenance_mode(start: &Start<'_>) -> Option<Violation> {
+    start.options.flag("maintenance_mode", false)?.then(|| {
+        Violation::of_options(
+            "maintenance_mode is on, so the node would stay outside of its cluster",
+            "Remove maintenance_mode, unless you want that.",
+        )
+    })
+}

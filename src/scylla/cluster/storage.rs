@@ -1,0 +1,191 @@
+//! Says whether the successor of a pod finds the data of its node.
+
+use crate::{
+    observation::{Backing, ClaimState, Mount, Server, Storage},
+    scylla::facts::cluster::Survey,
+};
+use std::path::{Path, PathBuf};
+
+/// The annotation of a StatefulSet with which a person vouches for its template.
+pub(crate) const LASTING_DATA: &str = "group0.dev/lasting-data";
+
+pub(crate) const USUAL_FOLDER: &str = "/var/lib/scylla/data";
+
+const MOVE: &str = "Add a StatefulSet with volumeClaimTemplates, and decommission these nodes one \
+                    after the other.";
+
+/// Why the data of a node would not outlast its pod.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Fault {
+    pub cause: String,
+    pub remedy: String,
+}
+
+/// Returns each pod whose node answers, and would lose its data in a stop. The pod of a dead node
+/// is left out, because a replacement deletes its claims on purpose.
+pub(crate) fn faults(survey: &Survey) -> Vec<(&String, Fault)> {
+    let mut faults = Vec::new();
+
+    for node in &survey.nodes {
+        let (Ok(facts), Some(pod)) = (&node.answer, survey.pods.get(&node.name)) else { continue };
+        let Some(layout) = pod.layout.as_ref().filter(|_| !facts.is_group0_node()) else {
+            continue;
+        };
+        let (Ok(present), Some(storage)) = (&layout.present, &layout.storage) else { continue };
+
+        let options = survey.vitals.get(&facts.host_id).and_then(|it| it.options.as_ref());
+        let folder = options.and_then(|options| options.data_folder());
+        let pod = Pod { present, next: layout.next.as_ref().ok(), storage };
+        faults.extend(pod.fault(folder).map(|fault| (&node.name, fault)));
+    }
+
+    faults
+}
+
+/// Returns the PVC with the data of the host in this pod.
+pub(crate) fn data_pvc<'a>(survey: &'a Survey, pod: &str, host: uuid::Uuid) -> Option<&'a str> {
+    let layout = survey.pods.get(pod)?.layout.as_ref()?;
+    let present = layout.present.as_ref().ok()?;
+    let pod = Pod { present, next: None, storage: layout.storage.as_ref()? };
+
+    let options = survey.vitals.get(&host).and_then(|vitals| vitals.options.as_ref());
+    let told = options.and_then(|options| options.data_folder());
+    match &place(present, told.unwrap_or_else(|| pod.likely_folder()))?.0.backing {
+        Backing::Claim(name) => Some(name),
+        _ => None,
+    }
+}
+
+struct Pod<'a> {
+    present: &'a Server,
+    next: Option<&'a Server>,
+    storage: &'a Storage,
+}
+
+/// Returns the mount that has this folder, and the path of the folder in its volume.
+fn place<'a>(server: &'a Server, folder: &str) -> Option<(&'a Mount, PathBuf)> {
+    let covering = server.mounts.iter().filter_map(|mount| {
+        let rest = Path::new(folder).strip_prefix(&mount.path).ok()?;
+        Some((mount, Path::new(&mount.sub_path).join(rest)))
+    });
+
+    // A deeper mount hides the folder in which it lies.
+    covering.max_by_key(|(mount, _)| mount.path.len())
+}
+
+impl Pod<'_> {
+    /// `told` is the folder that the server has named.
+    fn fault(&self, told: Option<&str>) -> Option<Fault> {
+        let folder = told.unwrap_or_else(|| self.likely_folder());
+        let found = place(self.present, folder);
+
+        if let Some((mount, _)) = &found
+            && let Some(fault) = self.of_objects(mount)
+        {
+            return Some(fault);
+        }
+        if self.storage.is_vouched {
+            return None;
+        }
+
+        let (cause, remedy) = self.of_template(folder, found)?;
+        let remedy = format!(
+            "{remedy} If the successor does find the data, give the StatefulSet the annotation \
+             {LASTING_DATA}=true."
+        );
+        Some(Fault { cause, remedy })
+    }
+
+    /// Without the server's word, a lasting volume at any path may have the data.
+    fn likely_folder(&self) -> &str {
+        match self.present.data_mounts.first() {
+            Some((_, path)) if place(self.present, USUAL_FOLDER).is_none() => path,
+            _ => USUAL_FOLDER,
+        }
+    }
+
+    fn of_template(
+        &self,
+        folder: &str,
+        found: Option<(&Mount, PathBuf)>,
+    ) -> Option<(String, &'static str)> {
+        let Some((Mount { volume, backing, .. }, path)) = found else {
+            let cause =
+                format!("No volume is mounted at {folder}, so the data lies in the container.");
+            return Some((cause, MOVE));
+        };
+        if let Backing::Scratch(kind) = backing {
+            let cause =
+                format!("The data lies in the {kind} volume {volume}, which ends with the pod.");
+            return Some((cause, MOVE));
+        }
+
+        let next = place(self.next?, folder);
+        match next.filter(|(next, inner)| is_same(&next.backing, backing) && *inner == path) {
+            None => Some((
+                format!(
+                    "The new template does not mount the volume {volume} at {folder} as before."
+                ),
+                "Restore that mount.",
+            )),
+            Some((Mount { backing: Backing::HostPath { is_pinned: false, .. }, .. }, _)) => Some((
+                format!(
+                    "The data lies in the hostPath volume {volume}, and the successor may get \
+                     another machine."
+                ),
+                "Bind the pod to its machine, by a nodeSelector on kubernetes.io/hostname.",
+            )),
+            Some(_) => None,
+        }
+    }
+
+    fn of_objects(&self, mount: &Mount) -> Option<Fault> {
+        match &mount.backing {
+            Backing::Claim(claim) => claim_fault(self.storage, claim),
+            Backing::HostPath { .. } => going_fault(self.storage, &mount.volume),
+            Backing::Network | Backing::Scratch(_) => None,
+        }
+    }
+}
+
+/// Returns why this PVC would not outlast its pod.
+pub(crate) fn claim_fault(storage: &Storage, claim: &str) -> Option<Fault> {
+    // The gate names claims that cannot be read.
+    let cause = match storage.claims.as_ref().ok()?.get(claim) {
+        Some(ClaimState::Lasting) => return None,
+        Some(ClaimState::OnGoingMachine) => return going_fault(storage, claim),
+        Some(ClaimState::Deleted) => "is being deleted, and lasts only as long as the pod",
+        Some(ClaimState::OwnedByPod) => "belongs to the pod, and is deleted with it",
+        None => "does not exist any more",
+    };
+
+    Some(Fault {
+        cause: format!("The volume claim {claim} {cause}."),
+        remedy: "Keep the pod running, and set persistentVolumeReclaimPolicy of its volume to \
+                 Retain. `group0-operator explain scylladb/layouts` has the next steps."
+            .into(),
+    })
+}
+
+fn going_fault(storage: &Storage, volume: &str) -> Option<Fault> {
+    let machine = storage.going_machine.as_ref()?;
+
+    Some(Fault {
+        cause: format!(
+            "The machine {machine} is about to be deleted, and its local volume {volume} with it."
+        ),
+        remedy: "First decommission the node, or plan its replacement: `ok-to-remove` says what \
+                 that costs."
+            .into(),
+    })
+}
+
+/// A pod that gets bound to its machine keeps its folder.
+fn is_same(one: &Backing, other: &Backing) -> bool {
+    match (one, other) {
+        (Backing::HostPath { path: one, .. }, Backing::HostPath { path: other, .. }) => {
+            one == other
+        }
+        _ => one == other,
+    }
+}

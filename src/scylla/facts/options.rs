@@ -1,0 +1,249 @@
+//! The options on which a start depends: those of the running server, and those of the next one.
+//!
+//! `--save` writes them, so [`KEYS`] must have no secret.
+
+use super::rows::kept;
+use crate::{
+    observation::{Arguments, Configuration, Layout},
+    scylla::settings::values::{self, Keys},
+};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+pub(crate) const KEYS: [&str; 31] = [
+    "alternator_https_port",
+    "alternator_port",
+    "alternator_write_isolation",
+    "broadcast_address",
+    "broadcast_rpc_address",
+    "cluster_name",
+    "commitlog_use_fragmented_entries",
+    "data_file_directories",
+    "enable_tablets",
+    "enable_user_defined_functions",
+    "endpoint_snitch",
+    "enforce_rack_list",
+    "experimental_features",
+    "force_gossip_topology_changes",
+    "hinted_handoff_enabled",
+    "initial_token",
+    "join_ring",
+    "listen_address",
+    "maintenance_mode",
+    "max_hint_window_in_ms",
+    "num_tokens",
+    "replace_address",
+    "replace_address_first_boot",
+    "replace_node_first_boot",
+    "rf_rack_valid_keyspaces",
+    "role_manager",
+    "rpc_address",
+    "table_digest_insensitive_to_expiry",
+    "tablets_mode_for_new_keyspaces",
+    "uuid_sstable_identifiers_enabled",
+    "workdir",
+];
+
+/// The name of the option, and of the parameter of `seed_provider`. `system.config` lacks it.
+pub(crate) const SEEDS: &str = "seeds";
+
+/// The most characters that are kept of a value.
+const VALUE_CHARS_MAX: usize = 1000;
+
+/// The rows of `system.config` whose source is not the default.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RunningOptions(BTreeMap<String, RunningValue>);
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct RunningValue {
+    source: String,
+    value: String,
+}
+
+/// The values in a `scylla.yaml`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct FileOptions(BTreeMap<String, String>);
+
+/// The options of one start. A key without an entry has its default. `None` is a value that only the
+/// new container will know.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Options(BTreeMap<String, Option<String>>);
+
+/// Returns a scalar without its quotes, and the items of a list with commas.
+fn plain(value: &Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::String(text) => text.chars().take(VALUE_CHARS_MAX).collect(),
+        Value::Array(items) => items.iter().map(plain).collect::<Vec<_>>().join(","),
+        other => other.to_string(),
+    }
+}
+
+impl RunningOptions {
+    /// Adds one row. The server prints its value as JSON.
+    pub fn add(&mut self, name: &str, source: &str, value: &str) {
+        if source == "default" || !KEYS.contains(&name) {
+            return;
+        }
+
+        let value = serde_json::from_str(value).unwrap_or_else(|_| value.into());
+        self.0.insert(name.into(), RunningValue { source: kept(source), value: plain(&value) });
+    }
+
+    /// Returns `None` for an option that has its default.
+    pub fn value(&self, key: &str) -> Option<&str> {
+        Some(&self.0.get(key)?.value)
+    }
+
+    /// Returns the first folder for data, if the server has said it.
+    pub fn data_folder(&self) -> Option<&str> {
+        let folders = &self.0.get("data_file_directories")?.value;
+        folders.split(',').next().filter(|folder| folder.starts_with('/'))
+    }
+
+    /// Returns the lines of `scylla.yaml` that a new member needs, too. The other keys have their defaults.
+    pub fn shared_by_members(&self) -> Vec<String> {
+        let line = |key| {
+            let value = &self.0.get(key)?.value;
+            let is_plain = value.chars().all(|it| it.is_ascii_alphanumeric() || it == '.');
+            Some(format!(
+                "{key}: {}",
+                if is_plain { value.clone() } else { Value::from(&**value).to_string() }
+            ))
+        };
+
+        ["cluster_name", "endpoint_snitch", "num_tokens"].into_iter().filter_map(line).collect()
+    }
+
+    /// Whether the server has taken the address of this file, which therefore is its own.
+    pub fn has_address_of(&self, file: &FileOptions) -> bool {
+        const KEY: &str = "listen_address";
+
+        let row = self.0.get(KEY).filter(|row| row.source == "config");
+        row.is_some_and(|row| file.0.get(KEY) == Some(&row.value))
+    }
+
+    pub(crate) fn present(&self) -> Options {
+        Options(self.0.iter().map(|(key, row)| (key.clone(), Some(row.value.clone()))).collect())
+    }
+
+    /// Returns the options of a server on a machine. Its arguments stay, and win over the file.
+    pub fn on_machine(&self, file: Option<&FileOptions>) -> Options {
+        let Some(file) = file else { return self.present() };
+
+        let mut options = Options::default();
+        options.overlay(file);
+        options.0.extend(self.with_source("cli"));
+        options
+    }
+
+    /// Returns the options of a pod's successor. Only an `is_exact` file shows that a key is gone.
+    pub(crate) fn in_pod(
+        &self,
+        file: Option<&FileOptions>,
+        is_exact: bool,
+        layout: &Layout,
+    ) -> Options {
+        let mut options = Options::default();
+        if !is_exact || file.is_none() {
+            options.0.extend(self.with_source("config"));
+        }
+        if let Some(file) = file {
+            options.overlay(file);
+        }
+
+        // The entry point adds arguments that no template shows.
+        let is_in_template = |key: &String| {
+            layout.present.as_ref().is_ok_and(|server| server.arguments.0.contains_key(key))
+        };
+        options.0.extend(self.with_source("cli").filter(|(key, _)| !is_in_template(key)));
+
+        if let Ok(server) = &layout.next {
+            self.add_arguments(&mut options, &server.arguments, layout);
+        }
+        options
+    }
+
+    fn add_arguments(&self, options: &mut Options, next: &Arguments, layout: &Layout) {
+        let present = layout.present.as_ref().ok().map(|server| &server.arguments);
+
+        for (key, value) in &next.0 {
+            if key != SEEDS && !KEYS.contains(&key.as_str()) {
+                continue;
+            }
+
+            // The server knows best what an unchanged argument means. It may be given twice.
+            let is_unchanged = present.is_some_and(|present| present.0.get(key) == Some(value));
+            let value = match self.0.get(key) {
+                Some(row) if is_unchanged && row.source == "cli" => Some(row.value.clone()),
+                _ => value.clone(),
+            };
+            options.0.insert(key.clone(), value);
+        }
+    }
+
+    fn with_source<'a>(
+        &'a self,
+        source: &'a str,
+    ) -> impl Iterator<Item = (String, Option<String>)> + 'a {
+        let rows = self.0.iter().filter(move |(_, row)| row.source == source);
+        rows.map(|(key, row)| (key.clone(), Some(row.value.clone())))
+    }
+}
+
+impl FileOptions {
+    /// Returns `None` for a file that is missing or broken, which has a finding of its own.
+    pub fn of_file(file: &Configuration) -> Option<Self> {
+        (!file.is_missing && file.invalid_line.is_none()).then(|| Self::of(&file.keys))
+    }
+
+    pub fn of(keys: &Keys) -> Self {
+        let mut options = BTreeMap::new();
+        for key in KEYS {
+            options.extend(values::get(keys, key).map(|value| (key.to_owned(), plain(value))));
+        }
+
+        let provider = keys.get("seed_provider");
+        let seeds = provider.and_then(|provider| provider[0]["parameters"][0].get(SEEDS));
+        options.extend(seeds.map(|seeds| (SEEDS.to_owned(), plain(seeds))));
+
+        Self(options)
+    }
+}
+
+impl Options {
+    fn overlay(&mut self, file: &FileOptions) {
+        self.0.extend(file.0.iter().map(|(key, value)| (key.clone(), Some(value.clone()))));
+    }
+
+    /// Sets a value that is given as YAML, or removes it.
+    pub fn change(&mut self, key: &str, value: Option<&str>) {
+        match value {
+            Some(value) => self.0.insert(key.into(), Some(plain(&values::parsed(value)))),
+            None => self.0.remove(key),
+        };
+    }
+
+    /// Returns `None` if the value is unknown.
+    pub(crate) fn text<'a>(&'a self, key: &str, default: &'a str) -> Option<&'a str> {
+        self.0.get(key).map_or(Some(default), Option::as_deref)
+    }
+
+    /// The server starts with the default in place of a value that it cannot read.
+    pub(crate) fn flag(&self, key: &str, default: bool) -> Option<bool> {
+        Some(match self.text(key, "")?.to_lowercase().as_str() {
+            "1" | "true" | "yes" | "on" | "y" => true,
+            "0" | "false" | "no" | "off" | "n" => false,
+            _ => default,
+        })
+    }
+
+    pub(crate) fn is_set(&self, key: &str) -> Option<bool> {
+        Some(!self.text(key, "")?.is_empty())
+    }
+
+    pub(crate) fn lists(&self, key: &str, item: &str) -> Option<bool> {
+        Some(self.text(key, "")?.split([',', ' ']).any(|listed| listed == item))
+    }
+}

@@ -1,0 +1,119 @@
+//! Findings about the audit of logins, whose writes can block the topology for an hour.
+
+use super::{
+    Cluster, about,
+    finding::{Cure, ExplainedFinding, Remedy},
+};
+use crate::{
+    plan::finding::Code,
+    scylla::{
+        cluster::{audit_writes::deadline, members::Member},
+        facts::{cluster::Vitals, node::Migration, states::awaited},
+    },
+};
+use k8s_openapi::jiff::SignedDuration;
+
+/// Without metrics, a barrier that has waited this long after a failure is put down to audit writes.
+const SUSPECT_AFTER: SignedDuration = SignedDuration::from_secs(30);
+
+impl Cluster<'_> {
+    /// Names the risk, or else the writes that no barrier waits for yet.
+    pub(super) fn audited_logins(&self, earlier: &[ExplainedFinding]) -> Option<ExplainedFinding> {
+        let holders = self.audit_write_holders();
+        if holders.is_empty() {
+            return self.audit_risk();
+        }
+        if earlier.iter().any(|finding| finding.code == Code::BarrierStuck) || self.is_quorum_lost()
+        {
+            return None;
+        }
+
+        let message = format!(
+            "The node has audit writes of logins that wait for a failed replica. Until they time \
+             out {}, no node can be replaced, removed or added.",
+            deadline(self.audit_writes_end(&holders))
+        );
+        let finding = about(&holders, Code::AuditWritesPending, &message)?;
+        let remedy = "Wait, or restart each of these nodes, one after the other.";
+        Some(finding.remedy(remedy).on_each(&Remedy::Restart).cured_by(Cure::Interrupt))
+    }
+
+    fn audit_risk(&self) -> Option<ExplainedFinding> {
+        let is_audited = self.survey.vitals.values().any(|vitals| vitals.login_audit.is_some());
+        let is_whole = self.members.iter().all(|member| !member.state.is_dead());
+        if !is_audited
+            || !is_whole
+            || self.members.len() < 2
+            || self.reference.topology != Migration::Raft
+        {
+            return None;
+        }
+
+        let message = "Logins are audited into a table. If a server loses its power or its network, \
+                       one login in the next 20 s blocks its replacement for an hour.";
+        let remedy = "Take AUTH out of audit_categories in scylla.yaml, which SIGHUP applies \
+                      without a restart. To keep auditing logins, set audit: syslog instead.";
+        Some(ExplainedFinding::new(Code::LoginsAudited, message).remedy(remedy))
+    }
+
+    /// Explains the barrier that waits, if audit writes hold it.
+    pub(super) fn audit_barrier(&self) -> Option<ExplainedFinding> {
+        let hosts = awaited(self.leaders_command().filter(|_| self.stands_still())?);
+        let awaited = &self.those(|member| hosts.contains(&member.host_id));
+        let age = self.age(self.last_step()?);
+
+        let pending = |member: &Member| self.vitals(member).and_then(Vitals::pending_audit_writes);
+        let end = self.audit_writes_end(awaited);
+        let has_lost_peer = |member: &Member| {
+            self.vitals(member)
+                .is_some_and(|vitals| vitals.audit_writes_end(self.survey.at).is_some())
+        };
+        let runs_repair = |member: &Member| {
+            self.vitals(member).is_some_and(|vitals| vitals.repairs.known() == Some(&true))
+        };
+
+        let cause = if awaited.iter().any(|member| pending(member) > Some(0)) {
+            "It has audit writes of logins that wait for a failed replica."
+        } else if awaited.iter().any(|member| pending(member).is_none())
+            && self.members.iter().all(|member| !runs_repair(member))
+            && awaited.iter().any(|member| has_lost_peer(member))
+            && age >= SUSPECT_AFTER
+        {
+            "The likely cause is an audit write of a login that waits for a failed replica, but no \
+             metric confirms that."
+        } else {
+            return None;
+        };
+        let message = format!(
+            "The barrier of an operation waits for this node. {cause} Such writes time out {}.",
+            deadline(end)
+        );
+        let finding = about(awaited, Code::BarrierStuck, &message)?;
+
+        if !self.living_joiners().is_empty() {
+            return Some(finding.remedy(
+                "Wait. A restart of this node ends them sooner, but can roll the new node back.",
+            ));
+        }
+
+        let remedy = if self.lacks_replicas() {
+            "Requests at QUORUM fail meanwhile, so kill and start each of these nodes, one after the other."
+        } else {
+            "Wait. To go on sooner, kill and start each of these nodes, one after the other."
+        };
+        Some(finding.remedy(remedy).on_each(&Remedy::AnnouncedKill).cured_by(Cure::Interrupt))
+    }
+
+    /// Whether some data of the users is known to lack a quorum of its replicas.
+    fn lacks_replicas(&self) -> bool {
+        let Ok(placement) = self.placement else { return false };
+        let serves = |host: &&_| self.member(**host).is_some_and(|it| it.failure.is_none());
+
+        let locations = self.locations();
+        let mut spreads = placement.spreads(&locations, |name| placement.is_of_users(name));
+        spreads.any(|spread| {
+            let mut replicas = spread.ranges.iter().map(|range| &range.replicas);
+            replicas.any(|hosts| hosts.iter().filter(serves).count() * 2 <= hosts.len())
+        })
+    }
+}

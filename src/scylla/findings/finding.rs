@@ -1,0 +1,180 @@
+//! A finding on a cluster, with its remedy.
+
+use super::table::{Ban, policy};
+use crate::{
+    plan::finding::{Code, Severity},
+    scylla::cluster::members::Member,
+    text::listed,
+};
+use serde::Serialize;
+use std::{fmt::Debug, net::IpAddr};
+use uuid::Uuid;
+
+/// A finding. Only `evidence` changes while the cluster stays as it is.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct ExplainedFinding {
+    pub code: Code,
+    pub severity: Severity,
+    /// The hosts at fault.
+    pub hosts: Vec<Uuid>,
+    /// The names of their nodes.
+    pub nodes: Vec<String>,
+    pub message: String,
+    /// The measurements that show it.
+    pub evidence: String,
+    /// The next step, and its cost.
+    pub remedy: String,
+    /// The operations that carry the remedy out, each with the name of its node.
+    #[serde(skip)]
+    pub operations: Vec<(String, Remedy)>,
+    /// The finding that explains this one.
+    pub caused_by: Option<Code>,
+    #[serde(skip)]
+    pub grade: Grade,
+    #[serde(skip)]
+    pub cure: Cure,
+}
+
+/// How sure a finding is. With the table, this gives its severity and what it forbids.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Grade {
+    Certain,
+    /// It may have a harmless cause, so it is a risk.
+    Suspected,
+    /// It stands for missing facts, so the cluster cannot be called healthy.
+    Doubt,
+    /// It is normal for now, so it is a note.
+    Early,
+    /// One sample shows it. That holds an upgrade back, but is too little for `health`.
+    Once,
+    /// It is over, and forbids nothing.
+    Past,
+}
+
+impl Grade {
+    pub(super) const fn certain_if(holds: bool) -> Self {
+        if holds { Self::Certain } else { Self::Early }
+    }
+}
+
+/// What the remedy of a finding needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Cure {
+    Other,
+    /// A stop of its nodes, which `--allow` permits.
+    Stop,
+    /// The same in spite of the operations that run, because these wait for the node.
+    Interrupt,
+    /// A change of the schema or the topology, and so a majority of the voters.
+    Change,
+}
+
+/// An operation on one node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Remedy {
+    Start,
+    Stop,
+    Restart,
+    /// Restarts a node that would not stop in order.
+    Kill,
+    /// The same after the node has told its peers. Otherwise they would send it writes during its start, which it drops.
+    AnnouncedKill,
+    Remove(Uuid),
+    Exclude(Vec<Uuid>),
+    /// Removes an address from its gossip.
+    Forget(IpAddr),
+    Nodetool(&'static str),
+    Cql(&'static str),
+    /// Shows the end of its log.
+    Log,
+    /// A request to the REST API: its method and its path.
+    Rest(&'static str, &'static str),
+    /// Loads tables from a snapshot that it and other nodes have.
+    Load {
+        snapshot: String,
+        tables: Vec<String>,
+    },
+}
+
+impl ExplainedFinding {
+    pub(super) fn new(code: Code, message: impl Into<String>) -> Self {
+        Self {
+            code,
+            severity: policy(code).severity,
+            hosts: Vec::new(),
+            nodes: Vec::new(),
+            message: message.into(),
+            evidence: String::new(),
+            remedy: String::new(),
+            operations: Vec::new(),
+            caused_by: None,
+            grade: Grade::Certain,
+            cure: Cure::Other,
+        }
+    }
+
+    pub(super) fn of_nodes(code: Code, nodes: Vec<String>, message: impl Into<String>) -> Self {
+        Self { nodes, ..Self::new(code, message) }
+    }
+
+    pub(super) fn graded(self, grade: Grade) -> Self {
+        let severity = match grade {
+            Grade::Certain => policy(self.code).severity,
+            Grade::Suspected | Grade::Doubt => Severity::Risk,
+            Grade::Early | Grade::Once | Grade::Past => Severity::Note,
+        };
+        Self { severity, grade, ..self }
+    }
+
+    pub(super) fn cured_by(self, cure: Cure) -> Self {
+        Self { cure, ..self }
+    }
+
+    pub fn is_doubt(&self) -> bool {
+        self.grade == Grade::Doubt
+    }
+
+    /// Whether this column of the table forbids its act on these members.
+    pub fn forbids(&self, ban: Ban, members: &[&Member]) -> bool {
+        let is_certain = self.grade == Grade::Certain;
+        match ban {
+            _ if self.grade == Grade::Past => false,
+            Ban::No => false,
+            Ban::Own => is_certain && members.iter().any(|it| self.hosts.contains(&it.host_id)),
+            Ban::Lasting => is_certain,
+            Ban::Living => members.iter().any(|it| !it.state.is_dead()),
+            Ban::Unknown | Ban::Yes => true,
+        }
+    }
+
+    pub(super) fn shown_by(self, evidence: impl Into<String>) -> Self {
+        Self { evidence: evidence.into(), ..self }
+    }
+
+    pub(super) fn remedy(self, remedy: impl Into<String>) -> Self {
+        Self { remedy: remedy.into(), ..self }
+    }
+
+    /// Adds this operation on each node that the finding names.
+    pub(super) fn on_each(mut self, operation: &Remedy) -> Self {
+        self.operations.extend(self.nodes.iter().map(|node| (node.clone(), operation.clone())));
+        self
+    }
+
+    /// Whether it forbids the move to Raft, and the next release.
+    pub fn forbids_upgrade(&self) -> bool {
+        self.is_doubt() || self.forbids(policy(self.code).upgrade, &[])
+    }
+
+    /// Returns its text after its code and its nodes.
+    pub fn described(&self) -> String {
+        let title = format!("{} {}", self.code, listed(&self.nodes));
+        format!("{}: {}", title.trim_end(), self.text())
+    }
+
+    /// Returns the message and the remedy as one text.
+    pub fn text(&self) -> String {
+        format!("{} {}", self.message, self.remedy).trim_end().to_owned()
+    }
+}

@@ -1,0 +1,124 @@
+//! Findings about unfinished runs of `roll`, `upgrade` and `recover`.
+
+use super::finding::ExplainedFinding;
+use crate::{plan::finding::Code, stored::open_run::OpenRun};
+
+pub(super) fn of(run: &OpenRun) -> ExplainedFinding {
+    let OpenRun { what, progress, by, .. } = run;
+    let (code, message) = match &run.halt {
+        Some(why) => (
+            Code::RunHalted,
+            format!("A halt holds {what}: {}. {progress}", why.trim_end_matches('.')),
+        ),
+        None => (Code::RunOpen, format!("The cluster is in the middle of {what}. {progress}")),
+    };
+    let remedy = match run.command {
+        _ if run.is_running => "A command works on it now. Start and stop no node by hand.",
+        None => "Run `health` as a user with sudo.",
+        Some(_) if run.has_own_commands => {
+            "No command works on it now. It had commands of its user, such as --restart or --check: add those to go on."
+        }
+        Some(_) => "No command works on it now. Anybody can go on, from any computer.",
+    };
+    let evidence = run.at.map(|at| format!("recorded at {at:.0} by {by}")).unwrap_or_default();
+    ExplainedFinding::new(code, message).shown_by(evidence).remedy(remedy)
+}
+
+/// Replaces the advice to bring dead nodes back or to give them up, if a run holds one of them.
+pub(super) fn defer(finding: &mut ExplainedFinding) {
+    if matches!(finding.code, Code::QuorumLost | Code::SchemaMoving | Code::OperationBlocked) {
+        finding.remedy =
+            "First end the unfinished run. NodeDown says what to do for each node.".into();
+        finding.operations.clear();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        scylla::{
+            cluster::view::View,
+            facts::cluster::{Probe, Survey},
+            findings::{self, STUCK_AFTER, finding::Remedy},
+            readiness,
+        },
+        stored::open_run::RunCommand,
+    };
+
+    /// Returns a cluster of which one node is dead.
+    fn survey() -> Survey {
+        let text = include_str!("../../../examples/dead-node.json");
+        let file: serde_json::Value = serde_json::from_str(text).unwrap();
+        serde_json::from_value(file["clusters"][0]["survey"].clone()).unwrap()
+    }
+
+    fn during(command: RunCommand) -> Survey {
+        let what = "the unfinished work".into();
+        let run = OpenRun { command: Some(command), what, ..OpenRun::default() };
+        Survey { runs: vec![run], ..survey() }
+    }
+
+    fn findings(survey: &Survey) -> Vec<ExplainedFinding> {
+        findings::of(&View::of(survey).unwrap(), STUCK_AFTER)
+    }
+
+    fn finding(survey: &Survey, code: Code) -> ExplainedFinding {
+        findings(survey).into_iter().find(|it| it.code == code).unwrap()
+    }
+
+    #[test]
+    fn nobody_is_told_to_start_a_node_that_drains_or_that_a_run_holds() {
+        let starts = |survey: &Survey| {
+            let mut operations = findings(survey).into_iter().flat_map(|it| it.operations);
+            operations.any(|it| matches!(it.1, Remedy::Start | Remedy::Restart))
+        };
+        assert!(starts(&survey()));
+
+        let held = survey().nodes.iter().filter_map(|it| it.host_id).collect();
+        let run = OpenRun { held, ..OpenRun::default() };
+        assert!(!starts(&Survey { runs: vec![run], ..survey() }));
+
+        let mut draining = survey();
+        let probe =
+            Probe::Runs { mode: "DRAINING".into(), since: None, serves_cql: None, host: None };
+        draining.probes.insert("10.0.0.3".into(), probe);
+        assert!(!starts(&draining));
+    }
+
+    #[test]
+    fn an_unfinished_recovery_is_the_only_way_on_for_a_node_without_its_group() {
+        let message = |command| {
+            let mut survey = during(command);
+            survey.nodes[0].answer.as_mut().unwrap().group = None;
+            finding(&survey, Code::NoGroup0).message
+        };
+
+        assert!(message(RunCommand::Roll).ends_with("manual procedure."));
+        assert!(message(RunCommand::Recover).ends_with("Leave it to that run."));
+    }
+
+    #[test]
+    fn an_unfinished_recovery_is_the_only_way_on_for_an_excluded_member() {
+        let remedy = |command| {
+            let mut survey = during(command);
+            for facts in survey.nodes.iter_mut().filter_map(|node| node.answer.as_mut().ok()) {
+                let dead = facts.members.iter().filter(|member| !member.up);
+                facts.excluded = dead.filter_map(|member| member.host_id).collect();
+            }
+            finding(&survey, Code::Excluded).remedy
+        };
+
+        assert!(remedy(RunCommand::Roll).contains("recover --lost"));
+        assert!(remedy(RunCommand::Recover).ends_with("continue the recovery."));
+    }
+
+    #[test]
+    fn the_verdict_of_check_names_an_unfinished_run() {
+        let survey = during(RunCommand::Recover);
+        let verdict = readiness::of(&survey, View::of(&survey).as_ref(), &findings(&survey));
+
+        let note = verdict.notes.iter().find(|it| it.code == Code::RunOpen).unwrap();
+        assert!(note.message.contains("the unfinished work") && note.message.contains("`health`"));
+    }
+}

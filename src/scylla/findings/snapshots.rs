@@ -1,0 +1,77 @@
+//! Lists the snapshots that this program has taken, and the rows that only these have.
+
+use super::finding::{ExplainedFinding, Remedy};
+use crate::{
+    plan::finding::Code,
+    scylla::facts::cluster::{Survey, Unloaded},
+    stored::{journal::snapshot_name, open_run::RunCommand},
+    text::{counted, listed},
+};
+use std::collections::BTreeMap;
+
+/// The name becomes a part of a command that a person may run.
+fn is_ours(name: &str) -> bool {
+    name.starts_with(&snapshot_name(""))
+        && name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-.".contains(letter))
+}
+
+pub(super) fn unloaded(survey: &Survey) -> Vec<ExplainedFinding> {
+    let is_recovering = survey.runs.iter().any(|run| run.command == Some(RunCommand::Recover));
+    let mut findings = Vec::new();
+
+    for Unloaded { snapshot, tables, nodes } in &survey.unloaded {
+        let tables: Vec<_> = tables.iter().cloned().collect();
+        let message = format!(
+            "A recovery has dropped the last replica of some rows of {}. Only the snapshot \
+             {snapshot} has them, so reads miss them.",
+            listed(&tables)
+        );
+        let mut finding =
+            ExplainedFinding::of_nodes(Code::RowsOnlyInSnapshot, nodes.clone(), message);
+
+        if is_recovering {
+            finding.remedy =
+                "Finish the recovery, which loads them. Let no other tool repair these \
+                              tables before that."
+                    .into();
+        } else {
+            finding.remedy = "Load them before any repair of these tables. The command refuses a \
+                              table whose deleted rows could return. Deleting the snapshot gives \
+                              the rows up."
+                .into();
+            let load = Remedy::Load { snapshot: snapshot.clone(), tables };
+            finding.operations.extend(nodes.first().map(|node| (node.clone(), load)));
+        }
+        findings.push(finding);
+    }
+
+    findings
+}
+
+pub(super) fn of(survey: &Survey) -> Option<ExplainedFinding> {
+    let mut sizes = BTreeMap::<&str, Vec<u64>>::new();
+    for (name, size) in survey.snapshots.values().flatten().filter(|(name, _)| is_ours(name)) {
+        sizes.entry(name).or_default().push(*size);
+    }
+    if sizes.is_empty() {
+        return None;
+    }
+
+    let mut entries = Vec::new();
+    for (name, of_nodes) in &sizes {
+        let megabytes = of_nodes.iter().fold(0, |most, size| (size / 1_000_000).max(most));
+        entries
+            .push(format!("{name} (on {}, up to {megabytes} MB)", counted(of_nodes.len(), "node")));
+    }
+
+    let mut remedy = "Once you trust the cluster, run `nodetool clearsnapshot -t NAME` on those \
+                      nodes."
+        .to_owned();
+    if sizes.keys().any(|name| name.starts_with(&snapshot_name("before-"))) {
+        remedy += " A snapshot with `before` in its name can have the only copy of rows that a \
+                   recovery has dropped. Load those first.";
+    }
+
+    let message = format!("Snapshots of group0 take more and more space: {}.", listed(&entries));
+    Some(ExplainedFinding::new(Code::SnapshotKept, message).remedy(remedy))
+}

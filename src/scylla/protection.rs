@@ -1,0 +1,379 @@
+//! Answers "what is guarded?" for a cluster of pods: its images, settings, clients, drains and
+//! recovery. The status of a rollout and `check` give the same lines, and each gap has its cure.
+
+use super::{
+    cluster::{
+        impediments::{NAME_CONTAINER, REMOVE_HOOK},
+        storage,
+    },
+    facts::cluster::Survey,
+    findings::finding::ExplainedFinding,
+    procedure::pods::without_rollout,
+    release::{Release, version_upgrade::Target},
+};
+use crate::{
+    crd::Protection,
+    observation::{FileSource, Layout, Server, Updater, User, Webhook},
+    plan::finding::{Code, Severity},
+    text::{listed, shell_word},
+};
+
+/// The facts that no pod shows.
+pub(crate) struct Setup {
+    pub webhook: Webhook,
+    pub clients: Clients,
+    /// The reason why the operator's login or a node's release prevents a recovery.
+    pub unprepared: Option<String>,
+}
+
+/// Whether a rollout can count the requests of clients.
+pub(crate) enum Clients {
+    Counted,
+    /// `watchSeconds` is 0.
+    Ignored,
+    /// The text says why the metrics cannot be read.
+    Unreadable(String),
+    /// Only the operator reaches the metrics, or it has not tried yet.
+    Untried,
+}
+
+/// A pod whose template has been understood.
+struct Pod<'a> {
+    name: &'a str,
+    layout: &'a Layout,
+    next: &'a Server,
+    running: Option<Release>,
+}
+
+/// A missing protection, and its cure.
+struct Gap(String, String);
+
+/// Returns a line for each gap, and one for each subject that has none. `findings` are those of
+/// `health`.
+pub(crate) fn of(survey: &Survey, findings: &[ExplainedFinding], setup: &Setup) -> Vec<Protection> {
+    let mut pods = Vec::new();
+    for (name, facts) in &survey.pods {
+        let Some(layout) = &facts.layout else { continue };
+        let next = match &layout.next {
+            Ok(next) => next,
+            Err(reason) => {
+                return vec![gap("everything", Gap(reason.clone(), NAME_CONTAINER.into()))];
+            }
+        };
+
+        let node = survey.nodes.iter().find(|node| node.name == *name);
+        let running = node.and_then(|node| node.answer.as_ref().ok()?.version.parse().ok());
+        pods.push(Pod { name, layout, next, running });
+    }
+    if pods.is_empty() {
+        return Vec::new();
+    }
+
+    let subjects = [
+        (Protection::IMAGES, image_gaps(&pods), images(&pods)),
+        ("settings", setting_gaps(&pods), settings(&pods)),
+        ("clients", Vec::from_iter(client_gap(&pods, &setup.clients)), clients(&setup.clients)),
+        ("drains", drain_gaps(&pods, &setup.webhook), "the webhook judges each eviction".into()),
+        (
+            "recovery",
+            recovery_gaps(survey, &pods, findings, setup),
+            "`kubectl group0 recover` can run".into(),
+        ),
+    ];
+
+    let mut lines = Vec::new();
+    for (subject, gaps, message) in subjects {
+        if gaps.is_empty() {
+            lines.push(Protection { subject: subject.into(), guarded: true, message, cure: None });
+        }
+
+        // The pods of one StatefulSet have the same gaps.
+        for line in gaps.into_iter().map(|found| gap(subject, found)) {
+            if !lines.contains(&line) {
+                lines.push(line);
+            }
+        }
+    }
+
+    lines
+}
+
+/// Returns the line of an object that has neither switched rollouts on, nor declined them.
+pub(crate) fn without_rollouts() -> Protection {
+    let cause = "this object checks no change of an image or a setting";
+    let cure = "Set spec.rollout to {enabled: true, requireClients: true}. The operator then \
+                restarts each outdated pod. To decline, set spec.rollout.enabled to false.";
+    gap(Protection::IMAGES, Gap(cause.into(), cure.into()))
+}
+
+fn gap(subject: &str, Gap(message, cure): Gap) -> Protection {
+    let message = message.trim_end_matches('.').into();
+    Protection { subject: subject.into(), guarded: false, message, cure: Some(cure) }
+}
+
+fn images(pods: &[Pod<'_>]) -> String {
+    if pods.iter().any(|pod| pod.layout.is_managed()) {
+        return "a new release is held at a pod that crashes, and before the last pod".into();
+    }
+
+    let mut text =
+        "a new release gets a snapshot, a drain, and an approval before its last pod".to_owned();
+
+    let is_last_of_root = |release: Release| release.series() == (2025, 1);
+    if pods
+        .iter()
+        .any(|pod| pod.next.user == User::OfImage && pod.running.is_some_and(is_last_of_root))
+    {
+        text += ". The official images after 2025.1 do not run as root";
+    }
+
+    text
+}
+
+fn image_gaps(pods: &[Pod<'_>]) -> Vec<Gap> {
+    let updaters = pods.iter().filter_map(updater_gap);
+    updaters.chain(pods.iter().filter_map(release_gap)).collect()
+}
+
+fn updater_gap(pod: &Pod<'_>) -> Option<Gap> {
+    let Layout { namespace, set, .. } = pod.layout;
+
+    match pod.layout.updater {
+        Updater::Nobody | Updater::HeldScyllaOperator => None,
+        Updater::Kubernetes => {
+            let patch = without_rollout("kubectl", &shell_word(namespace), pod.name);
+            Some(Gap(
+                format!("Kubernetes rolls each change of the StatefulSet {set} out by itself"),
+                format!("Set the updateStrategy OnDelete in Git, after `{patch}`."),
+            ))
+        }
+        Updater::ScyllaOperator => Some(Gap(
+            "nothing holds a rollout of scylla-operator".into(),
+            "Add readinessGates: [{conditionType: group0.dev/rollout}] to the ScyllaCluster, once \
+             the Group0Upgrade exists."
+                .into(),
+        )),
+    }
+}
+
+/// Finds an image with which a mere restart can bring another release.
+fn release_gap(pod: &Pod<'_>) -> Option<Gap> {
+    let claimed = pod.next.release.as_ref().map(|release| release.parse::<Target>());
+    let is_current = pod.layout.is_outdated == Ok(false);
+
+    let cause = match (claimed, pod.running) {
+        (Err(reason), _) => reason.clone(),
+        (Ok(Ok(target)), Some(running)) if is_current && !target.is(running) => {
+            format!("the template names {target}, but a node runs {running}")
+        }
+        (Ok(Ok(target)), _) if target.patch.is_none() => {
+            format!("the tag {target} names no patch level")
+        }
+        (Ok(_), _) => return None,
+    };
+
+    Some(Gap(
+        format!(
+            "{cause}. A restart can give one pod a new release without a snapshot. The next pod \
+             then waits for your approval"
+        ),
+        "Give the image the tag of its whole release. Beside a digest or a tag of your own, keep \
+         the annotation group0.dev/release of the pod template up to date."
+            .into(),
+    ))
+}
+
+fn settings(pods: &[Pod<'_>]) -> String {
+    let mut sources = vec!["the pod template".to_owned()];
+
+    for pod in pods {
+        let file = match &pod.layout.file {
+            FileSource::Mounted(map) | FileSource::Copied(map) => {
+                Some(format!("scylla.yaml in {map}"))
+            }
+            FileSource::Image | FileSource::Elsewhere(_) | FileSource::Unread(_) => None,
+        };
+        let checksum =
+            pod.next.checksum.as_ref().map(|key| format!("what the annotation {key} covers"));
+
+        for source in file.into_iter().chain(checksum) {
+            if !sources.contains(&source) {
+                sources.push(source);
+            }
+        }
+    }
+
+    format!("one pod at a time gets a change of {}", listed(&sources))
+}
+
+fn setting_gaps(pods: &[Pod<'_>]) -> Vec<Gap> {
+    if pods.iter().any(|pod| pod.layout.is_managed()) {
+        let cause =
+            "scylla-operator restarts the pods for a setting, and only a new release is held";
+        return vec![Gap(cause.into(), TRY_ELSEWHERE.into())];
+    }
+
+    let mut gaps = Vec::new();
+    for pod in pods {
+        if pod.layout.updater == Updater::Kubernetes {
+            let cause = format!("the StatefulSet {} has RollingUpdate", pod.layout.set);
+            gaps.push(Gap(cause, "Set OnDelete, as for images.".into()));
+        }
+        gaps.extend(source_gap(pod));
+    }
+
+    gaps
+}
+
+const TRY_ELSEWHERE: &str = "Try each change on another cluster first.";
+
+fn source_gap(pod: &Pod<'_>) -> Option<Gap> {
+    if let FileSource::Unread(reason) = &pod.layout.file {
+        return Some(Gap(
+            format!("scylla.yaml cannot be read: {reason}"),
+            "The operator gets that permission from its chart, with scylla.portForward=true."
+                .into(),
+        ));
+    }
+    if pod.layout.unwatched.is_empty() || pod.next.checksum.is_some() {
+        return None;
+    }
+
+    let file = match &pod.layout.file {
+        FileSource::Elsewhere(volume) => {
+            format!("scylla.yaml comes from {volume}, which is no ConfigMap. ")
+        }
+        _ => String::new(),
+    };
+    Some(Gap(
+        format!(
+            "{file}No rollout follows a change of {}, and any restart applies it",
+            listed(&pod.layout.unwatched)
+        ),
+        "Put a checksum of that content into an annotation of the pod template, such as \
+         checksum/config."
+            .into(),
+    ))
+}
+
+fn clients(clients: &Clients) -> String {
+    let condition = match clients {
+        Clients::Untried => ", if the operator gets metrics from port 9180",
+        _ => "",
+    };
+
+    format!("a rollout halts when requests fail on a changed pod{condition}. That needs clients")
+}
+
+fn client_gap(pods: &[Pod<'_>], clients: &Clients) -> Option<Gap> {
+    if pods.iter().any(|pod| pod.layout.is_managed()) {
+        let cause = "under scylla-operator, no request of a client is counted";
+        return Some(Gap(
+            cause.into(),
+            "Watch your applications before you approve the last pod.".into(),
+        ));
+    }
+
+    if let Some(pod) = pods.iter().find(|pod| pod.layout.updater == Updater::Kubernetes) {
+        let cause = format!("the RollingUpdate of {} waits for no client", pod.layout.set);
+        return Some(Gap(cause, "Set OnDelete, as for images.".into()));
+    }
+
+    match clients {
+        Clients::Counted | Clients::Untried => None,
+        Clients::Ignored => Some(Gap(
+            "spec.rollout.watchSeconds is 0, so failing requests halt nothing".into(),
+            "Remove that field.".into(),
+        )),
+        Clients::Unreadable(reason) => Some(Gap(
+            format!("{reason}, so a rollout would stop no pod"),
+            "Open prometheus_port to the operator, or set spec.rollout.watchSeconds to 0.".into(),
+        )),
+    }
+}
+
+fn drain_gaps(pods: &[Pod<'_>], webhook: &Webhook) -> Vec<Gap> {
+    const ENABLE: &str =
+        "Install the operator's chart for this namespace, and leave evictionWebhook.enabled on.";
+    const OPEN: &str = "Let the API server reach the operator's pods at the chart's \
+                        evictionWebhook.port, which is 8443 by default. The firewall of a private \
+                        GKE cluster admits 10250.";
+    const VOUCH: &str = "If it never decommissions the node, give the StatefulSet the annotation \
+                         group0.dev/safe-stop-hook=true.";
+
+    let mut gaps = match webhook {
+        Webhook::Reached => Vec::new(),
+        Webhook::Unreached(outcome) => {
+            let cause = format!(
+                "the API server does not reach the webhook: the dry run of an eviction {outcome}"
+            );
+            vec![Gap(cause, OPEN.into())]
+        }
+        Webhook::Off => {
+            let cause =
+                "no webhook judges evictions, so a drain can stop any pod, and give it any change";
+            vec![Gap(cause.into(), ENABLE.into())]
+        }
+        Webhook::Unknown(reason) => {
+            vec![Gap(format!("it is unknown whether the webhook is on: {reason}"), ENABLE.into())]
+        }
+    };
+
+    for pod in pods {
+        let hook = pod.layout.decommissioning_container().or(pod.next.decommissioning_container());
+        if let Some(container) = hook {
+            let cause = format!(
+                "a stop hook of the container {container} decommissions the node, so no rollout \
+                 and no drain may stop it"
+            );
+            gaps.push(Gap(cause, REMOVE_HOOK.into()));
+        } else if let Err(reason) = &pod.next.stop_hook {
+            gaps.push(Gap(reason.clone(), VOUCH.into()));
+        }
+    }
+
+    gaps
+}
+
+fn recovery_gaps(
+    survey: &Survey,
+    pods: &[Pod<'_>],
+    findings: &[ExplainedFinding],
+    setup: &Setup,
+) -> Vec<Gap> {
+    if pods.iter().all(|pod| pod.running.is_none()) {
+        return vec![Gap("no node answers".into(), "`kubectl group0 health` says why.".into())];
+    }
+
+    // Without a majority, `health` looks for no obstacle, so their absence proves nothing.
+    if findings.iter().any(|finding| finding.code == Code::QuorumLost) {
+        let cure = "`kubectl group0 recover --dry-run` shows the plan, or each obstacle.";
+        return vec![Gap("the majority is lost already".into(), cure.into())];
+    }
+
+    let mut gaps = Vec::new();
+    for (_, fault) in storage::faults(survey) {
+        gaps.push(Gap(fault.cause, fault.remedy));
+    }
+    for finding in findings {
+        if matches!(finding.code, Code::RecoveryObstacle | Code::NoRecovery) {
+            gaps.push(Gap(finding.message.clone(), finding.remedy.clone()));
+        }
+    }
+
+    // The findings have the causes that a release and `system_auth` give, too.
+    if !findings.iter().any(prevents_recovery)
+        && let Some(lack) = &setup.unprepared
+    {
+        let cure = "Give clusterRef.scylla.credentialsSecretRef the login of a superuser.";
+        gaps.push(Gap(lack.clone(), cure.into()));
+    }
+
+    gaps
+}
+
+/// A note only names a fact that cannot be judged.
+fn prevents_recovery(finding: &ExplainedFinding) -> bool {
+    matches!(finding.code, Code::RecoveryObstacle | Code::NoRecovery)
+        && finding.severity > Severity::Note
+}

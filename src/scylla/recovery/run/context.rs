@@ -1,0 +1,94 @@
+//! All that a step of an approved recovery sees.
+
+use crate::{
+    observation::{HostId, Hosting, NodeFacts as _, PodName},
+    scylla::{
+        consent::Powers,
+        facts::{cluster::TopologyRequest, placement::Placement, states::Work},
+        node::{PlanInput, ScyllaNode},
+        recovery::{policy::Policy, version_upgrade},
+        release::version_upgrade::Target,
+    },
+    stored::journal::RecoveryState,
+};
+
+#[derive(Clone, Copy)]
+pub(super) struct Context<'a> {
+    pub input: &'a PlanInput<'a>,
+    pub state: &'a RecoveryState,
+}
+
+impl<'a> Context<'a> {
+    pub const fn hosting(self) -> &'a Hosting {
+        &self.input.observed.reach.hosting
+    }
+
+    pub const fn policy(self) -> &'static Policy {
+        Policy::of(self.hosting())
+    }
+
+    pub fn powers(self) -> Powers {
+        self.input.spec.recovery.powers(&self.state.plan_hash)
+    }
+
+    /// Returns the lost hosts of this recovery that have been alive since they were declared lost.
+    pub fn returned_hosts(self) -> Vec<HostId> {
+        let Self { input, state } = self;
+        let has_returned = |host: &HostId| input.journal.has_returned(&input.spec.recovery, *host);
+        state.lost.iter().copied().filter(has_returned).collect()
+    }
+
+    pub fn placement(self) -> Option<&'a Placement> {
+        placement(self.input)
+    }
+
+    pub fn leader(self) -> Option<&'a ScyllaNode> {
+        let leader = self.state.led.as_ref()?.leader;
+        self.input.observed.answers().find(|node| node.host() == leader)
+    }
+
+    /// Returns the host of this node, unless it is lost or unknown.
+    pub fn surviving_host(self, node: &PodName) -> Option<HostId> {
+        self.input.journal.node(node).host.filter(|host| !self.state.lost.contains(host))
+    }
+
+    /// Whether this node has served during the recovery, is still needed, and does not answer.
+    pub fn is_missed(self, node: &PodName) -> bool {
+        self.is_silent(node)
+            && self.surviving_host(node).is_some_and(|host| self.state.served.contains(&host))
+    }
+
+    pub fn is_silent(self, node: &PodName) -> bool {
+        self.input
+            .observed
+            .nodes
+            .get(node)
+            .is_some_and(|view| self.input.fresh(&view.node).is_err())
+    }
+
+    /// Whether this node answers, and gets another release in its next restart.
+    pub fn jumps(self, node: &PodName) -> bool {
+        lacks_release(self.input, self.state.jump, node)
+    }
+}
+
+/// Returns the replicas of the data, as any node has told them.
+pub(super) fn placement<'a>(input: &'a PlanInput<'_>) -> Option<&'a Placement> {
+    input.observed.answers().find_map(|node| node.details.as_ref()?.placement.as_deref())
+}
+
+pub(super) fn lacks_release(input: &PlanInput<'_>, target: Option<Target>, node: &PodName) -> bool {
+    input
+        .node(node)
+        .zip(target)
+        .is_some_and(|(node, target)| version_upgrade::lacks(&node.facts, target))
+}
+
+/// Returns the newest request for a replacement that any node knows.
+pub(super) fn newest_replacement<'a>(input: &'a PlanInput<'_>) -> Option<&'a TopologyRequest> {
+    let activities = input.observed.answers().flat_map(|node| &node.samples.activity);
+    let requests = activities.flat_map(|activity| &activity.requests);
+
+    let replacements = requests.filter(|request| Work::read(&request.kind) == Work::Replace);
+    replacements.max_by_key(|request| (request.began, request.error.is_some()))
+}

@@ -1,0 +1,229 @@
+//! The reasons outside of the database for which the operator refuses a recovery.
+
+use super::{context, due, file, images, seeds};
+use crate::{
+    observation::{Part, PodName},
+    plan::finding::RefusalCode,
+    scylla::{
+        cluster::impediments::{self, Impediment},
+        node::PlanInput,
+        observation::answers,
+        recovery::{
+            Situation,
+            refusal::{self, Refusal, RestartedPod},
+            version_upgrade,
+        },
+        release::version_upgrade::Target,
+    },
+};
+use std::collections::BTreeMap;
+
+const ORDER_FOLLOWS: &str = "The StatefulSet also needs the podManagementPolicy Parallel, but only \
+                             after the change of its seeds. This refusal then has the command.";
+
+/// Returns the reasons why the operator must not restart the survivors' pods. For example, a pod's
+/// template may have changed after the pod was created.
+pub(super) fn of(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec<Refusal> {
+    let restarts = Restarts::new(input, situation);
+    let names = || input.observed.nodes.keys();
+
+    let pods: Vec<_> = names().map(|name| restarts.pod(name)).collect();
+    let mut refusals =
+        refusal::against_restarts(&pods, &format!("kubectl -n {}", due::namespace(input)));
+
+    // A parallel StatefulSet starts its missing pods at once, so none of them may be a seed then.
+    let of_seeds = seeds::refusals(input, situation, restarts.is_led);
+    let is_premature =
+        |refusal: &mut Refusal| !of_seeds.is_empty() && refusal.code == RefusalCode::OrderedPods;
+    let of_order: Vec<_> = refusals.extract_if(.., is_premature).collect();
+
+    refusals.extend(restarts.of_images());
+    refusals.extend(restarts.unsettled());
+    refusals.extend(of_seeds);
+    refusals.extend(
+        of_order.into_iter().map(|refusal| Refusal { message: ORDER_FOLLOWS.into(), ..refusal }),
+    );
+    refusals.extend(of_impediments(
+        input,
+        situation,
+        restarts.is_led,
+        names().find(|name| restarts.survives(name)),
+    ));
+
+    if let Some(why) = input.observed.answers().find_map(|node| node.rehearsal.as_ref()?.denial()) {
+        let message = format!("The plan could not be carried out: {why}.");
+        refusals.push(Refusal::new(RefusalCode::MissingRights, vec![], message));
+    }
+
+    refusals
+}
+
+/// The restarts that a recovery would make.
+struct Restarts<'a> {
+    input: &'a PlanInput<'a>,
+    situation: &'a Situation<'a>,
+    jump: Option<Target>,
+    /// The jump that a refusal offers. Its obstacles come with that refusal.
+    offered: Option<Target>,
+    /// Whether the procedure has a leader.
+    is_led: bool,
+}
+
+impl<'a> Restarts<'a> {
+    fn new(input: &'a PlanInput<'a>, situation: &'a Situation<'a>) -> Self {
+        let jump = situation.jump();
+        let offered = version_upgrade::needed(situation);
+
+        // scylla-operator permits no jump.
+        let may_jump = offered.is_some()
+            && input.observed.reach.hosting.homes.values().all(|home| !home.is_managed);
+        let needs_leader =
+            impediments::needs_leader(input.observed.answers().map(|node| &node.facts));
+
+        Self { input, situation, jump, offered, is_led: jump.is_some() || may_jump || needs_leader }
+    }
+
+    fn survives(&self, name: &PodName) -> bool {
+        let node =
+            self.input.observed.nodes.get(name).and_then(|view| self.input.fresh(&view.node).ok());
+        node.is_some_and(|node| !self.situation.lost.contains(&node.facts.host_id))
+    }
+
+    /// Whether the pod is known, and its StatefulSet has seen its last change.
+    fn is_settled(&self, name: &PodName) -> bool {
+        let has_pod =
+            self.input.observed.nodes.get(name).is_some_and(|view| view.pod.known().is_some());
+        has_pod && self.input.set_of(name.rack).is_ok_and(|set| set.settled)
+    }
+
+    /// Whether the template of this survivor can be judged now.
+    fn has_template(&self, name: &PodName) -> bool {
+        self.situation.policy.has_templates && self.survives(name) && self.is_settled(name)
+    }
+
+    fn gets_patch(&self, name: &PodName) -> bool {
+        !self.is_led && images::gets_patch(self.input, name)
+    }
+
+    fn wrong_image(&self, name: &PodName) -> Option<(RefusalCode, String)> {
+        if !self.has_template(name) || self.gets_patch(name) {
+            return None;
+        }
+
+        images::of_pod(self.input, self.jump, name)
+    }
+
+    fn pod(&self, name: &PodName) -> RestartedPod {
+        let input = self.input;
+        let home = input.observed.reach.hosting.homes.get(name);
+        let known = input
+            .set_of(name.rack)
+            .ok()
+            .zip(input.observed.nodes.get(name).and_then(|view| view.pod.known()));
+
+        // The consent to a jump covers the whole template, which may need another user.
+        let is_excused = self.wrong_image(name).is_some()
+            || self.gets_patch(name)
+            || context::lacks_release(input, self.jump, name)
+            || home.is_some_and(|home| home.differs_only_in_seeds);
+        // With a leader, a person may restart the container in a pod of scylla-operator.
+        let stays = self.is_led && home.is_some_and(|home| home.is_managed);
+
+        let set = input.spec.cluster_ref.stateful_sets.get(name.rack).cloned().unwrap_or_default();
+        RestartedPod {
+            name: name.name.clone(),
+            place: (set, name.ordinal.into()),
+            answers: self.survives(name),
+            is_outdated: known.is_some_and(|(set, pod)| {
+                set.settled && pod.template_hash != set.template_hash && !is_excused
+            }),
+            is_ordered: known.is_some_and(|(set, _)| !set.parallel && !stays),
+        }
+    }
+
+    fn of_images(&self) -> Vec<Refusal> {
+        let mut refusals = BTreeMap::new();
+
+        for name in self.input.observed.nodes.keys() {
+            let of_owner = match self.jump.or(self.offered) {
+                Some(target) if self.has_template(name) => {
+                    images::of_owner(self.input, target, name)
+                }
+                _ => None,
+            };
+
+            for (code, message) in self.wrong_image(name).into_iter().chain(of_owner) {
+                let refusal = refusals
+                    .entry(message.clone())
+                    .or_insert_with(|| Refusal::new(code, Vec::new(), message));
+                refusal.nodes.push(name.name.clone());
+            }
+        }
+
+        refusals.into_values().collect()
+    }
+
+    fn unsettled(&self) -> Option<Refusal> {
+        let names = self
+            .input
+            .observed
+            .nodes
+            .keys()
+            .filter(|name| self.survives(name) && !self.is_settled(name));
+        let pods: Vec<_> = names.map(|name| name.name.clone()).collect();
+
+        let message = "This pod or its StatefulSet has just changed, or cannot be read now. So the \
+                       operator cannot tell what a restart would change. Wait, or check that both \
+                       exist.";
+        (!pods.is_empty()).then(|| Refusal::new(RefusalCode::TemplatePending, pods, message))
+    }
+}
+
+/// Refuses for the reasons that `health` names while the cluster is whole.
+fn of_impediments(
+    input: &PlanInput<'_>,
+    situation: &Situation<'_>,
+    is_led: bool,
+    survivor: Option<&PodName>,
+) -> Vec<Refusal> {
+    let sets = input.observed.sets.iter().filter_map(Part::known);
+    let mut refusals = refusal::replaced(
+        sets.filter_map(|set| Some((set.name.clone(), set.replaces_nodes.clone()?))),
+    );
+
+    // A person who only wants the plan writes the file by other means.
+    let writes = situation.wishes.is_carried_out;
+    for (impediment, mut pods) in impediments::of(&answers::pods(input), is_led) {
+        let code = match impediment {
+            Impediment::UnknownServer(_) => RefusalCode::UnknownState,
+            Impediment::StopHook(_) => {
+                // A lost pod's hook reaches no node.
+                let mut names = input.observed.nodes.keys();
+                if !names.any(|name| pods.contains(&name.name) && input.node(name).is_some()) {
+                    continue;
+                }
+                RefusalCode::WouldNotStart
+            }
+            Impediment::RefusedWrite(_) if writes => {
+                pods.clear();
+                RefusalCode::WriteRefused
+            }
+            Impediment::FixedFile if writes => {
+                refusals.extend(
+                    survivor
+                        .into_iter()
+                        .flat_map(|pod| file::refusals(input, pod, &impediment.cause())),
+                );
+                continue;
+            }
+            Impediment::RefusedWrite(_) | Impediment::FixedFile | Impediment::ReplacedNodes(_) => {
+                continue;
+            }
+        };
+
+        let message = format!("{} {}", impediment.cause(), impediment.remedy());
+        refusals.push(Refusal::new(code, pods, message));
+    }
+
+    refusals
+}

@@ -1,0 +1,64 @@
+//! Tells a survivor that is down from one that has only missed some readings. Only the first needs a person.
+
+use super::context::Context;
+use crate::{
+    observation::{HostId, PodName},
+    plan::finding::RefusalCode,
+    scylla::recovery::refusal::Refusal,
+    text::listed,
+};
+use k8s_openapi::jiff::SignedDuration;
+
+/// A host counts as down once it has neither answered nor been seen up for this time. A peer that has just
+/// started sees all others down for some seconds.
+const DOWN_AFTER: SignedDuration = SignedDuration::from_mins(1);
+
+pub(super) fn is_down(Context { input, .. }: Context<'_>, host: HostId) -> bool {
+    let since = input.journal.unresponsive_since(host);
+    since.is_some_and(|since| input.now.duration_since(since) >= DOWN_AFTER)
+}
+
+/// Whether a member is down that the recovery has not given up.
+pub(super) fn has_further_loss(context: Context<'_>) -> bool {
+    let mut hosts = context.input.journal.unresponsive.keys();
+    hosts.any(|host| !context.state.lost.contains(host) && is_down(context, *host))
+}
+
+/// Describes the wait for these silent survivors, none of which is down.
+pub(super) fn awaited(context: Context<'_>, nodes: &[&PodName]) -> String {
+    let input = context.input;
+    let names: Vec<_> = nodes.iter().map(|node| &node.name).collect();
+    let error =
+        nodes.iter().find_map(|node| input.fresh(&input.observed.nodes.get(node)?.node).err());
+
+    format!(
+        "await an answer of {}{}. That is no loss. If it lasts, check the load of that node, and \
+         the way to it",
+        listed(&names),
+        error.map(|error| format!(" ({error})")).unwrap_or_default()
+    )
+}
+
+/// Returns the wait that takes the place of these refusals, if missed readings explain them all.
+pub(super) fn instead_of(context: Context<'_>, refusals: &[Refusal]) -> Option<String> {
+    let observed = context.input.observed;
+    let is_missed =
+        |node: &&PodName| context.is_silent(node) && context.surviving_host(node).is_some();
+    let missed: Vec<_> = observed.nodes.keys().filter(is_missed).collect();
+
+    let is_of_silence = |refusal: &Refusal| {
+        matches!(
+            refusal.code,
+            RefusalCode::NoSurvivor
+                | RefusalCode::SurvivorStarting
+                | RefusalCode::SurvivorUnreadable
+        )
+    };
+    // No wait ends a refused login.
+    let passes = !missed.is_empty()
+        && refusals.iter().all(is_of_silence)
+        && !missed.iter().any(|node| observed.reach.refusing.contains(node))
+        && !has_further_loss(context);
+
+    passes.then(|| awaited(context, &missed))
+}

@@ -1,0 +1,185 @@
+//! Turns an observation into the situation of the planner.
+
+use super::{
+    context::{Context, newest_replacement},
+    due, minority, obstacles, rescue, supervisor,
+};
+use crate::{
+    observation::{Configuration, Home, HostId, Inspection, PodName},
+    scylla::{
+        cluster::view::View,
+        consent::Consent,
+        facts::cluster::Survey,
+        node::PlanInput,
+        observation::answers,
+        procedure::writes::REPLACE_KEY,
+        recovery::{Situation, policy::Policy, situation::Wishes, survivors::Details},
+        release::Release,
+    },
+    stored::journal::{Mark, RecoveryState},
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+use uuid::Uuid;
+
+pub(super) fn of<'a>(
+    input: &PlanInput<'_>,
+    survey: &'a Survey,
+    lost: &BTreeSet<HostId>,
+    begun: Option<RecoveryState>,
+    consent: Consent,
+) -> Situation<'a> {
+    let hosting = &input.observed.reach.hosting;
+    let homes = || hosting.homes.values();
+    let lost = lost.iter().map(|host| host.0).collect();
+
+    let rolled_back = begun.as_ref().and_then(|state| {
+        let context = Context { input, state };
+        rolled_back(context, survey)
+            .or_else(|| rescue::unbegun_replacement(context))
+            .or_else(|| minority::failed_start(context))
+    });
+    let mut situation = Situation {
+        begun,
+        wishes: wishes(input, consent),
+        consent,
+        is_assumed_down: homes().any(|home| home.is_assumed_down),
+        has_impatient_probes: homes().any(|home| home.has_impatient_probe),
+        pods: hosting
+            .homes
+            .iter()
+            .map(|(pod, home)| (pod.name.clone(), home.claims.clone()))
+            .collect(),
+        racks: hosting.racks.clone(),
+        rolled_back,
+        configurations: configurations(input),
+        restart_hazards: restart_hazards(input),
+        ..Situation::new(survey, details(input), lost, Policy::of(hosting))
+    };
+
+    situation.obstacles = if situation.keeps_group() {
+        minority::obstacles(input, &situation)
+    } else {
+        obstacles::of(input, &situation)
+    };
+    for (host, pod) in situation.lost.iter().zip(situation.names_of_the_lost()) {
+        if let Some(home) = due::home(input, &pod) {
+            situation.claims.insert(*host, home.claims.clone());
+        }
+    }
+
+    situation
+}
+
+fn wishes(input: &PlanInput<'_>, consent: Consent) -> Wishes {
+    let spec = &input.spec.recovery;
+    let powers = consent.powers(spec);
+    let to_replace =
+        input.observed.reach.hosting.homes.values().filter(|home| home.wants_replacement);
+
+    Wishes {
+        is_carried_out: powers.carries_out,
+        release: spec.to_release.as_ref().and_then(|text| text.parse().ok()),
+        to_replace: to_replace.filter_map(|home| Some(home.host?.0)).collect(),
+        adds_nodes: powers.adds_nodes,
+        skips_repair: spec.skip_repair,
+        skips_snapshots: spec.skip_snapshot,
+        replaces_minority: powers.replaces_minority,
+    }
+}
+
+fn details(input: &PlanInput<'_>) -> BTreeMap<Uuid, Details> {
+    let local = input.observed.nodes.values().filter_map(|view| input.fresh(&view.node).ok());
+    let remote =
+        input.observed.reach.remote.values().filter_map(|node| answers::remote_answer(node).ok());
+
+    local
+        .chain(remote)
+        .filter_map(|node| Some((node.facts.host_id, node.details.clone()?)))
+        .collect()
+}
+
+fn configurations(input: &PlanInput<'_>) -> BTreeMap<String, Arc<Configuration>> {
+    let mut files = BTreeMap::new();
+
+    for (name, home) in &input.observed.reach.hosting.homes {
+        let is_read = input.node(name).is_some() || supervisor::of(input, name).replaces_by_file();
+        if is_read
+            && let Some(Ok(file)) =
+                home.inspection.as_ref().and_then(|seen| seen.configuration.as_ref())
+        {
+            files.insert(name.name.clone(), file.clone());
+        }
+    }
+
+    files
+}
+
+fn restart_hazards(input: &PlanInput<'_>) -> BTreeMap<String, &'static str> {
+    let homes = input.observed.reach.hosting.homes.iter();
+    let hazard = |(name, home): (&PodName, &Home)| {
+        Some((name.name.clone(), restart_hazard(input, name, home)?))
+    };
+
+    homes.filter_map(hazard).collect()
+}
+
+fn restart_hazard(input: &PlanInput<'_>, name: &PodName, home: &Home) -> Option<&'static str> {
+    let hosting = &input.observed.reach.hosting;
+    if !hosting.is_on_machines {
+        let is_current = hosting.layout(name).is_some_and(|layout| layout.is_outdated == Ok(false));
+        if !is_current || home.image.changes {
+            return Some("its pod may get a change that no rollout has checked");
+        }
+        if !input.set_of(name.rack).is_ok_and(|set| set.parallel) {
+            return Some("its StatefulSet may not create the pod again beside a lost one");
+        }
+
+        let file = home.inspection.as_ref().and_then(Inspection::file);
+        let has_known_seeds = home.seed_argument.is_some()
+            || file.is_some_and(|file| !file.has("seed_provider", None));
+        if file.is_some_and(|file| !file.has(REPLACE_KEY, None))
+            && (home.is_own_seed || !has_known_seeds)
+        {
+            return Some("it may be its own seed, which does not start during a replacement");
+        }
+        return None;
+    }
+
+    let inspection = home.inspection.as_ref()?;
+    if inspection.file().is_some_and(|file| file.invalid_line.is_some()) {
+        return Some("its scylla.yaml is no valid YAML");
+    }
+
+    let running: Release = input.node(name)?.facts.version.parse().ok()?;
+    let installed: Release = inspection.release.as_ref()?.parse().ok()?;
+    (installed != running).then_some("it would start with another release")
+}
+
+/// Returns the error of the newest replacement, if that has failed since the last one was begun.
+fn rolled_back(Context { input, state }: Context<'_>, survey: &Survey) -> Option<String> {
+    let (lost, attempt) = state.replacing()?;
+    let newest = newest_replacement(input)?;
+
+    // Release 0.5 stored no such mark.
+    let earlier = state.marks().find_map(|mark| match mark {
+        Mark::EarlierRequest { host, millis } if *host == lost => Some(*millis),
+        _ => None,
+    });
+    let is_earlier = match earlier {
+        Some(millis) => newest.began.as_millisecond() <= millis,
+        None => newest.began < attempt.at,
+    };
+    let emptied_at = due::home(input, &attempt.node.name).and_then(|home| home.emptied_at);
+    if is_earlier || Some(newest.began) < emptied_at {
+        return None;
+    }
+
+    newest.error.clone().or_else(|| {
+        let view = View::of(survey)?;
+        let joiner = view.member(newest.host?).filter(|joiner| joiner.has_failed_to_join)?;
+        Some(view.join_failure(joiner))
+    })
+}

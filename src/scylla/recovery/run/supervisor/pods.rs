@@ -1,0 +1,168 @@
+//! The pods of a plain StatefulSet, whose containers the kubelet runs.
+
+use super::Supervisor;
+use crate::{
+    crd::PERSON,
+    observation::{Claim, HostId, Part, PodName},
+    scylla::{
+        node::PlanInput,
+        observation,
+        recovery::run::{
+            context::Context,
+            due, interrupted, seeds,
+            waits::{self, by_a_person},
+        },
+        upgrade::Wait,
+    },
+    stored::journal::{DatabaseTask, LastTask},
+    text::{
+        outline::{Entry, Section},
+        shell_word,
+    },
+};
+use k8s_openapi::jiff::SignedDuration;
+
+/// A container may keep the file of its start. It is restarted if its node is silent this long after the repair.
+const PATIENCE: SignedDuration = SignedDuration::from_mins(1);
+
+pub(super) struct Pods;
+
+impl Supervisor for Pods {
+    fn can_inspect(&self, _: Context<'_>, _: &PodName) -> bool {
+        true
+    }
+
+    /// The obstacles of the plan have judged the template.
+    fn may_install(&self, _: Context<'_>, _: &PodName) -> Result<(), Wait> {
+        Ok(())
+    }
+
+    fn restarts_by_person(&self, _: &PlanInput<'_>, _: &PodName) -> bool {
+        false
+    }
+
+    fn retries_starts(&self) -> bool {
+        true
+    }
+
+    /// The kubelet may also have given a new pod the former ConfigMap.
+    fn needs_start(&self, context: Context<'_>, node: &PodName, repair: &LastTask) -> bool {
+        let input = context.input;
+        let has_former_file = interrupted::has_lacked_key(context, node)
+            || input.pod(node).is_some_and(|pod| pod.since <= repair.at);
+
+        has_former_file && input.now.duration_since(repair.at) >= PATIENCE
+    }
+
+    fn start_advice(&self, _: &PlanInput<'_>, _: &PodName) -> String {
+        "and Kubernetes starts it again.".into()
+    }
+
+    fn replaces_by_file(&self) -> bool {
+        true
+    }
+
+    /// The key comes before the empty disk, with which a seed would found a cluster of its own.
+    fn before_replace_key(&self, context: Context<'_>, node: &PodName) -> Result<(), Wait> {
+        due::known_home(context.input, node).map(drop)
+    }
+
+    fn replacement(
+        &self,
+        context: Context<'_>,
+        node: &PodName,
+        host: HostId,
+    ) -> Result<Option<DatabaseTask>, Wait> {
+        let claims = claims_to_delete(context, node)?;
+
+        // Without a claim to delete, nothing else ends a pod that began without the lost host's id.
+        if claims.is_empty()
+            && let Some(pod) = context.input.pod(node)
+            && context.state.restarted.get(node) == Some(&pod.uid)
+        {
+            return Ok(Some(DatabaseTask::RestartPod { uid: pod.uid.clone() }));
+        }
+
+        Ok(Some(DatabaseTask::Replace { host, claims }))
+    }
+
+    fn to_undo(&self, input: &PlanInput<'_>) -> Vec<Section> {
+        of_stateful_sets(input).into_iter().map(Section::text).chain(of_choices(input)).collect()
+    }
+}
+
+/// Returns the approved claims of a lost pod, unless they are gone. Fails if a person must act first.
+pub(super) fn claims_to_delete(context: Context<'_>, pod: &PodName) -> Result<Vec<Claim>, Wait> {
+    let Context { input, state } = context;
+    let home = due::fenced_home(input, pod)?;
+    let mut fates = state.led.iter().flat_map(|led| led.fates.values());
+
+    let Some(fate) = fates.find(|fate| fate.claims.iter().any(|claim| home.claims.contains(claim)))
+    else {
+        // Release 0.2 named no claims of a pod that it had never seen. Such a claim is older than the plan.
+        if home.emptied_at.is_some_and(|at| at + SignedDuration::from_mins(1) < state.began_at) {
+            return Err(by_a_person(
+                waits::UNAPPROVED,
+                Some(due::deletion(input, &pod.name, &home.claims)),
+            ));
+        }
+        return Ok(Vec::new());
+    };
+
+    if context.powers().deletes_claims {
+        return Ok(fate.claims.clone());
+    }
+
+    let left: Vec<_> =
+        home.claims.iter().filter(|claim| fate.claims.contains(claim)).cloned().collect();
+    Err(by_a_person(waits::BY_A_PERSON, Some(due::deletion(input, &pod.name, &left))))
+}
+
+fn of_stateful_sets(input: &PlanInput<'_>) -> Vec<String> {
+    let homes = &input.observed.reach.hosting.homes;
+    let is_rolled = homes.values().any(|home| home.is_managed)
+        || input.spec.wanted_rollout(input.journal).is_some();
+    let mut tasks = Vec::new();
+
+    for set in input.observed.sets.iter().filter_map(Part::known) {
+        let service = seeds::service_of(&set.name);
+        let mut arguments = homes.values().filter_map(|home| home.seed_argument.as_ref());
+        if arguments.any(|(_, seeds)| seeds.rsplit('=').next() == Some(&service)) {
+            tasks.push(format!(
+                "The seed {service} may lead to one pod only, without which no new node joins. \
+                 Give that Service the selector of the StatefulSet {}.",
+                set.name
+            ));
+        }
+
+        if set.on_delete && !is_rolled {
+            tasks.push(format!(
+                "The StatefulSet {} has the updateStrategy OnDelete, so no change reaches its \
+                 pods. If you have set that for the recovery, undo it, or enable spec.rollout.",
+                set.name
+            ));
+        }
+    }
+
+    tasks
+}
+
+fn of_choices(input: &PlanInput<'_>) -> Option<Section> {
+    let spec = &input.spec.recovery;
+    let name = observation::commands(input).0.upgrade?;
+    if spec.replace_lost_nodes && !spec.skip_snapshot && spec.to_release.is_none() {
+        return None;
+    }
+
+    let patch =
+        r#"{"spec":{"recovery":{"replaceLostNodes":null,"skipSnapshot":null,"toRelease":null}}}"#;
+    let command = format!(
+        "kubectl patch -n {} g0u/{} --field-manager {PERSON} --type merge -p '{patch}'",
+        due::namespace(input),
+        shell_word(&name)
+    );
+    Some(Section::new(
+        "Withdraw the choices that would also hold for the next recovery:",
+        [Entry::Command(command)],
+    ))
+}

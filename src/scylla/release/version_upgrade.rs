@@ -1,0 +1,247 @@
+//! The changes of release that ScyllaDB's guides allow: `docs/upgrade` in its sources.
+
+use super::{Behavior, Release, caveats};
+use std::{fmt, ops::Range, str::FromStr};
+
+pub(crate) use crate::scylla::request::Target;
+
+type Series = (u32, u32);
+
+const LAST_LONG_TERM: Series = (2026, 1);
+
+/// The first releases of two series with the feature `FETCH_COLUMN_MAPPINGS_ON_TABLET_MIGRATION`.
+const COLUMN_MAPPINGS: (Release, Release) = (Release::new(2026, 1, 10), Release::new(2026, 2, 3));
+
+const OPEN: &str = "scylla";
+const ENTERPRISE: &str = "scylla-enterprise";
+
+struct Row {
+    series: Series,
+    /// Begins the name of each package, and is a folder in the address of their repository.
+    product: &'static str,
+    /// The key that signs that repository, by `docs/getting-started` and the cloud images. Empty if unknown.
+    key: &'static str,
+    /// The minor versions of scylla-operator 1.13 to 1.21 whose support matrix has this series.
+    operators: Range<u8>,
+    /// The newest comes last. From 2025.4 on, minor releases may be skipped.
+    next: &'static [Series],
+}
+
+#[rustfmt::skip]
+static TABLE: [Row; 18] = [
+    Row { series: (4, 6),    product: OPEN,       key: "",                 operators: 0..0,   next: &[(5, 0)] },
+    Row { series: (5, 0),    product: OPEN,       key: "",                 operators: 0..0,   next: &[(5, 1)] },
+    Row { series: (5, 1),    product: OPEN,       key: "",                 operators: 0..0,   next: &[(5, 2)] },
+    Row { series: (5, 2),    product: OPEN,       key: "",                 operators: 0..0,   next: &[(5, 4), (2023, 1)] },
+    Row { series: (5, 4),    product: OPEN,       key: "D0A112E067426AB2", operators: 13..15, next: &[(6, 0), (2024, 1)] },
+    Row { series: (6, 0),    product: OPEN,       key: "491C93B9DE7496A7", operators: 13..18, next: &[(6, 1), (2024, 2)] },
+    Row { series: (6, 1),    product: OPEN,       key: "491C93B9DE7496A7", operators: 13..18, next: &[(6, 2)] },
+    Row { series: (6, 2),    product: OPEN,       key: "A43E06657BAC99E3", operators: 15..18, next: &[(2025, 1)] },
+    Row { series: (2023, 1), product: ENTERPRISE, key: "",                 operators: 13..18, next: &[(2024, 1)] },
+    Row { series: (2024, 1), product: ENTERPRISE, key: "D0A112E067426AB2", operators: 13..21, next: &[(2024, 2), (2025, 1)] },
+    Row { series: (2024, 2), product: ENTERPRISE, key: "A43E06657BAC99E3", operators: 15..19, next: &[(2025, 1)] },
+    Row { series: (2025, 1), product: OPEN,       key: "A43E06657BAC99E3", operators: 16..22, next: &[(2025, 2), (2025, 4), (2026, 1)] },
+    Row { series: (2025, 2), product: OPEN,       key: "A43E06657BAC99E3", operators: 19..20, next: &[(2025, 3), (2025, 4), (2026, 1)] },
+    Row { series: (2025, 3), product: OPEN,       key: "A43E06657BAC99E3", operators: 19..22, next: &[(2025, 4), (2026, 1)] },
+    Row { series: (2025, 4), product: OPEN,       key: "A43E06657BAC99E3", operators: 20..22, next: &[(2026, 1)] },
+    Row { series: (2026, 1), product: OPEN,       key: "C503C686B007F39E", operators: 21..22, next: &[(2026, 2), (2026, 3)] },
+    Row { series: (2026, 2), product: OPEN,       key: "C503C686B007F39E", operators: 0..0,   next: &[(2026, 3)] },
+    Row { series: (2026, 3), product: OPEN,       key: "C503C686B007F39E", operators: 0..0,   next: &[] },
+];
+
+fn row(series: Series) -> Option<&'static Row> {
+    TABLE.iter().find(|it| it.series == series)
+}
+
+/// Returns the series that may follow this one.
+pub(crate) fn successors(series: Series) -> &'static [Series] {
+    row(series).map_or(&[], |it| it.next)
+}
+
+pub(crate) fn product(series: Series) -> &'static str {
+    row(series).map_or(OPEN, |it| it.product)
+}
+
+/// Names the versions of scylla-operator that support both series.
+pub(crate) fn operators(from: Series, to: Series) -> String {
+    let of = |series| row(series).map(|it| it.operators.clone()).unwrap_or_default();
+    let both: Vec<_> = of(from).filter(|it| of(to).contains(it)).collect();
+    match both[..] {
+        [] => "No scylla-operator from 1.13 to 1.21 supports both releases.".into(),
+        [only] => format!("If you use scylla-operator, it must be 1.{only}."),
+        [first, .., last] => {
+            format!("If you use scylla-operator, it must be 1.{first} to 1.{last}.")
+        }
+    }
+}
+
+pub(crate) fn signing_key(series: Series) -> Option<&'static str> {
+    row(series).map(|it| it.key).filter(|it| !it.is_empty())
+}
+
+impl Target {
+    pub fn is(self, release: Release) -> bool {
+        self.series == release.series() && self.patch.is_none_or(|it| it == release.patch)
+    }
+
+    /// Without a patch level, a package manager installs the newest.
+    pub fn release(self) -> Release {
+        Release::new(self.series.0, self.series.1, self.patch.unwrap_or(u32::MAX))
+    }
+
+    /// Whether its nodes start in a cluster whose topology is on gossip.
+    pub fn starts_on_gossip(self) -> bool {
+        self.release() < Behavior::StartConditions.since()
+    }
+
+    /// Whether its packages need x86-64-v3: commit cbe8682149.
+    pub fn needs_newer_processor(self) -> bool {
+        self.series >= (2026, 3)
+    }
+
+    /// Whether the guide's rollback to this release restores the system tables from a snapshot.
+    pub fn rollback_restores_tables(self, from: Release) -> bool {
+        (product(from.series()), product(self.series)) == (OPEN, ENTERPRISE)
+    }
+
+    /// Whether the jump begins on the last long-term release that we know, or later, and ends on a
+    /// series that is newer than the table.
+    fn is_beyond_table(self, from: Release) -> bool {
+        from.series() >= LAST_LONG_TERM
+            && self.series > from.series()
+            && TABLE.iter().all(|row| row.series < self.series)
+    }
+
+    /// Says why a consent is needed, if nothing but the age of this program speaks against the jump.
+    pub fn needs_consent(self, from: Release) -> Option<String> {
+        let Obstacle { text, releases: None } = self.obstacle(from)? else { return None };
+        self.is_beyond_table(from).then(|| {
+            format!("{text} First install a newer group0. If none knows it, read ScyllaDB's upgrade guide")
+        })
+    }
+
+    fn lacks_column_mappings(self) -> bool {
+        self.series == COLUMN_MAPPINGS.1.series() && self.release() < COLUMN_MAPPINGS.1
+    }
+
+    /// Says why a node of this older release must not get the target.
+    pub fn obstacle(self, from: Release) -> Option<Obstacle> {
+        let (series, to) = (from.series(), self.release());
+        let is_allowed = series == self.series || successors(series).contains(&self.series);
+        let needed_patch =
+            caveats::needed_patch(from, to).filter(|_| is_allowed || self.is_beyond_table(from));
+
+        let (text, releases) = if let Some((caveat, patch)) = needed_patch {
+            (caveat.to_string(), Some(format!("{patch}, or a later patch level")))
+        } else if from >= COLUMN_MAPPINGS.0 && series < self.series && self.lacks_column_mappings()
+        {
+            let text = format!("{self} lacks a feature of {from}, so its nodes would not start.");
+            (text, Some(format!("{}, or a later patch level", COLUMN_MAPPINGS.1)))
+        } else if is_allowed {
+            return None;
+        } else if to >= Behavior::Untested.since() || successors(series).is_empty() {
+            (format!("This program does not know the way from {from} to {self}."), None)
+        } else {
+            let next: Vec<_> = successors(series)
+                .iter()
+                .map(|(major, minor)| format!("{major}.{minor}"))
+                .collect();
+            (
+                format!("ScyllaDB's upgrade guide has no way from {from} to {self}."),
+                Some(next.join(" or ")),
+            )
+        };
+        Some(Obstacle { text, releases })
+    }
+
+    /// The same for any release, in the words of `upgrade`.
+    pub fn refusal(self, from: Release) -> Option<String> {
+        if self.release() < from {
+            return Some(format!(
+                "{self} is older than {from}, which a node runs. `upgrade --rollback` undoes \
+                 an unfinished upgrade, or the last one within a series."
+            ));
+        }
+        Some(match self.obstacle(from)? {
+            Obstacle { text, releases: Some(next) } => format!("{text} Give --to {next}."),
+            Obstacle { text, .. } => format!("{text} Follow ScyllaDB's upgrade guide."),
+        })
+    }
+}
+
+pub(crate) struct Obstacle {
+    pub text: String,
+    /// Those that may follow instead, if any is known.
+    pub releases: Option<String>,
+}
+
+impl From<Release> for Target {
+    fn from(release: Release) -> Self {
+        Self { series: release.series(), patch: Some(release.patch) }
+    }
+}
+
+impl FromStr for Target {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let Release { major, minor, patch } =
+            text.parse().map_err(|()| "give a release such as 2026.2 or 2026.2.5")?;
+        Ok(Self { series: (major, minor), patch: (text.matches('.').count() > 1).then_some(patch) })
+    }
+}
+
+impl fmt::Display for Target {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}.{}", self.series.0, self.series.1)?;
+        self.patch.map_or(Ok(()), |patch| write!(f, ".{patch}"))
+    }
+}
+
+#[test]
+fn only_the_jumps_of_the_guides_are_allowed() {
+    let refusal =
+        |from: &str, to: &str| to.parse::<Target>().unwrap().refusal(from.parse().unwrap());
+    for (from, to) in [
+        ("2026.1.11", "2026.2"),
+        ("2026.1.3", "2026.1.11"),
+        ("2026.1.5", "2026.3"),
+        ("2026.1.9", "2026.2.2"),
+        ("2026.2.1", "2026.2.2"),
+        ("5.4.9", "2024.1"),
+        ("2025.1.14", "2026.1"),
+        ("2026.2.5", "2026.2"),
+        ("2027.1.0", "2027.1.1"),
+    ] {
+        assert_eq!(refusal(from, to), None);
+    }
+    for (from, to, words) in [
+        ("2025.4.2", "2026.2", "--to 2026.1."),
+        ("2025.1.0", "2025.3", "no way"),
+        ("6.0.4", "6.2", "--to 6.1 or 2024.2."),
+        ("2026.1.4", "2026.3", "--to 2026.1.5,"),
+        ("2026.1.10", "2026.2.2", "--to 2026.2.3,"),
+        ("2026.1.11", "2026.1.3", "older"),
+        ("2026.2.5", "2026.1", "older"),
+        ("2026.2.5", "2027.1", "does not know"),
+    ] {
+        assert!(refusal(from, to).unwrap().contains(words), "{from} to {to}");
+    }
+}
+
+#[test]
+fn a_consent_passes_only_a_series_that_is_newer_than_the_table() {
+    let needs_consent = |from: &str, to: &str| {
+        to.parse::<Target>().unwrap().needs_consent(from.parse().unwrap()).is_some()
+    };
+
+    assert!(needs_consent("2026.2.5", "2027.1") && needs_consent("2027.1.3", "2027.2.0"));
+    for (from, to) in [
+        ("2025.1.14", "2027.1"),
+        ("2026.1.4", "2027.1"),
+        ("2025.1.0", "2025.3"),
+        ("2026.2.5", "2026.3"),
+    ] {
+        assert!(!needs_consent(from, to), "{from} to {to}");
+    }
+}

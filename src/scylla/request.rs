@@ -1,0 +1,361 @@
+//! The request of a run: from the options of `roll` or `upgrade`, or from the spec of a `Group0Upgrade`.
+
+use super::coverage::Capability;
+use crate::plan::finding::Code;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
+
+/// The options of one run.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Request {
+    /// `false` for a plain roll.
+    pub is_upgrade: bool,
+    pub target: Option<Target>,
+    /// Whether the topology stays on gossip in this run.
+    pub postpones_move: bool,
+    pub changes: Changes,
+    /// The hosts to restart. Empty for all.
+    pub chosen: BTreeSet<Uuid>,
+    pub levels: Vec<Consistency>,
+    /// The keyspaces that may become unavailable.
+    pub ignored: Vec<String>,
+    /// The findings that the restarts are meant to cure.
+    pub allowed: Vec<Code>,
+    pub is_parallel: bool,
+    pub pause: Option<SignedDuration>,
+    pub return_within: SignedDuration,
+    /// How long a node may serve while its pod is not Ready.
+    pub ready_within: SignedDuration,
+    /// The least time from one eviction to the next.
+    pub between_stops: SignedDuration,
+    /// How long an obstacle may last, if the user has said so.
+    pub wait: Option<SignedDuration>,
+    pub is_dry_run: bool,
+    /// The path of the journal, beside which the schema is saved.
+    pub journal: String,
+    pub access: HostAccess,
+    /// The command whose work is undone. A rollback is a plain roll.
+    pub undoes: Option<Origin>,
+    pub accepted: BTreeSet<Risk>,
+    /// The host that goes first.
+    pub first: Option<Uuid>,
+    /// The run ends when no node of this data centre is left.
+    pub data_center: Option<String>,
+    /// No node stops after this time.
+    pub until: Option<Timestamp>,
+    /// The run ends after so many restarts, in all its rolls together.
+    pub stop_after: Option<usize>,
+    pub before_last: BeforeLast,
+    /// How long the first changed node must serve clients before a second one stops.
+    pub watch: SignedDuration,
+    /// Whether no second node stops before clients have tested the change, or a person has consented.
+    pub requires_clients: bool,
+    /// The user's command that judges a node.
+    pub check: Option<String>,
+    /// Whether snapshots leave the user's tables out.
+    pub snapshots_only_system: bool,
+    /// Whether the journal's [`Intent`] says what to change.
+    pub resumes: bool,
+    /// The options on pace and safety, as the user has written them.
+    pub options: Vec<String>,
+}
+
+/// The part of an approved request with which another person continues its run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Intent {
+    pub origin: Origin,
+    pub is_rollback: bool,
+    pub target: Option<Target>,
+    pub postpones_move: bool,
+    pub snapshots_only_system: bool,
+    pub changes: Changes,
+    pub chosen: BTreeSet<Uuid>,
+    pub options: Vec<String>,
+    /// Whether commands of the user have restarted the nodes, or checked them. Those are not stored.
+    pub has_hooks: bool,
+    pub has_check: bool,
+}
+
+impl Request {
+    pub fn origin(&self) -> Origin {
+        self.undoes.unwrap_or(if self.is_upgrade { Origin::Upgrade } else { Origin::Roll })
+    }
+
+    /// Drops the pauses and the counts of clients, if the run is urgent. The gate stays as it is.
+    pub fn with_urgency(mut self) -> Self {
+        if self.accepted.contains(&Risk::Urgent) {
+            self.pause = Some(SignedDuration::ZERO);
+            self.between_stops = SignedDuration::ZERO;
+            self.watch = SignedDuration::ZERO;
+            self.accepted.extend([Risk::ClientErrors, Risk::Unwatched]);
+        }
+
+        self
+    }
+
+    pub fn intent(&self) -> Intent {
+        Intent {
+            origin: self.origin(),
+            is_rollback: self.undoes.is_some(),
+            target: self.target,
+            postpones_move: self.postpones_move,
+            snapshots_only_system: self.snapshots_only_system,
+            changes: self.changes.clone(),
+            chosen: self.chosen.clone(),
+            options: self.options.clone(),
+            has_hooks: self.access.has_hooks,
+            has_check: self.check.is_some(),
+        }
+    }
+
+    /// Asks for the same change again. A command runs here or on the machines, so the form must be the same, too.
+    pub fn resume(&mut self, intent: Intent) -> Result<(), &'static str> {
+        if intent.is_rollback {
+            return Err("the unfinished run is a rollback; give --rollback in place of --resume");
+        } else if (intent.has_hooks || self.access.has_hooks)
+            && (intent.changes.prepare.is_some() || intent.changes.install.is_some())
+        {
+            return Err(
+                "with your own restart, --prepare and --install run on this computer, so they are not taken from a record; give the whole command in place of --resume",
+            );
+        } else if intent.has_check && self.check.is_none() {
+            return Err("the unfinished run had a --check; give it again, or give --check true");
+        }
+        (self.target, self.changes, self.chosen) = (intent.target, intent.changes, intent.chosen);
+        (self.postpones_move, self.snapshots_only_system) =
+            (intent.postpones_move, intent.snapshots_only_system);
+        Ok(())
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Origin {
+    Roll,
+    Upgrade,
+}
+
+/// Says whether a run continues, asks or stops before it changes the last node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum BeforeLast {
+    #[default]
+    Continue,
+    Ask,
+    Stop,
+}
+
+/// A reason to refuse or to halt, which the user can overrule.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Risk {
+    ClientErrors,
+    Crash,
+    UncleanStop,
+    EndedRepair,
+    LittleSpace,
+    LostKeys,
+    RiskySetting,
+    UnparsedFile,
+    ChangedRoles,
+    LostHints,
+    OtherPackages,
+    NoRollback,
+    NewerRelease,
+    EarlierPatch,
+    NoSnapshot,
+    Urgent,
+    OtherUser,
+    Unwatched,
+}
+
+impl Risk {
+    pub const ALL: [Self; 18] = [
+        Self::ClientErrors,
+        Self::Crash,
+        Self::UncleanStop,
+        Self::EndedRepair,
+        Self::LittleSpace,
+        Self::LostKeys,
+        Self::RiskySetting,
+        Self::UnparsedFile,
+        Self::ChangedRoles,
+        Self::LostHints,
+        Self::OtherPackages,
+        Self::NoRollback,
+        Self::NewerRelease,
+        Self::EarlierPatch,
+        Self::NoSnapshot,
+        Self::Urgent,
+        Self::OtherUser,
+        Self::Unwatched,
+    ];
+
+    pub const fn is_only_of_pods(self) -> bool {
+        matches!(self, Self::OtherUser | Self::Unwatched)
+    }
+
+    /// Its word after `--accept`.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::ClientErrors => "client-errors",
+            Self::Crash => "crash",
+            Self::UncleanStop => "unclean-stop",
+            Self::EndedRepair => "ended-repair",
+            Self::LittleSpace => "little-space",
+            Self::LostKeys => "lost-keys",
+            Self::RiskySetting => "risky-setting",
+            Self::UnparsedFile => "unparsed-file",
+            Self::ChangedRoles => "changed-roles",
+            Self::LostHints => "lost-hints",
+            Self::OtherPackages => "other-packages",
+            Self::NoRollback => "no-rollback",
+            Self::NewerRelease => "newer-release",
+            Self::EarlierPatch => "earlier-patch",
+            Self::NoSnapshot => "no-snapshot",
+            Self::Urgent => "urgent",
+            Self::OtherUser => "other-user",
+            Self::Unwatched => "unwatched",
+        }
+    }
+}
+
+/// How this program reaches the nodes. No change may cut that off.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ConnectionSettings {
+    pub has_login: bool,
+    pub has_tls: bool,
+    pub has_certificate: bool,
+    pub cql_port: u16,
+    pub api_port: u16,
+    pub metrics_port: u16,
+}
+
+/// Describes for the plan how the machines are operated.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct HostAccess {
+    /// Only a dry run can do without.
+    pub can_restart: bool,
+    pub can_configure: bool,
+    /// Whether the user's hooks restart the nodes. All of the user's commands then run on this computer.
+    pub has_hooks: bool,
+    /// The name of the systemd unit.
+    pub unit: String,
+    /// Whether `scylla.yaml` is copied before its change.
+    pub keeps_copy: bool,
+    /// The capabilities that neither ssh nor a hook gives.
+    pub missing: BTreeSet<Capability>,
+    pub connection: ConnectionSettings,
+}
+
+/// Keys of `scylla.yaml`, each with its value as YAML. A key without a value is removed. Dots lead
+/// into maps.
+pub(crate) type Settings = BTreeMap<String, Option<String>>;
+
+/// Whether this text has the form `KEY` or `MAP.KEY`.
+pub(crate) fn is_setting_key(text: &str) -> bool {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_-".contains(&byte);
+    text.split('.').all(|name| !name.is_empty() && name.bytes().all(is_plain))
+}
+
+/// The changes that a roll makes to each node.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Changes {
+    pub settings: Settings,
+    /// Runs while the node still serves.
+    pub prepare: Option<String>,
+    /// Runs while the node is stopped.
+    pub install: Option<String>,
+    /// The text of each command that names a local file.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub scripts: BTreeMap<String, String>,
+}
+
+impl Changes {
+    /// Whether `install` names a script that this program ships.
+    pub fn installs_packages(&self) -> bool {
+        matches!(self.install.as_deref(), Some("apt" | "dnf"))
+    }
+
+    /// Returns the command that installs a former release: `install` itself if it takes its release from the
+    /// variable, or else the shipped script for the package manager that it calls.
+    pub fn reinstall(&self) -> Option<&str> {
+        let name = self.install.as_ref()?;
+        let lines = self.scripts.get(name).unwrap_or(name).lines();
+        let code: Vec<_> = lines
+            .filter(|it| !it.trim_start().starts_with('#'))
+            .filter_map(|it| it.split(" # ").next())
+            .collect();
+        let text = code.join("\n");
+        if text.contains("$RELEASE") || text.contains("${RELEASE") {
+            return Some(name);
+        }
+        text.split([' ', '\n', ';']).find_map(|word| match word {
+            "apt" | "apt-get" => Some("apt"),
+            "dnf" | "yum" => Some("dnf"),
+            _ => None,
+        })
+    }
+
+    /// Returns the shipped script that a rollback would use.
+    pub fn package_manager(&self) -> Option<&str> {
+        self.reinstall().filter(|it| matches!(*it, "apt" | "dnf"))
+    }
+
+    /// Whether both may change the same thing. Nothing shows what a preparation changes.
+    pub fn overlaps(&self, other: &Self) -> bool {
+        let contains = |map: &str, key: &str| {
+            key.strip_prefix(map).is_some_and(|it| it.is_empty() || it.starts_with('.'))
+        };
+        (self.prepare.is_some() && other.prepare.is_some())
+            || self
+                .settings
+                .keys()
+                .any(|a| other.settings.keys().any(|b| contains(a, b) || contains(b, a)))
+    }
+
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+/// The state in which a node must return.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Goal {
+    Restart,
+    WithoutForcedGossip,
+    WithRaftSchema,
+    Release(Target),
+}
+
+/// A release to install. Without a patch level, any will do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Target {
+    pub series: (u32, u32),
+    pub patch: Option<u32>,
+}
+
+/// A consistency level that clients must keep.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Consistency {
+    Quorum,
+    LocalQuorum,
+    One,
+    LocalOne,
+}
+
+/// The steps and the hosts of a plan, which a person approves together. Each run asks anew.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Scope {
+    pub steps: BTreeSet<&'static str>,
+    pub hosts: BTreeSet<Uuid>,
+    /// The hosts that did not answer when the plan was shown.
+    pub down: BTreeSet<Uuid>,
+    /// The order of the hosts in each step that restarts some.
+    pub orders: BTreeMap<&'static str, Vec<Uuid>>,
+    /// Whether the person has also agreed to the restart that ends the way back.
+    pub has_last: bool,
+}

@@ -1,0 +1,108 @@
+//! Checks that every pod has room for the snapshot of a new release, and chooses the earlier
+//! snapshots that it replaces. Machines have this check in [`preflight`](super::preflight).
+
+use super::{inspections::READ_AFTER, preflight::FREE_MIN};
+use crate::{
+    observation::Space,
+    scylla::{
+        cluster::storage,
+        request::Risk,
+        upgrade::{
+            context::{ActiveRoll, Context},
+            reason::{Pending, pod::PodObstacle, wait::Wait},
+        },
+    },
+    stored::journal::{Job, snapshot_name},
+};
+use uuid::Uuid;
+
+/// Returns the tags of the snapshots that this object has taken before earlier releases. A rollback
+/// may still need them.
+pub(crate) fn replaced_tags(context: Context<'_>, job: &Job) -> Vec<String> {
+    if job.undoes.is_some() {
+        return Vec::new();
+    }
+
+    context.run.snapshot_tags.iter().filter(|tag| **tag < job.tag()).cloned().collect()
+}
+
+/// Fails before the first snapshot unless all pods have room, so that no rollout ends halfway.
+pub(crate) fn require_room(active: ActiveRoll<'_>) -> Result<(), Wait> {
+    let ActiveRoll { context, job, .. } = active;
+    if !job.snapshots.is_empty() || job.undoes.is_some() || context.accepts(Risk::LittleSpace) {
+        return Ok(());
+    }
+
+    for host in active.roll.hosts().filter(|host| active.serves(*host)) {
+        if let Err(mut wait) = of_host(context, job, host) {
+            wait.needs.space = true;
+            return Err(wait);
+        }
+    }
+
+    Ok(())
+}
+
+fn of_host(context: Context<'_>, job: &Job, host: Uuid) -> Result<(), Wait> {
+    let (Some(pod), Some(home)) = (context.node(host), context.home(host)) else {
+        return Err(Wait::held(PodObstacle::HostWithoutPod));
+    };
+    let unknown = |why: &str| {
+        Wait::refused(PodObstacle::UnknownSpace { pod: pod.clone(), why: why.to_owned() })
+    };
+    let space = match &home.space {
+        None => return Err(Wait::on(Pending::FreeSpace).lasting(READ_AFTER)),
+        Some(Err(why)) => return Err(unknown(why)),
+        Some(Ok(space)) => space,
+    };
+
+    let pvc = context.view.and_then(|view| storage::data_pvc(view.survey, &pod.name, host));
+    let replaced = replaced_tags(context, job);
+    let Some(free) = room(space, pvc, &replaced) else {
+        return Err(unknown("the server does not report it, and the data is on no PVC"));
+    };
+
+    // Compaction writes all data anew in the end, while the snapshot keeps the former files.
+    let kept = if context.request.snapshots_only_system { 0 } else { space.data };
+    let needed = kept.saturating_add(FREE_MIN);
+    if free >= needed {
+        return Ok(());
+    }
+
+    let is_estimate = space.free.is_none();
+    Err(Wait::refused(PodObstacle::LittleSpace { pod: pod.clone(), free, needed, is_estimate }))
+}
+
+/// Returns the free space once the snapshots with these tags are deleted. Without the server's
+/// figure, it is the capacity of the PVC less the files that the server knows.
+fn room(space: &Space, pvc: Option<&str>, replaced: &[String]) -> Option<u64> {
+    let sum = |sizes: &mut dyn Iterator<Item = &u64>| {
+        sizes.fold(0_u64, |sum, size| sum.saturating_add(*size))
+    };
+
+    let free = space.free.or_else(|| {
+        let files = [space.data, space.commit_log];
+        let used = sum(&mut space.snapshots.values().chain(&files));
+        Some(space.capacities.get(pvc?)?.saturating_sub(used))
+    })?;
+
+    let mut freed = replaced.iter().filter_map(|tag| space.snapshots.get(&snapshot_name(tag)));
+    Some(free.saturating_add(sum(&mut freed)))
+}
+
+#[test]
+fn only_replaced_snapshots_count_as_room() {
+    let space = Space {
+        data: 30,
+        commit_log: 5,
+        snapshots: [("group0-old".into(), 20), ("backup".into(), 10)].into(),
+        free: None,
+        capacities: [("data".into(), 100), ("other".into(), 900)].into(),
+    };
+    let old = ["old".to_owned()];
+
+    assert_eq!(room(&space, Some("data"), &[]), Some(35));
+    assert_eq!(room(&space, Some("data"), &old), Some(55));
+    assert_eq!(room(&space, None, &old), None);
+    assert_eq!(room(&Space { free: Some(7), ..space }, Some("data"), &old), Some(27));
+}

@@ -1,0 +1,38 @@
+//! Words the waits of a recovery, and lets it move the topology with the checks of any other move.
+
+use super::{object, raft_move};
+use crate::{
+    crd::Phase,
+    plan::Plan,
+    scylla::{
+        node::PlanInput,
+        readiness::verdict::Verdict,
+        upgrade::{
+            context::Context,
+            reason::wait::Wait,
+            steps::topology,
+            wording::{status, worded},
+        },
+    },
+    stored::journal::{Action, RunState},
+};
+
+/// Returns the request for a move that the approval of a recovery covers.
+pub(crate) fn approved_move(input: &PlanInput<'_>, verdict: &Verdict) -> Result<Action, Wait> {
+    let context = Context {
+        input,
+        verdict,
+        view: None,
+        request: &object::request(input),
+        policy: raft_move::policy(input),
+        run: &RunState::load(input.journal),
+        returning: &[],
+    };
+
+    topology::request(context, Ok(()))
+}
+
+/// Returns the plan of a recovery that acts or waits.
+pub(crate) fn recovering(input: &PlanInput<'_>, next: Result<Action, Wait>) -> Plan {
+    worded::plan(input, Phase::Recovering, next.map_err(|wait| status::word(input, wait)))
+}

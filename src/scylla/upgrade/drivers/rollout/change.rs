@@ -1,0 +1,191 @@
+//! Brings one commit, or its revert, to the pods.
+
+use super::{
+    commit::Commit,
+    drift::{Drift, ImageChange},
+    outlook, reports, review, settings, strays,
+};
+use crate::{
+    crd::Phase,
+    plan::Plan,
+    scylla::{
+        cluster::view::View,
+        request::{Goal, Origin, Request},
+        upgrade::{
+            checks::{inspections::READ_AFTER, progress, readiness},
+            context::Context,
+            drivers::object,
+            policy::{pods, scylla_operator},
+            reason::{Pending, pod::CommitFault, wait::Wait},
+            steps::{verify::Verify, views::AwaitViews},
+            wording::status,
+        },
+    },
+    stored::journal::{Action, Ended, Job, Ledger, Turn, TurnStage, Work},
+};
+use k8s_openapi::jiff::SignedDuration;
+
+/// One commit reaches the API server in several writes. No pod stops before they had this time.
+const SYNC_TAKES: SignedDuration = SignedDuration::from_secs(5);
+
+pub(crate) fn decide(
+    context: Context<'_>,
+    view: &View<'_>,
+    drift: &Drift,
+    ledger: &mut Ledger,
+) -> Result<Plan, Wait> {
+    let job = context.run.job.as_ref().ok_or_else(Wait::default)?;
+
+    let is_recent = context
+        .run
+        .started_at
+        .is_some_and(|at| context.now().duration_since(at).abs() < SYNC_TAKES);
+    if is_recent && job.undoes.is_none() {
+        return Err(Wait::on(Pending::RestOfCommit));
+    }
+    if let Some(fault) = review::fault(context, view, drift, ledger) {
+        return Err(Wait::refused(fault));
+    }
+    settings::review(context, view, drift, ledger)?;
+
+    // Each move is a run of its own, with its own approval.
+    let request = Request {
+        target: job.target(),
+        postpones_move: true,
+        undoes: job.undoes.and(Some(Origin::Roll)),
+        allowed: Vec::new(),
+        ..context.request.clone()
+    };
+    let policy = if drift.is_managed {
+        scylla_operator::policy(&Commit)
+    } else {
+        pods::policy(context.input, &Commit)
+    };
+    let context = Context { request: &request, policy, ..context };
+
+    let (mut run, returning) = progress::update(context);
+    run.migration.owes_views |= context.install_moves_views();
+    let context = Context { run: &run, returning: &returning, ..context };
+
+    if let Some(job) = &run.job
+        && run.turns().any(|turn| turn.stage == TurnStage::Done)
+    {
+        // A baseline that is counted late may still lead to a test.
+        ledger.unwatched =
+            status::unwatched(context, job).filter(|_| !is_awaiting_test(context, job));
+    }
+
+    let compared = ledger.compared.clone();
+    let unread = settings::compare(context, view, drift, ledger);
+    let has_compared = ledger.compared != compared;
+
+    let mut plan = match before_move(context, drift) {
+        Some(wait) => object::wait(context, Phase::Rolling, wait),
+        None => next(context, job.goal, drift, ledger),
+    };
+
+    // Each reconcile reads the files that the steps ask for, so only these pods need a reading.
+    if has_compared || !unread.is_empty() {
+        plan.reconcile_at = plan.reconcile_at.min(context.now() + READ_AFTER);
+    }
+    plan.report.needs.machines = unread;
+    Ok(plan)
+}
+
+fn is_awaiting_test(context: Context<'_>, job: &Job) -> bool {
+    let has_open_turn = context.run.turns().any(|turn| turn.stage != TurnStage::Done);
+    has_open_turn
+        && job.watch.accepted.unjudged.is_empty()
+        && status::without_clients(context).is_none()
+}
+
+/// Keeps the next pod from stopping once a changed one has shown that the change ends gossip. After
+/// the trial of that pod, the next reconcile begins a move.
+fn before_move(context: Context<'_>, drift: &Drift) -> Option<Wait> {
+    let is_on_trial = |turn: &Turn| matches!(turn.stage, TurnStage::Restarting | TurnStage::Failed);
+    if drift.is_managed
+        || !reports::ends_gossip(context, drift)
+        || context.run.turns().any(is_on_trial)
+    {
+        return None;
+    }
+
+    // A move brings no image, and cures no failed pod.
+    if drift.image != ImageChange::Same || context.run.turns().any(|turn| turn.is_suspect) {
+        return Some(Wait::refused(CommitFault::EndsGossip(context.gossip_key())));
+    }
+
+    Some(Wait::default().lasting(SignedDuration::ZERO))
+}
+
+fn next(context: Context<'_>, goal: Goal, drift: &Drift, ledger: &mut Ledger) -> Plan {
+    let mut steps = object::steps(context);
+    steps.add_roll(goal);
+    if context.request.target.is_some() {
+        steps.add(AwaitViews { context });
+    }
+    steps.add(Verify::files(context));
+
+    let mut lines = outlook::of_change(context, drift, ledger);
+    if !drift.is_managed {
+        lines.extend(steps.outlook());
+    }
+
+    // A halt says more than a further pod that has failed.
+    let is_halted = context.run.turns().any(|turn| turn.stage == TurnStage::Failed);
+    let unready = readiness::unready(context);
+    let mut plan = match steps.first() {
+        _ if !is_halted && let Err(wait) = strays::check(context, drift) => {
+            object::wait(context, Phase::Rolling, wait)
+        }
+        Some(step) => object::take(context, step),
+        None if drift.outdated.is_empty() && unready.is_empty() => finish(context, drift, ledger),
+        None => {
+            let wait = Wait::on_all(unready.into_iter().map(Pending::Readiness));
+            object::wait(context, Phase::Rolling, wait)
+        }
+    };
+    plan.report.outlook = lines;
+    if ends_rollback(context, drift, &plan) {
+        plan.journal.point_of_no_return_at.get_or_insert(context.now());
+    }
+
+    plan
+}
+
+/// Whether this plan evicts the last pod of the former release, or no such pod is left.
+fn ends_rollback(context: Context<'_>, drift: &Drift, plan: &Plan) -> bool {
+    if let [eviction @ Action::Recreate { .. }] = &plan.actions[..]
+        && let Some(roll) = &plan.journal.roll
+        && pods::final_release(context, &context.hosts_of(roll, eviction)).is_some()
+    {
+        return true;
+    }
+
+    context.request.target.is_some() && drift.current.len() == context.hosting().homes.len()
+}
+
+fn finish(context: Context<'_>, drift: &Drift, ledger: &mut Ledger) -> Plan {
+    ledger.work = Work::Nothing;
+    ledger.ended = Some(Ended {
+        run_id: context.input.journal.run_id.clone(),
+        started_at: context.run.started_at.unwrap_or(context.now()),
+        at: context.now(),
+        is_rollback: context.is_rollback(),
+        unwatched: context.run.job.as_ref().and_then(|job| status::unwatched(context, job)),
+    });
+    drift.record_as_former(ledger);
+    ledger.forget_run();
+
+    let mut run = context.run.clone();
+    if let Some(job) = run.job.take()
+        && job.undoes.is_none()
+        && context.facts().all(|facts| job.snapshots.contains(&facts.host_id))
+    {
+        run.snapshot_tags.retain(|tag| *tag >= job.tag());
+    }
+    run.migration.owes_views = false;
+
+    let plan = object::wait(Context { run: &run, ..context }, Phase::Rolling, Wait::default());
+    Plan { new_run: true, ..plan }
+}

@@ -1,0 +1,248 @@
+//! Compares each pod with the template and the `scylla.yaml` that its successor would get.
+
+use super::first_sight;
+use crate::{
+    observation::{Configuration, Image, PodName, PodState},
+    scylla::{
+        observation::answers,
+        release::ignored_keys::is_ignored,
+        request::{Settings, Target},
+        upgrade::{
+            checks::inspections,
+            context::Context,
+            policy::scylla_operator,
+            reason::{Pending, pod::SetupFault, wait::Wait},
+            roll::{self, Batch},
+        },
+    },
+    stored::journal::Ledger,
+};
+use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
+
+#[derive(Default)]
+pub(crate) struct Drift {
+    /// Changes with every template and file. Under scylla-operator, only the release counts.
+    pub wanted: String,
+    /// The keys of all files, as `KEY=HASH`.
+    pub keys: BTreeSet<String>,
+    /// A host whose pod ends or is missing is in neither set.
+    pub outdated: Batch,
+    pub current: Batch,
+    /// The outdated pods in which no known member runs.
+    pub strays: BTreeSet<PodName>,
+    /// Whether any pod has another template than its StatefulSet.
+    pub changes_template: bool,
+    pub image: ImageChange,
+    /// The release of `image`, if only the changed pods tell it.
+    pub reported: Option<Target>,
+    pub is_managed: bool,
+}
+
+/// How the wanted images differ from those of the pods.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum ImageChange {
+    #[default]
+    Same,
+    To(Target),
+    /// The racks do not all name one release.
+    ToUnknown,
+}
+
+impl Drift {
+    /// Records that all pods have the wanted state, so that a return to it is a rollback.
+    pub fn record_as_former(&self, ledger: &mut Ledger) {
+        ledger.former.clone_from(&self.wanted);
+        ledger.former_keys.clone_from(&self.keys);
+    }
+
+    /// Whether a rack had no file that we could see, when all pods last had the wanted state.
+    pub fn had_unseen_file(ledger: &Ledger) -> bool {
+        !ledger.former.is_empty()
+            && ledger.former.split(' ').any(|hash| hash == Ledger::UNSEEN_FILE)
+    }
+
+    /// Returns the keys of this file that the pods lack, and those that no file has any more.
+    pub fn changed_keys(&self, file: &Configuration, ledger: &Ledger) -> Settings {
+        let mut keys = Vec::new();
+        for hashed in ledger.former_keys.difference(&self.keys) {
+            keys.extend(hashed.rsplit_once('=').map(|(key, _)| key));
+        }
+        for (key, hashed) in file.hashed_keys() {
+            if !ledger.former_keys.contains(&hashed) {
+                keys.push(key);
+            }
+        }
+
+        keys.into_iter()
+            .map(|key| (key.into(), file.keys.get(key).map(ToString::to_string)))
+            .collect()
+    }
+
+    fn add(&mut self, host: Uuid, is_current: bool) {
+        if is_current {
+            self.current.insert(host);
+        } else {
+            self.outdated.insert(host);
+        }
+    }
+}
+
+/// Also records which file each new server has read.
+pub(crate) fn read(context: Context<'_>, ledger: &mut Ledger) -> Result<Drift, Wait> {
+    let input = context.input;
+    let homes = &context.hosting().homes;
+
+    let mut sets = Vec::new();
+    for rack in 0..input.spec.cluster_ref.stateful_sets.len() {
+        sets.push(input.set_of(rack).map_err(Wait::on)?);
+    }
+
+    let mut layouts = context.hosting().layouts().into_iter().flat_map(|all| all.pods.values());
+    if let Some(reason) = layouts.find_map(|layout| layout.next.as_ref().err()) {
+        return Err(Wait::on(SetupFault::UnknownServer(reason.clone())));
+    }
+    if sets.iter().any(|set| !set.settled) || homes.len() < context.cluster_size() {
+        return Err(Wait::on(Pending::StatefulSets));
+    }
+    if homes.values().any(|home| home.is_managed) {
+        return Ok(of_scylla_operator(context));
+    }
+
+    inspections::require_files(context, context.all_nodes())?;
+    let mut drift = Drift { image: image_change(context), ..Drift::default() };
+    let mut hashes = Vec::new();
+    for rack in 0..sets.len() {
+        if let Some(file) = context.file_of_rack(rack) {
+            hashes.push(file.fingerprint());
+            drift.keys.extend(file.hashed_keys().map(|(_, hashed)| hashed));
+        } else {
+            hashes.push(Ledger::UNSEEN_FILE.into());
+        }
+    }
+    drift.wanted = format!("{} {}", input.template_hash(), hashes.join(" "));
+
+    if has_same_effect(context, &drift, &hashes, ledger) {
+        ledger.rename_file(&hashes[0]);
+    }
+    record_pods(context, &hashes, ledger)?;
+    ledger.files = hashes;
+
+    let mut hosts = BTreeMap::new();
+    for member in context.view.iter().flat_map(|view| &view.members) {
+        hosts.extend(context.node(member.host_id).map(|name| (name, member.host_id)));
+    }
+
+    for (name, loaded) in &ledger.loaded {
+        let pod = input.pod(name);
+        let Some(pod) =
+            pod.filter(|pod| !matches!(pod.state, PodState::Ending | PodState::Hanging(_)))
+        else {
+            continue;
+        };
+
+        let has_template = pod.template_hash == sets[name.rack].template_hash;
+        let is_current = has_template && loaded.file.as_ref() == Some(&ledger.files[name.rack]);
+        drift.changes_template |= !has_template;
+
+        match hosts.get(name) {
+            Some(host) => drift.add(*host, is_current),
+            None if !is_current => drop(drift.strays.insert(name.clone())),
+            None => {}
+        }
+    }
+
+    Ok(drift)
+}
+
+/// Whether a commit changes only keys that each server ignores. The ledger has the keys of all racks
+/// together, so it shows that only if they share their file.
+fn has_same_effect(
+    context: Context<'_>,
+    drift: &Drift,
+    hashes: &[String],
+    ledger: &Ledger,
+) -> bool {
+    let is_shared =
+        |all: &[String]| all.iter().all(|hash| *hash == all[0] && hash != Ledger::UNSEEN_FILE);
+    let has_last_file =
+        !ledger.files.is_empty() && ledger.former.ends_with(&ledger.files.join(" "));
+    if hashes == ledger.files || !has_last_file || !is_shared(hashes) || !is_shared(&ledger.files) {
+        return false;
+    }
+
+    let oldest = context.releases().min();
+    let mut changed = ledger.former_keys.symmetric_difference(&drift.keys);
+    changed.all(|hashed| hashed.rsplit_once('=').is_some_and(|(key, _)| is_ignored(key, oldest)))
+}
+
+/// Records the file and the release with which the server of each pod has started.
+fn record_pods(context: Context<'_>, hashes: &[String], ledger: &mut Ledger) -> Result<(), Wait> {
+    let input = context.input;
+    let homes = &context.hosting().homes;
+    let compared = first_sight::compare(context, ledger)?;
+
+    ledger.loaded.retain(|name, _| homes.contains_key(name));
+    for (name, home) in homes {
+        let Some(pod) = input.pod(name) else { continue };
+        let host = input.journal.node(name).host;
+        let process = context.view.zip(host).and_then(|(view, host)| roll::process(view, host.0));
+        let loaded = ledger.record_server(name, &pod.uid, process, &hashes[name.rack]);
+
+        let may_have_started = pod.state == PodState::Running || pod.state.has_crashed();
+        match answers::running_release(input, name) {
+            Some(release) => loaded.release = Some(release.to_string()),
+            None if may_have_started && loaded.release != home.image.release => {
+                loaded.release = None;
+            }
+            None => {}
+        }
+
+        if let Some(keys) = compared.get(name) {
+            ledger.record_check(name, &hashes[name.rack], keys.clone());
+        }
+    }
+
+    Ok(())
+}
+
+fn image_change(context: Context<'_>) -> ImageChange {
+    let images = || context.hosting().homes.values().map(|home| &home.image);
+    if !images().any(|image| image.changes) {
+        return ImageChange::Same;
+    }
+
+    match images().find_map(Image::next_target) {
+        Some(target) if images().all(|image| image.next_target() == Some(target)) => {
+            ImageChange::To(target)
+        }
+        _ => ImageChange::ToUnknown,
+    }
+}
+
+/// scylla-operator changes one template after the other, so the newest release anywhere is the
+/// wanted one.
+fn of_scylla_operator(context: Context<'_>) -> Drift {
+    let mut drift = Drift { is_managed: true, ..Drift::default() };
+
+    let release = |pod| scylla_operator::release(context.input, pod);
+    let homes = context.hosting().homes.iter();
+    let targets = homes.flat_map(|(pod, home)| [release(pod), home.image.next_target()]);
+
+    // Without any release, nothing shows an upgrade that we could hold.
+    let Some(newest) = targets.flatten().max_by_key(|target| target.release()) else {
+        return drift;
+    };
+    drift.wanted = newest.to_string();
+
+    for member in context.view.iter().flat_map(|view| &view.members) {
+        if let Some(target) = context.node(member.host_id).and_then(release) {
+            drift.add(member.host_id, target == newest);
+        }
+    }
+    if !drift.outdated.is_empty() {
+        drift.image = ImageChange::To(newest);
+    }
+
+    drift
+}

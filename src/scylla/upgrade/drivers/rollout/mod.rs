@@ -1,0 +1,221 @@
+//! Lets one `Group0Upgrade` last: each change of the pods and each move to Raft gets a run of its
+//! own.
+//!
+//! [`drift`] finds the outdated pods, [`stage`] says whether a run goes on, and [`runs`] begins the
+//! next. [`review`] refuses a bad commit, and [`change`] brings a good one to the pods, in their
+//! [`turns`]. The [`reports`] and the [`settings`] of the changed pods correct what the manifest has
+//! claimed.
+
+mod change;
+mod commit;
+pub(crate) mod control;
+mod drift;
+mod first_sight;
+mod outlook;
+pub(crate) mod owner;
+mod reports;
+mod review;
+mod runs;
+mod settings;
+mod stage;
+mod strays;
+mod turns;
+
+use super::{object, raft_move};
+use crate::{
+    crd::{Phase, RolloutSpec},
+    plan::{Plan, quorum::Quorum},
+    scylla::{
+        node::PlanInput,
+        request::{ConnectionSettings, Request, Risk},
+        upgrade::{
+            checks::readiness,
+            context::Context,
+            reason::{Pending, wait::Wait},
+            steps::auth::RepairAuth,
+        },
+    },
+    stored::journal::{Ledger, RunState, Work},
+};
+use drift::Drift;
+use k8s_openapi::jiff::SignedDuration;
+use stage::{Stage, Transition};
+
+/// The default of `watchSeconds`, as of `--watch`.
+const WATCH_SECONDS: u32 = 15;
+
+/// Forgets a rollout that is switched off. Its approval must not pass for that of a move.
+pub(crate) fn switched_off(input: &PlanInput<'_>) -> Option<Plan> {
+    let journal = input.journal;
+    if journal.rollout.is_none() || input.spec.dry_run || RunState::load(journal).auth.owes_repair {
+        return None;
+    }
+
+    let mut plan = input.wait(Phase::Pending, Vec::new());
+    plan.new_run = journal.rolls_out();
+    plan.journal.rollout = None;
+    Some(plan)
+}
+
+pub(crate) fn decide(context: Context<'_>, field: &RolloutSpec) -> Plan {
+    if control::outdates_approval(context) {
+        return object::next_run(context);
+    }
+
+    let mut journal = context.input.journal.clone();
+    let mut ledger = journal.rollout.get_or_insert_default().ledger.clone();
+    let context = Context {
+        input: &context.input.with(&journal),
+        request: &request(context, field),
+        ..context
+    };
+
+    // A wait keeps what this reconcile has recorded so far.
+    let mut run = context.run.clone();
+    let mut plan = match next(context, &mut ledger, &mut run) {
+        Ok(plan) => plan,
+        Err(wait) => object::wait(Context { run: &run, ..context }, Phase::Preflight, wait),
+    };
+
+    plan.journal.rollout.get_or_insert_default().ledger = ledger;
+    plan
+}
+
+/// Adds the field and `spec.pacing` to the request of a move.
+fn request(context: Context<'_>, field: &RolloutSpec) -> Request {
+    let spec = context.input.spec;
+    let seconds = |count: u32| SignedDuration::from_secs(count.into());
+    let mut request = context.request.clone();
+
+    let run_id = &context.input.journal.run_id;
+    let is_accepted = |risk: &Risk| field.accept.contains(&format!("{}@{run_id}", risk.name()));
+    request.accepted = Risk::ALL.into_iter().filter(is_accepted).collect();
+    request.snapshots_only_system = field.snapshot_only_system;
+
+    request.between_stops = seconds(spec.pacing.min_seconds_between_nodes);
+    if spec.pacing.bake_seconds > 0 {
+        request.pause = Some(seconds(spec.pacing.bake_seconds));
+    }
+
+    // The clients of a member without a pod cannot be counted.
+    if context.facts().all(|facts| context.node(facts.host_id).is_some()) {
+        request.watch = seconds(field.watch_seconds.unwrap_or(WATCH_SECONDS));
+    }
+
+    // No run may wait for clients that it does not count, unless the user asks for that.
+    let is_new_object = context.input.journal.rollout_default.is_some();
+    let by_default = is_new_object && !request.watch.is_zero();
+    request.requires_clients = field.require_clients.unwrap_or(by_default);
+
+    let access = spec.cluster_ref.scylla.clone().unwrap_or_default();
+    let has_certificate = spec.cluster_ref.tls_secret_ref.is_some();
+    request.access.connection = ConnectionSettings {
+        has_login: access.credentials_secret_ref.is_some(),
+        has_tls: has_certificate || access.ca_config_map_ref.is_some(),
+        has_certificate,
+        cql_port: access.cql_port,
+        api_port: access.api_port,
+        ..ConnectionSettings::default()
+    };
+
+    request.with_urgency()
+}
+
+fn next(context: Context<'_>, ledger: &mut Ledger, run: &mut RunState) -> Result<Plan, Wait> {
+    if let Some(repair) = RepairAuth::owed(context) {
+        return Ok(object::take(context, &repair));
+    }
+
+    let Some(view) = context.view else {
+        return Err(without_answer(context, ledger));
+    };
+    let mut drift = drift::read(context, ledger)?;
+    runs::record_features(view, ledger);
+    reports::add_release(context, &mut drift, ledger);
+    runs::notice_spec(context, &drift, ledger, run);
+
+    let stage = Stage::of(ledger.work, context.input.journal);
+    let due = runs::due(context, &drift, ledger);
+    let transition = stage.transition(runs::is_new_commit(context, &drift, ledger, due), due);
+    if transition == Transition::FinishMove {
+        return Ok(continue_move(Context { run, ..context }));
+    }
+
+    review::require_revision(context)?;
+    if !transition.leads_to_change() && drift.outdated.is_empty() {
+        drift.record_as_former(ledger);
+    }
+    review::setup(context, &drift)?;
+
+    match transition {
+        Transition::Idle => {
+            ledger.work = Work::Nothing;
+            ledger.wanted.clone_from(&drift.wanted);
+            ledger.forget_run();
+            run.job = None;
+
+            Ok(idle(Context { run, ..context }, &drift))
+        }
+        Transition::Begin(work) => {
+            runs::begin(context, &drift, work, ledger, run)?;
+
+            let context = Context { run, ..context };
+            let mut plan = object::next_run(context);
+            plan.report.outlook = outlook::of_change(context, &drift, ledger);
+            Ok(plan)
+        }
+        Transition::ContinueMove | Transition::FinishMove => {
+            settings::review(context, view, &drift, ledger)?;
+            Ok(continue_move(Context { run, ..context }))
+        }
+        Transition::ContinueChange => {
+            turns::update(context, view, &drift, ledger, run);
+            change::decide(Context { run, ..context }, view, &drift, ledger)
+        }
+    }
+}
+
+/// Returns the findings, after the deletion that may bring the first node back.
+fn without_answer(context: Context<'_>, ledger: &mut Ledger) -> Wait {
+    let mut wait = object::findings(context);
+
+    if let Ok(drift) = drift::read(context, ledger)
+        && let Err(stray) = strays::check(context, &drift)
+    {
+        wait.reasons.splice(0..0, stray.reasons);
+    }
+
+    wait
+}
+
+/// No run is due. The object is complete only while each pod is Ready, and has the last commit.
+fn idle(context: Context<'_>, drift: &Drift) -> Plan {
+    let mut wait = object::findings(context);
+    let unready = readiness::unready(context);
+    let is_complete = unready.is_empty() && drift.strays.is_empty();
+
+    // The findings of a node whose server has failed only say that it does not answer.
+    let (failed, others): (Vec<_>, Vec<_>) = unready.into_iter().partition(|pod| pod.has_failed);
+    let has_majority = context.verdict.quorum.is_none_or(Quorum::is_majority);
+    let position = if has_majority { 0 } else { wait.reasons.len() };
+    let reason = |pod| Pending::Readiness(pod).into();
+    wait.reasons.splice(position..position, failed.into_iter().map(reason));
+    wait.reasons.extend(others.into_iter().map(reason));
+
+    if let Err(stray) = strays::check(context, drift) {
+        wait.reasons.splice(0..0, stray.reasons);
+    }
+
+    let phase = if is_complete { Phase::Complete } else { Phase::Pending };
+    let mut plan = object::wait(context, phase, wait);
+    plan.report.outlook.extend(outlook::clean_up(context.run));
+    plan
+}
+
+fn continue_move(context: Context<'_>) -> Plan {
+    let mut plan = raft_move::decide(context);
+
+    // Each reconcile reads the files that the steps ask for.
+    plan.report.needs.machines.clear();
+    plan
+}

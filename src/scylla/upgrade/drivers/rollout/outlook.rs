@@ -1,0 +1,105 @@
+//! Describes a rollout for `status.plan`.
+
+use super::drift::{Drift, ImageChange};
+use crate::{
+    scylla::{
+        coverage::Platform,
+        release::caveats,
+        upgrade::{checks::space, context::Context, wording::status},
+    },
+    stored::journal::{Job, Ledger, RunState},
+    text::listed,
+};
+use std::collections::BTreeSet;
+
+fn changed_keys(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Vec<String> {
+    let files = (0..ledger.files.len()).filter_map(|rack| context.file_of_rack(rack));
+    let keys: BTreeSet<_> =
+        files.flat_map(|file| drift.changed_keys(file, ledger).into_keys()).collect();
+
+    keys.into_iter().collect()
+}
+
+/// Names the change of a run in a few words. It quotes no value, which may be a secret.
+pub(crate) fn summary(context: Context<'_>, drift: &Drift, ledger: &Ledger, job: &Job) -> String {
+    let mut parts = Vec::new();
+    match drift.image {
+        ImageChange::To(target) => parts.push(format!("the image of {target}")),
+        _ if drift.changes_template => parts.push("another pod template".into()),
+        ImageChange::Same | ImageChange::ToUnknown => {}
+    }
+
+    let keys = changed_keys(context, drift, ledger);
+    if !keys.is_empty() {
+        parts.push(format!("{} in scylla.yaml", listed(&keys)));
+    }
+    if parts.is_empty() {
+        parts.push(match Vec::from_iter(ledger.differing_keys()).as_slice() {
+            [] => "the present scylla.yaml".into(),
+            keys => format!("{} of the present scylla.yaml", listed(keys)),
+        });
+    }
+
+    let change = parts.join(", and ");
+    if job.undoes.is_some() { format!("a rollback to {change}") } else { change }
+}
+
+/// Says what changes, what cannot be undone, and what is not covered.
+pub(crate) fn of_change(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Vec<String> {
+    let Some(job) = &context.run.job else {
+        return Vec::new();
+    };
+    if job.undoes.is_some() {
+        return vec!["roll back to the former template and scylla.yaml, a failed pod first".into()];
+    }
+    if drift.is_managed {
+        let mut lines = vec![
+            "keep each upgraded pod unready until it has served without a crash".into(),
+            "wait for approval before the last pod. scylla-operator has no rollback".into(),
+        ];
+        lines.extend(Platform::ScyllaOperator.gaps(true));
+        return lines;
+    }
+
+    let mut lines = Vec::new();
+    let keys = changed_keys(context, drift, ledger);
+    if !keys.is_empty() {
+        lines.push(format!("scylla.yaml changes in {}", listed(&keys)));
+    }
+    if !ledger.other_keys.is_empty() {
+        let keys = listed(&Vec::from_iter(&ledger.other_keys));
+        lines.push(format!("system.config of the restarted pods differs in {keys}"));
+    }
+
+    if let Some(target) = job.target()
+        && let Some(oldest) = context.releases().min()
+    {
+        lines.push(format!("each pod gets {target}, after the snapshot group0-{}", job.tag()));
+        for tag in space::replaced_tags(context, job) {
+            lines.push(format!("that snapshot replaces group0-{tag}, which each pod then deletes"));
+        }
+        lines.extend(caveats::of_jump(oldest, target.release()).map(ToString::to_string));
+        lines.push(match drift.reported {
+            Some(_) => {
+                "the next pod waits for approval, because no commit names that release".into()
+            }
+            None => "the last pod waits for approval, because it ends the rollback".into(),
+        });
+    }
+
+    lines.extend(Platform::Pods.gaps(job.installs()));
+    if !job.watch.has_tested()
+        && let Some(why) = status::without_clients(context)
+    {
+        lines.push(format!("not covered: the errors of clients, because {why}"));
+    }
+
+    lines
+}
+
+pub(crate) fn clean_up(run: &RunState) -> Option<String> {
+    let tag = run.snapshot_tags.last()?;
+    Some(format!(
+        "once you trust the release, run in every pod: nodetool clearsnapshot -t group0-{tag}"
+    ))
+}

@@ -1,0 +1,44 @@
+//! Finds an outdated pod that has failed, and that gets no turn because no known node runs in it.
+//! A node is unknown if it has never joined. While no node answers, all nodes are unknown.
+
+use super::drift::Drift;
+use crate::{
+    observation::{Image, PodName},
+    scylla::upgrade::{
+        checks::readiness,
+        context::Context,
+        reason::{
+            pod::{PodObstacle, UnreadyPod},
+            wait::Wait,
+        },
+    },
+};
+
+/// Fails with the deletion that gives the first of these pods the change.
+pub(crate) fn check(context: Context<'_>, drift: &Drift) -> Result<(), Wait> {
+    let pods = readiness::unready(context);
+    let is_stray =
+        |pod: &&UnreadyPod| pod.has_failed && !pod.is_emptied && drift.strays.contains(&pod.name);
+    let Some(stray) = pods.iter().find(is_stray) else { return Ok(()) };
+
+    // The rollout first cures a pod behind which this one would not return.
+    if pods.iter().any(|pod| readiness::holds_back(context, &pod.name, &stray.name)) {
+        return Ok(());
+    }
+
+    let ends_rollback = ends_rollback(context, &stray.name);
+    Err(Wait::refused(PodObstacle::Stray { pod: stray.clone(), ends_rollback }))
+}
+
+/// Whether this pod would get a newer release, which no other pod is known to lack. Without an
+/// answer, only the images tell.
+fn ends_rollback(context: Context<'_>, name: &PodName) -> bool {
+    let homes = &context.hosting().homes;
+    let is_older = |image: &Image| match (image.target(), image.next_target()) {
+        (Some(present), Some(next)) => present.release() < next.release(),
+        _ => false,
+    };
+
+    homes.get(name).is_some_and(|home| home.image.changes)
+        && !homes.iter().any(|(other, home)| other != name && is_older(&home.image))
+}

@@ -1,0 +1,134 @@
+//! The policy of machines: systemd or the user's hooks restart a server, and may install a release
+//! meanwhile.
+
+use super::{preparation, restarts_first, service_manager::ServiceManager};
+use crate::{
+    observation::{Inspection, Service},
+    scylla::{
+        coverage::Platform,
+        request::Risk,
+        upgrade::{
+            checks::{
+                inspections::{self, INSPECT_EVERY},
+                packages, preflight,
+                stop::{self, Cleared},
+            },
+            context::{
+                ActiveRoll,
+                contract::{Mandate, Policy, Restarter},
+            },
+            reason::{Reason, command::CommandObstacle, wait::Wait},
+            roll::{self, Batch, options::RollOptions},
+        },
+    },
+    stored::journal::{Action, Install, MaintenanceTask},
+};
+use uuid::Uuid;
+
+/// A node that ignores so many requests to stop ends the run.
+const REQUESTS_MAX: u8 = 5;
+
+pub(crate) fn policy(mandate: &'static dyn Mandate) -> Policy {
+    Policy {
+        restarter: &ServiceRestart,
+        supervisor: &ServiceManager,
+        mandate,
+        platform: Platform::Machines,
+    }
+}
+
+struct ServiceRestart;
+
+impl Restarter for ServiceRestart {
+    fn arrange(&self, active: ActiveRoll<'_>, options: &mut RollOptions) {
+        options.stranded = restarts_first::on_machines(active);
+
+        // One request installs one release, and these nodes return to different patch levels.
+        if active.job.undoes.is_some() && !active.job.former_releases.is_empty() {
+            options.stranded = options.stranded.pop_first().into_iter().collect();
+            options.is_parallel = false;
+        }
+    }
+
+    /// The approved plan has previewed every step.
+    fn foresee(&self, _: ActiveRoll<'_>) -> Result<(), Wait> {
+        Ok(())
+    }
+
+    fn next(&self, active: ActiveRoll<'_>) -> Result<Action, Wait> {
+        let next = roll::next(active.roll, active.view, active.options);
+
+        match stop::clear(active, next)? {
+            Cleared::Prepare(batch) => {
+                let (host, node) = active.context.first_of(&batch)?;
+                let task = MaintenanceTask::Prepare(preparation::of(active, host)?.into());
+                active.context.uncontested(Action::Maintain { node: node.clone(), task })
+            }
+            Cleared::Stop(batch) => restart(active, &batch),
+        }
+    }
+}
+
+fn restart(active: ActiveRoll<'_>, batch: &Batch) -> Result<Action, Wait> {
+    let ActiveRoll { context, job, roll, .. } = active;
+
+    require_idle_servers(active, batch)?;
+    preflight::recheck(context, job, batch)?;
+    for turn in roll.turns.iter().filter(|turn| batch.contains(&turn.host)) {
+        if turn.requests >= REQUESTS_MAX {
+            return Err(Wait::refused(CommandObstacle::IgnoredStop {
+                node: turn.node.clone(),
+                requests: REQUESTS_MAX,
+            }));
+        }
+    }
+
+    let (first_host, first_node) = context.first_of(batch)?;
+    let mut install = None;
+    if let Some(command) = job.changes.install.clone()
+        && let Some(release) = packages::release_for(context, job, first_host)
+    {
+        install = Some(Box::new(Install { command, release }));
+    }
+
+    let nodes = batch
+        .iter()
+        .filter_map(|host| Some((context.node(*host)?.clone(), precondition(active, *host))))
+        .collect();
+    let needs_clean_stop = !active.revives_node() && !context.accepts(Risk::UncleanStop);
+    let task = MaintenanceTask::Restart { nodes, install, needs_clean_stop };
+
+    Ok(Action::Maintain { node: first_node.clone(), task })
+}
+
+/// A killed run may have left a stop under way, whose node still serves.
+fn require_idle_servers(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
+    let ActiveRoll { context, job, roll, options, .. } = active;
+
+    // A stranded node may be in a start. It only needs a machine on which no other stop runs.
+    let stranded = context.nodes(options.stranded.iter().copied());
+    let locked = stranded.iter().filter(|node| {
+        context.hosting().inspection(node).is_none_or(|inspection| inspection.claim.is_none())
+    });
+    let busy = inspections::busy(context).filter(|node| !stranded.contains(node));
+
+    let reasons = busy
+        .chain(locked)
+        .map(|node| Reason::Held(CommandObstacle::BusyServer(node.clone()).into()));
+    Wait::on_all(reasons)
+        .needing(inspections::before_stop(context, job, roll, batch))
+        .lasting(INSPECT_EVERY)
+        .into_result()
+}
+
+/// Returns the state that the machine must still have at the stop.
+fn precondition(active: ActiveRoll<'_>, host: Uuid) -> String {
+    let is_stranded = active.options.stranded.contains(&host);
+
+    match active.context.inspection(host) {
+        Some(Inspection { claim: Some(claim), .. }) if is_stranded => claim.clone(),
+        Some(Inspection { service: Some(Service::Runs(process)), .. }) => process.clone(),
+        // The user's hooks show no process, and take no precondition.
+        _ => String::new(),
+    }
+}

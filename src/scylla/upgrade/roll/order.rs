@@ -1,0 +1,253 @@
+//! Chooses the nodes that stop next: rack after rack, with the leader of group 0 last, because its
+//! stop costs an election. A node that is unready or has failed goes first, and an approved order holds.
+//! Otherwise the first node is one with clients.
+
+use super::{
+    Batch,
+    options::{Preference, RollOptions},
+    returned,
+};
+use crate::{
+    plan::finding::Code,
+    scylla::{
+        cluster::{
+            members::{Member, State},
+            view::View,
+            voters::rack,
+        },
+        findings::{self, STUCK_AFTER, finding::ExplainedFinding},
+        request::Goal,
+        stop_check::answer::{Ground, Objection, Ruling},
+    },
+    stored::journal::{Roll, Turn, TurnStage},
+};
+use std::collections::BTreeSet;
+use uuid::Uuid;
+
+/// The place of a node in the order. Each field counts more than the next, and `false` goes first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    unready_position: usize,
+    is_unexposed: bool,
+    has_not_failed: bool,
+    approved_position: usize,
+    is_outside_limit: bool,
+    lacks_earlier_change: bool,
+    is_no_canary: bool,
+    is_leader: bool,
+    is_unprepared: bool,
+    is_in_idle_data_center: bool,
+    is_in_rack_of_leader: bool,
+}
+
+/// Returns the members that are still to stop, in their order.
+pub(crate) fn upcoming<'a>(
+    roll: &Roll,
+    view: &'a View<'_>,
+    options: &RollOptions,
+) -> Vec<&'a Member> {
+    let Preference { unready, exposed, inside, stale, first, busy } = &options.preference;
+
+    let open = roll.turns.iter().filter(|turn| turn.stage != TurnStage::Done);
+    let mut left: Vec<_> = open.filter_map(|turn| Some((turn, view.member(turn.host)?))).collect();
+
+    let leader = left.iter().find(|(_, member)| member.leader == Some(true));
+    let rack_of_leader = leader.map(|(_, member)| rack(member));
+    let busy_data_centers: BTreeSet<_> =
+        busy.iter().filter_map(|host| Some(&view.member(*host)?.data_center)).collect();
+    let rank = |turn: &Turn, member: &Member, canary: Option<Uuid>| Rank {
+        unready_position: unready.iter().take_while(|host| **host != turn.host).count(),
+        is_unexposed: !exposed.contains(&turn.host),
+        has_not_failed: !turn.is_suspect,
+        approved_position: options.order.iter().take_while(|host| **host != turn.host).count(),
+        is_outside_limit: !inside.contains(&turn.host),
+        lacks_earlier_change: !stale.contains(&turn.host),
+        is_no_canary: canary != Some(turn.host),
+        is_leader: member.leader == Some(true),
+        is_unprepared: turn.stage == TurnStage::Waiting,
+        is_in_idle_data_center: !busy_data_centers.contains(&member.data_center),
+        is_in_rack_of_leader: Some(rack(member)) == rack_of_leader,
+    };
+
+    // Until a node with clients has passed, one of them goes next.
+    let mut canary = *first;
+    if canary.is_none() && roll.hosts_in(TurnStage::Done).is_disjoint(busy) {
+        canary = left
+            .iter()
+            .filter(|(turn, _)| busy.contains(&turn.host))
+            .min_by_key(|(turn, member)| rank(turn, member, None))
+            .map(|(turn, _)| turn.host);
+    }
+
+    left.sort_by_cached_key(|(turn, member)| rank(turn, member, canary));
+    left.into_iter().map(|(_, member)| member).collect()
+}
+
+pub(super) struct Chooser<'a> {
+    roll: &'a Roll,
+    view: &'a View<'a>,
+    options: &'a RollOptions,
+    findings: Vec<ExplainedFinding>,
+    /// The members that are still to stop, in their order.
+    left: Vec<&'a Member>,
+    /// The data centres in which a node has returned with the change. The first one of each goes
+    /// alone.
+    proven: BTreeSet<&'a String>,
+}
+
+impl<'a> Chooser<'a> {
+    pub fn new(roll: &'a Roll, view: &'a View<'a>, options: &'a RollOptions) -> Self {
+        let proven = roll
+            .in_stage(TurnStage::Done)
+            .filter(|turn| turn.was_stopped())
+            .filter_map(|turn| Some(&view.member(turn.host)?.data_center))
+            .collect();
+
+        Self {
+            roll,
+            view,
+            options,
+            findings: findings::of(view, STUCK_AFTER),
+            left: upcoming(roll, view, options),
+            proven,
+        }
+    }
+
+    pub const fn has_more(&self) -> bool {
+        !self.left.is_empty()
+    }
+
+    /// Takes the next hosts that may stop together.
+    pub fn batch(&mut self) -> Result<Batch, Vec<Objection>> {
+        if !self.options.stranded.is_empty() {
+            self.permit_stranded()?;
+            return Ok(self.options.stranded.clone());
+        }
+
+        let first = self.left.first().copied();
+        let mut batch: Batch = first.iter().map(|member| member.host_id).collect();
+        self.permit(&batch)?;
+
+        if let Some(first) = first {
+            if self.options.is_parallel && self.proven.contains(&first.data_center) {
+                self.add_rack(first, &mut batch);
+            }
+            self.proven.insert(&first.data_center);
+        }
+
+        self.left.retain(|member| !batch.contains(&member.host_id));
+        Ok(batch)
+    }
+
+    /// Adds as many nodes of the same rack as the gate and the user's limit permit.
+    fn add_rack(&self, first: &Member, batch: &mut Batch) {
+        let finished = self.roll.turns.len() - self.left.len();
+
+        for member in self.left.iter().skip(1).filter(|member| rack(member) == rack(first)) {
+            batch.insert(member.host_id);
+
+            let is_early_leader = member.leader == Some(true) && batch.len() < self.left.len();
+            let exceeds_limit =
+                self.options.limit.is_some_and(|limit| finished + batch.len() > limit);
+            if is_early_leader || exceeds_limit || self.permit(batch).is_err() {
+                batch.remove(&member.host_id);
+            }
+        }
+    }
+
+    /// A node that its peers see down serves nobody. Of any other, only votes and replicas count,
+    /// because its findings are the reason for the restart.
+    fn permit_stranded(&self) -> Result<(), Vec<Objection>> {
+        let hosts = &self.options.stranded;
+        let witnesses = self.view.those(|member| member.is_witness).len().max(1);
+        let is_down = |member: &Member| {
+            member.failure.is_some()
+                && (member.state.is_dead() || member.unseen_by.len() >= witnesses)
+        };
+        if hosts.iter().all(|host| self.view.member(*host).is_some_and(is_down)) {
+            return Ok(());
+        }
+
+        let objections = self.options.gate(self.view, &[]).stop(hosts).objections;
+        if objections.is_empty() { Ok(()) } else { Err(objections) }
+    }
+
+    /// Asks the gate, after the roll's own rules.
+    pub fn permit(&self, hosts: &Batch) -> Result<(), Vec<Objection>> {
+        let mut ruling = Ruling::default();
+        self.demand_all_nodes(&mut ruling);
+
+        match self.options.goal {
+            Goal::WithRaftSchema => {
+                self.demand_one_schema(&mut ruling);
+                self.demand_readiness(&[Code::MixedReleases, Code::SchemaNotOnRaft], &mut ruling);
+            }
+            Goal::Release(_) => self.demand_readiness(&[Code::MixedReleases], &mut ruling),
+            Goal::Restart | Goal::WithoutForcedGossip => {}
+        }
+
+        let gate = self.options.gate(self.view, &self.findings);
+        ruling.objections.extend(gate.stop(hosts).objections);
+
+        if ruling.objections.is_empty() { Ok(()) } else { Err(ruling.objections) }
+    }
+
+    /// A node that has ended after its restart may have ended because of the change.
+    fn demand_all_nodes(&self, ruling: &mut Ruling) {
+        for turn in self.roll.turns.iter().filter(|turn| turn.stage != TurnStage::Restarting) {
+            let member = self.view.member(turn.host);
+            if member.is_some() && returned::process(self.view, turn.host).is_some() {
+                continue;
+            }
+
+            if member.is_some_and(|member| member.state == State::Joining) {
+                let message = format!(
+                    "{} joins the cluster, so no node stops. Nothing is to do: the roll goes on \
+                     once it serves.",
+                    turn.node
+                );
+                ruling.object(Ground::Operation, message);
+                continue;
+            }
+
+            let cause = match member.and_then(|member| member.failure.as_ref()) {
+                Some(failure) => format!(" ({failure})"),
+                None => String::new(),
+            };
+            let advice = self.view.advice_for_silent(turn.host);
+            let message = format!(
+                "{} belongs to the roll, and cannot be read{cause}. No other node stops \
+                 meanwhile. {advice}",
+                turn.node
+            );
+            ruling.object(Ground::Unhealthy, message);
+        }
+    }
+
+    /// The move of the schema cannot end while two nodes disagree, and the last restart begins it.
+    fn demand_one_schema(&self, ruling: &mut Ruling) {
+        let view = self.view;
+        let version = view.reference.schema_version;
+
+        if let Some(other) = view.facts().find(|facts| facts.schema_version != version) {
+            let message = format!(
+                "{} and {} have different schema versions. Stop all schema changes, and wait \
+                 until `nodetool describecluster` shows one version.",
+                view.name(view.reference.host_id),
+                view.name(other.host_id)
+            );
+            ruling.object(Ground::Unhealthy, message);
+        }
+    }
+
+    /// Objects to each finding that forbids an upgrade, unless it is `expected` during this roll.
+    fn demand_readiness(&self, expected: &[Code], ruling: &mut Ruling) {
+        for finding in self.findings.iter().filter(|finding| finding.forbids_upgrade()) {
+            if !expected.contains(&finding.code)
+                && !self.options.allowed.iter().any(|word| word.allows(finding.code))
+            {
+                ruling.object(Ground::Unhealthy, finding.described());
+            }
+        }
+    }
+}

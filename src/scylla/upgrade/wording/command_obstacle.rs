@@ -1,0 +1,170 @@
+//! Words the obstacles that only `roll` and `upgrade` have.
+
+use super::audience::Audience;
+use crate::{
+    scylla::{
+        request::{Origin, Risk},
+        upgrade::reason::command::{CommandObstacle, NoRollback},
+    },
+    stored::journal::MaintenanceTask,
+    text::{first_line, listed, outline::Entry},
+};
+
+const PENDING_STOP: &str = "Another roll is unfinished, and its last request to stop a node may \
+                            still arrive. Finish it with --resume, or undo it with --rollback. Or \
+                            make sure that no node restarts, and give it up with --abandon. \
+                            If `upgrade` has begun it, give that option to `upgrade`.";
+
+const WITHOUT_NODES: &str = "If the servers run, check --hosts and the login. If all are down, start \
+                             them yourself, because only a node can name the members. If a setting \
+                             is the cure, first put it into scylla.yaml on each machine. Then run \
+                             this command again.";
+
+const UNKNOWN_VALUES: &str = "The journal lacks the former values, because a former release has \
+                              written it, or --show-config was missing. Give them to `roll \
+                              --set`. The copies scylla.yaml.before-group0-* on the machines have \
+                              them.";
+
+const TOO_LATE: &str = "It is too late for a rollback: every node has started with the change, or \
+                        is about to. The cluster then enables features without which no node \
+                        starts. Repair a failed node, and finish the upgrade. Only a backup leads \
+                        back.";
+
+pub(crate) fn entries(obstacle: &CommandObstacle) -> Vec<Entry> {
+    let mut entries = vec![Entry::Item(text(obstacle))];
+    if let CommandObstacle::Finding { commands, .. } = obstacle {
+        for (node, command) in commands {
+            entries.push(Entry::Command(format!("{command}  # on {node}")));
+        }
+    }
+
+    entries
+}
+
+fn text(obstacle: &CommandObstacle) -> String {
+    match obstacle {
+        CommandObstacle::FailedTask { task: MaintenanceTask::CompareViews, error } => format!(
+            "The release is installed, but the check of built views has failed: {error}. \
+             `nodetool viewbuildstatus` shows their state. Run this command again, or end the \
+             upgrade without this check by --accept {}.",
+            Risk::ChangedRoles.name()
+        ),
+        CommandObstacle::FailedTask { task: MaintenanceTask::SaveSchema { file }, error } => {
+            format!(
+                "The schema cannot be saved in {file}: {error}. Remove the cause, and run this command \
+             again. To go on without that copy and without snapshots, {}.",
+                Audience::Terminal.accept(Risk::NoSnapshot)
+            )
+        }
+        CommandObstacle::FailedTask { error, .. } => error.clone(),
+        CommandObstacle::NoAnswer(None) => format!("No node can be read. {WITHOUT_NODES}"),
+        CommandObstacle::NoAnswer(Some((node, error))) => {
+            format!("No node can be read: {node}: {error}. {WITHOUT_NODES}")
+        }
+        CommandObstacle::OwedRepair => {
+            "An interrupted `upgrade` has not repaired system_auth yet. Run it again.".into()
+        }
+        CommandObstacle::PendingStop => PENDING_STOP.into(),
+        CommandObstacle::Finding { finding, .. } => finding.described(),
+        CommandObstacle::ClosedApi { nodes, complaint } => {
+            let remedy = match complaint {
+                Some((node, complaint)) => format!("{node}: {complaint}."),
+                None => "Make --ssh work there, and check --api-port.".into(),
+            };
+            format!("The REST API of {} cannot be reached. {remedy}", listed(nodes))
+        }
+        CommandObstacle::NoUpgradePath(why) => why.clone(),
+        CommandObstacle::NewerRelease(why) => {
+            Audience::Terminal.overrule(why, Risk::NewerRelease) + "."
+        }
+        CommandObstacle::ThirdSeries { newest } => format!(
+            "The nodes run different releases. First finish that upgrade, with --to {newest}."
+        ),
+        CommandObstacle::MixedPatches { newest } => format!(
+            "The nodes run different patch levels of that series. To give all the newest, give --to \
+             {newest}."
+        ),
+        CommandObstacle::DownNode { node, has_failed: true } => format!(
+            "The server of {node} has failed. If a setting is the cure, `roll --set` gives it to that \
+             node first. If a patch level is the cure, `upgrade` installs it there first with --accept \
+             {}, because no snapshot can be taken.",
+            Risk::NoRollback.name()
+        ),
+        CommandObstacle::DownNode { node, has_failed: false } => format!(
+            "{node} is stopped or drained, perhaps on purpose. If nobody needs that, `roll {node}` \
+             restarts it."
+        ),
+        CommandObstacle::LostMachine(remedy) => format!("{remedy} Then run this command again."),
+        CommandObstacle::HiddenReturn { node, error } => {
+            format!("The return of {node} cannot be seen from here: {error}.")
+        }
+        CommandObstacle::UncountedClients { node, advice } => {
+            format!("{node} cannot be read, so the errors of clients cannot be judged. {advice}")
+        }
+        CommandObstacle::BusyServer(node) => format!(
+            "The server of {node} stops or starts, or a command of a roll still runs there."
+        ),
+        CommandObstacle::IgnoredStop { node, requests } => format!(
+            "{node} still serves after {requests} requests to restart it. Check ssh and its \
+             service manager."
+        ),
+        CommandObstacle::FailedOutsideDataCenter(node) => {
+            format!("{node} has failed, so it must go first. It is outside of --data-center.")
+        }
+        CommandObstacle::MistypedKey { key } => format!(
+            "Neither system.config nor any scylla.yaml has {key}. Check the spelling of --unset."
+        ),
+        CommandObstacle::EarlierHalt { node, began_at, error, risk } => {
+            let cause = match error {
+                Some(error) => format!(": {}", first_line(error)),
+                None => String::new(),
+            };
+            let remedy = match risk {
+                Some(risk) => format!(
+                    "This command has the same change. Correct it, or add --accept {}",
+                    risk.name()
+                ),
+                None => "Name that node, too: it must go first".into(),
+            };
+            format!(
+                "{node} has failed in the roll of {began_at:.0}{cause}. {remedy}. `roll --resume` \
+                 continues that roll, and `roll --rollback` undoes it."
+            )
+        }
+        CommandObstacle::EarlierCrash { node, crash } => format!(
+            "{node} has this change already, and {}. To spread the change all the same, add \
+             --accept crash.",
+            first_line(crash)
+        ),
+        CommandObstacle::NoRollback(refusal) => of_rollback(refusal),
+    }
+}
+
+fn of_rollback(refusal: &NoRollback) -> String {
+    match refusal {
+        NoRollback::OtherCommand(Origin::Roll) => "No upgrade is unfinished. The journal has a \
+                                                   roll, which `roll --rollback` undoes."
+            .into(),
+        NoRollback::OtherCommand(Origin::Upgrade) => {
+            "The journal has an upgrade, which `upgrade --rollback` undoes.".into()
+        }
+        NoRollback::NoRun { journal } => format!(
+            "{journal} has no run to undo. If that run had no --ssh, give its file with \
+             --journal. If all nodes run a new release, it is too late."
+        ),
+        NoRollback::UnknownValues => UNKNOWN_VALUES.into(),
+        NoRollback::UnreadableNode(node) => format!(
+            "Only {node} may still lack the change, and it cannot be read. Bring it back, and run \
+             this command again."
+        ),
+        NoRollback::TooLate => TOO_LATE.into(),
+        NoRollback::Downgrade { target, oldest, downgrade } => {
+            let cause = downgrade.cause(*target, *oldest);
+            if downgrade.is_open_to_consent() {
+                Audience::Terminal.overrule(&cause, Risk::EarlierPatch) + "."
+            } else {
+                format!("No node stops, because {cause}. Only a backup leads back.")
+            }
+        }
+    }
+}

@@ -1,0 +1,206 @@
+//! Words each reason as a blocker in the status of a `Group0Upgrade`.
+
+use super::{audience::Audience, client_plan, obstacle, pending, pod_obstacle, worded::Worded};
+use crate::{
+    plan::{
+        RECONCILE_EVERY,
+        blocker::{Approval, Blocker},
+        patch,
+    },
+    scylla::{
+        coverage::Check,
+        node::PlanInput,
+        procedure::pods::parallel_start,
+        request::Risk,
+        upgrade::{
+            context::Context,
+            reason::{HaltRemedy, Obstacle, Pending, Reason, wait::Wait},
+        },
+    },
+    stored::journal::Job,
+    text::counted,
+};
+use serde_json::json;
+
+pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
+    if wait.reasons.is_empty() && wait.needs.traffic.is_some() {
+        wait.reasons.push(Pending::ClientCount.into());
+    }
+
+    let audience = Audience::Status { run_id: &input.journal.run_id };
+    let has_rollout = input.enabled_rollout().is_some();
+    let mut blockers = Vec::new();
+    let mut remark = if wait.reasons.iter().any(needs_nodes) { unborn_pod(input) } else { None };
+    for reason in wait.reasons {
+        let blocker = match reason {
+            Reason::Blocker(blocker) => blocker,
+            Reason::UnnamedRelease { target, former } => {
+                remark = Some(format!(
+                    "But no commit names that release. To go back, commit the tag {former}. An \
+                     approval gives {target} to all other pods"
+                ));
+                continue;
+            }
+            Reason::Pending(event) => {
+                if let Pending::FailingClients(_) = event {
+                    remark = Some(urgent_way(input, audience));
+                }
+                blockers.extend(of_pending(&event, has_rollout));
+                continue;
+            }
+            Reason::Gate { objection, is_lasting: true } => {
+                Blocker::StopNeedsChange { why: objection.in_status() }
+            }
+            Reason::Gate { objection, is_lasting: false } => {
+                Blocker::StopRefused { why: objection.in_status() }
+            }
+            Reason::Held(cause) => {
+                if matches!(cause, Obstacle::Unwatched) {
+                    remark = Some(way_without_clients(input, audience));
+                }
+                Blocker::StopRefused { why: one_line(&cause, audience) }
+            }
+            Reason::Refused(cause) => Blocker::RolloutRefused { why: one_line(&cause, audience) },
+            Reason::Unprepared(fault) => pod_obstacle::of_setup(fault),
+            Reason::Halted(failure) if has_rollout => Blocker::RolloutHalted {
+                why: obstacle::of_failure(&failure),
+                way: audience.after_halt(&failure),
+                pod: failure.node,
+            },
+            Reason::Halted(failure) => {
+                let mut why = obstacle::of_failure(&failure);
+                if let HaltRemedy::PinTag(_) = failure.remedy {
+                    why += ". Give the image a tag that does not move";
+                }
+                Blocker::RollFailed { why, pod: failure.node }
+            }
+            Reason::LimitReached { done } => Blocker::StopNeedsChange {
+                why: format!("the run is limited to {}", counted(done, "node")),
+            },
+            Reason::LastNodes { .. } => Blocker::AwaitingApproval {
+                of: Approval::Run { run_id: input.journal.run_id.clone() },
+            },
+        };
+        blockers.push(blocker);
+    }
+
+    Worded {
+        blockers,
+        notice: None,
+        remark,
+        needs: wait.needs,
+        pause: wait.pause.unwrap_or(RECONCILE_EVERY),
+    }
+}
+
+/// Whether this wait can be one for a node that is down.
+const fn needs_nodes(reason: &Reason) -> bool {
+    matches!(reason, Reason::Gate { .. } | Reason::Blocker(Blocker::ClusterNotReady { .. }))
+}
+
+/// Names a pod that `OrderedReady` holds back. The gate and the findings only know that its node is
+/// down.
+fn unborn_pod(input: &PlanInput<'_>) -> Option<String> {
+    let hosting = &input.observed.reach.hosting;
+    let pods = || input.observed.nodes.keys();
+
+    let missing = pods().find(|pod| input.pod(pod).is_none())?;
+    let unready = pods().find(|pod| {
+        let is_earlier = pod.rack == missing.rack && pod.ordinal < missing.ordinal;
+        let is_plain = hosting.homes.get(pod).is_some_and(|home| !home.is_managed);
+        is_earlier && is_plain && hosting.readiness(pod).is_some_and(Result::is_err)
+    })?;
+    let set = input.set_of(missing.rack).ok().filter(|set| !set.parallel)?;
+
+    let kubectl = format!("kubectl -n {}", input.observed.object.namespace);
+    Some(format!(
+        "With OrderedReady, Kubernetes creates {missing} only once {unready} is Ready. If that cannot \
+         happen, put Parallel into Git, and recreate the StatefulSet, which keeps its pods and PVCs: {}",
+        parallel_start(&kubectl, &set.name)
+    ))
+}
+
+fn urgent_way(input: &PlanInput<'_>, audience: Audience<'_>) -> String {
+    let way = way_to_accept(input, audience, Risk::Urgent);
+    format!("If it is the cure, skip all counts and pauses. To do so, {way}")
+}
+
+fn way_without_clients(input: &PlanInput<'_>, audience: Audience<'_>) -> String {
+    format!(
+        "If this cluster never has clients, set spec.rollout.requireClients to false. To go on \
+         without them once, {}",
+        way_to_accept(input, audience, Risk::Unwatched)
+    )
+}
+
+fn way_to_accept(input: &PlanInput<'_>, audience: Audience<'_>, risk: Risk) -> String {
+    // The list has a limit, and the entries of earlier runs have no effect.
+    let of_this_run = format!("@{}", input.journal.run_id);
+    let entries = input.spec.rollout.iter().flat_map(|rollout| &rollout.accept);
+    let mut accepted: Vec<_> =
+        entries.filter(|entry| entry.ends_with(&of_this_run)).cloned().collect();
+    accepted.push(format!("{}{of_this_run}", risk.name()));
+
+    match patch::command(input.observed, &json!({"rollout": {"accept": accepted}})) {
+        Some(command) => format!("run: {command}"),
+        None => audience.accept(risk),
+    }
+}
+
+/// `RollWaits` can become a stall. `RolloutWaits` is intended, or ends in a halt.
+fn of_pending(event: &Pending, has_rollout: bool) -> Vec<Blocker> {
+    let can_stall = match event {
+        Pending::Return { is_refused, .. } => *is_refused || !has_rollout,
+        Pending::LastStart(_)
+        | Pending::PodForRepair(_)
+        | Pending::Readiness(_)
+        | Pending::StatefulSets
+        | Pending::FreeSpace
+        | Pending::SystemConfig => true,
+        Pending::ClientCount
+        | Pending::ClientVerdict(_)
+        | Pending::FailingClients(_)
+        | Pending::Pacing
+        | Pending::RestOfCommit
+        | Pending::Revision(_)
+        | Pending::LateEviction(_)
+        | Pending::ScyllaOperator => false,
+    };
+
+    let blocker =
+        |why| if can_stall { Blocker::RollWaits { why } } else { Blocker::RolloutWaits { why } };
+    pending::texts(event).into_iter().map(blocker).collect()
+}
+
+fn one_line(cause: &Obstacle, audience: Audience<'_>) -> String {
+    let lines: Vec<_> = obstacle::entries(cause, audience)
+        .iter()
+        .map(|entry| entry.line().trim().to_owned())
+        .collect();
+    lines.join(" ")
+}
+
+/// Says why no client judges the change, if that is known.
+pub(crate) fn without_clients(context: Context<'_>) -> Option<String> {
+    if !context.covers(Check::Clients) {
+        return Some("scylla-operator stops the pods".into());
+    }
+    if context.accepts(Risk::Urgent) {
+        return Some("the run is urgent".into());
+    }
+    if context.request.watch.is_zero() {
+        return Some("spec.rollout.watchSeconds is 0".into());
+    }
+
+    let audience = Audience::Status { run_id: &context.input.journal.run_id };
+    client_plan::absence(&context.run.clients, audience)
+}
+
+/// Says why no client has tested the change of this job, unless some have.
+pub(crate) fn unwatched(context: Context<'_>, job: &Job) -> Option<String> {
+    if job.undoes.is_some() || job.watch.has_tested() {
+        return None;
+    }
+
+    Some(without_clients(context).unwrap_or("the changed pods have got too few requests".into()))
+}

@@ -1,0 +1,34 @@
+//! A wait whose reasons have their words, and the plan that acts or waits.
+
+use crate::{
+    crd::Phase,
+    plan::{
+        Plan,
+        blocker::Blocker,
+        details::{Needs, Notice},
+    },
+    scylla::node::PlanInput,
+    stored::journal::Action,
+};
+use k8s_openapi::jiff::SignedDuration;
+
+pub(crate) struct Worded {
+    pub blockers: Vec<Blocker>,
+    pub notice: Option<Notice>,
+    pub remark: Option<String>,
+    pub needs: Box<Needs>,
+    pub pause: SignedDuration,
+}
+
+pub(crate) fn plan(input: &PlanInput<'_>, phase: Phase, next: Result<Action, Worded>) -> Plan {
+    match next {
+        Ok(action) => Plan { actions: vec![action], ..input.wait(phase, Vec::new()) },
+        Err(Worded { blockers, notice, remark, needs, pause }) => {
+            let mut plan = Plan { reconcile_at: input.now + pause, ..input.wait(phase, blockers) };
+            plan.report.needs = *needs;
+            plan.report.terminal.notice = notice;
+            plan.report.status.remark = remark;
+            plan
+        }
+    }
+}

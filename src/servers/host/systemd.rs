@@ -1,0 +1,306 @@
+//! The built-in form of a machine: ssh, sudo and systemd, as ScyllaDB's packages install them. Nothing here
+//! touches the node's data.
+
+use super::Restart;
+use crate::{
+    client::{
+        scylla::ask::Access,
+        ssh::{
+            SshMachine,
+            error::{Cause, last_line},
+            shell::{Output, User, with_variables},
+        },
+        wire,
+    },
+    observation::{Configuration, Inspection, Mishap, Service},
+    plan::act::Failure,
+    scylla::{
+        procedure::writes::{IGNORE_KEY, REPLACE_KEY},
+        request::Settings,
+        settings::{as_text, seeds::without_lost},
+    },
+    text::counted,
+};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use sha2::{Digest as _, Sha256};
+use uuid::Uuid;
+
+#[derive(Clone, Copy)]
+pub(super) struct Systemd<'a> {
+    pub machine: &'a SshMachine,
+    pub unit: &'a str,
+    /// The path of `scylla.yaml`, if the user has given it.
+    pub file: Option<&'a str>,
+    pub user: User,
+}
+
+const fn flag(is_set: bool) -> &'static str {
+    if is_set { "yes" } else { "" }
+}
+
+fn succeeded(output: Output) -> Result<Output, Failure> {
+    if output.is_success { Ok(output) } else { Err(Failure::Refused(last_line(&output.errors))) }
+}
+
+/// Keeps all lines of an error that the script has worded.
+fn reported(output: Output) -> Result<Output, Failure> {
+    let own: Vec<_> = output
+        .errors
+        .lines()
+        .skip_while(|it| !it.starts_with("the ") && !it.starts_with("it "))
+        .collect();
+    if output.is_success || own.is_empty() {
+        succeeded(output)
+    } else {
+        Err(Failure::Refused(own.join("\n")))
+    }
+}
+
+fn before(time: Timestamp, millis: &str) -> Option<Timestamp> {
+    time.checked_sub(SignedDuration::from_millis(millis.parse().ok()?)).ok()
+}
+
+/// Reads a line of the script. An ended server gets its text from the log.
+fn mishap(line: &str, asked_at: Timestamp) -> Option<Mishap> {
+    let (kind, rest) = line.split_once(' ')?;
+    let (age, text) = rest.split_once(' ')?;
+    let text = match kind {
+        "crash" => format!(
+            "the server has crashed {}, and systemd has started it again",
+            counted(text.parse().ok()?, "time")
+        ),
+        _ => text.replace('\r', "\n"),
+    };
+    Some(Mishap { at: before(asked_at, age)?, is_crash: kind == "crash", text })
+}
+
+impl Systemd<'_> {
+    /// `purpose` stands for the script in the log, because its text and its values may have passwords.
+    async fn run(
+        self,
+        purpose: &str,
+        variables: &[(&str, &[u8])],
+        script: &str,
+    ) -> Result<Output, Failure> {
+        let user = if matches!(self.user, User::Root) { " as root" } else { "" };
+        wire::log(self.machine.host(), format!("ssh{user}: {purpose}"));
+        self.machine.run(self.user, &with_variables(variables, script)).await.map_err(|why| {
+            match why.cause {
+                Cause::Broken(_) => Failure::Unknown(why.to_string()),
+                _ => Failure::Refused(why.to_string()),
+            }
+        })
+    }
+
+    async fn attempt(self, task: &str, variables: &[(&str, &str)]) -> Result<Output, Failure> {
+        let own =
+            [("task", task), ("unit", self.unit), ("given_file", self.file.unwrap_or_default())];
+        let all: Vec<_> =
+            own.iter().chain(variables).map(|(name, value)| (*name, value.as_bytes())).collect();
+        self.run(&format!("systemd.sh {task} {}", self.unit), &all, include_str!("systemd.sh"))
+            .await
+    }
+
+    async fn task(self, task: &str, variables: &[(&str, &str)]) -> Result<Output, Failure> {
+        succeeded(self.attempt(task, variables).await?)
+    }
+
+    /// Fails unless ssh leads to the machine of this very node. A `HostName` in the user's settings
+    /// can lead elsewhere.
+    pub async fn identify(self, access: &Access, own: Uuid) -> Result<(), Failure> {
+        let is_own = if let Some(host) = access.host_on(self.machine).await {
+            host == own
+        } else {
+            let info = self.nodetool(access.api_port, "info").await?.text();
+            info.contains(&own.to_string()) || self.has_crashed_at_own_address().await?
+        };
+
+        is_own.then_some(()).ok_or_else(|| {
+            Failure::Refused(format!(
+                "on the machine that ssh reaches, neither the REST API nor `nodetool info` shows \
+                 host {own}. If the node has just crashed, run this command again. Otherwise check \
+                 your settings of ssh, and --api-port"
+            ))
+        })
+    }
+
+    /// A server in a crash loop can answer a reading, and be gone a moment later. Only the address
+    /// then shows whose machine this is.
+    async fn has_crashed_at_own_address(self) -> Result<bool, Failure> {
+        let addresses = self.task("crashed-at", &[]).await?.text();
+        Ok(addresses.split_whitespace().any(|address| address == self.machine.host()))
+    }
+
+    /// Returns the state of the service without anything from the log, and the file.
+    pub async fn inspect(self) -> Result<(Inspection, Result<Configuration, String>), Failure> {
+        let asked_at = Timestamp::now();
+        let output = self.task("inspect", &[]).await?;
+        let mut parts = output.bytes.splitn(8, |it| *it == b'\n');
+        let [state, detail, claim, last, downtime, path, access] = [(); 7]
+            .map(|()| String::from_utf8_lossy(parts.next().unwrap_or_default()).into_owned());
+        let service = match state.as_str() {
+            "active" => Service::Runs(detail),
+            "failed" | "inactive" => Service::Ended(detail),
+            _ => Service::Busy,
+        };
+        let file = match parts.next().filter(|_| access != "none") {
+            Some(bytes) => Ok(Configuration {
+                is_writable: access == "write",
+                ..Configuration::new(path, bytes.into())
+            }),
+            None => Err(format!("{path} does not exist, or may not be read")),
+        };
+        let seen = Inspection {
+            service: Some(service),
+            mishap: mishap(&last, asked_at).filter(|_| !claim.is_empty()),
+            claim: Some(claim).filter(|it| !it.is_empty()),
+            shows_crashes_since: last.strip_prefix("none ").and_then(|age| before(asked_at, age)),
+            downtime: downtime
+                .split_once(' ')
+                .and_then(|(stop, start)| before(asked_at, stop).zip(before(asked_at, start))),
+            ..Inspection::default()
+        };
+        Ok((seen, file))
+    }
+
+    /// Returns the lines of the task `survey`.
+    pub async fn survey(self, folder: &str, measures: bool) -> Option<[String; 4]> {
+        let text = self
+            .task("survey", &[("folder", folder), ("measures", flag(measures))])
+            .await
+            .ok()?
+            .text();
+        let mut lines = text.lines();
+        Some([(); 4].map(|()| lines.next().unwrap_or_default().into()))
+    }
+
+    pub async fn advance(self) -> Option<String> {
+        Some(self.task("advance", &[]).await.ok()?.text())
+    }
+
+    /// Returns for how long the running command has printed nothing.
+    pub async fn silence(self) -> Option<std::time::Duration> {
+        self.task("silence", &[])
+            .await
+            .ok()?
+            .text()
+            .trim()
+            .parse()
+            .ok()
+            .map(std::time::Duration::from_secs)
+    }
+
+    pub async fn packages(self, script: &str) -> Result<String, Failure> {
+        Ok(succeeded(self.run("ask the package manager", &[], script).await?)?.text())
+    }
+
+    pub async fn check(self, script: &str) -> Result<(), Failure> {
+        succeeded(
+            self.run(
+                "check that the script of the install or the preparation can run",
+                &[],
+                script,
+            )
+            .await?,
+        )
+        .map(drop)
+    }
+
+    /// Changes `scylla.yaml`. With a tag, one copy has the file from before all changes with that tag.
+    pub async fn configure(
+        self,
+        settings: &Settings,
+        roll: Option<(&str, &Settings)>,
+    ) -> Result<(), Failure> {
+        let (tag, replaced) = roll.unzip();
+        let file = self.inspect().await?.1.map_err(Failure::Refused)?;
+        let after = file.changed(settings).map_err(Failure::Refused)?;
+        let copy = tag.map(|it| file.copy(it)).unwrap_or_default();
+        if tag.is_some() {
+            self.task("keep", &[("file", &file.place), ("copy", &copy)]).await?;
+        }
+        if file.has_all(settings) {
+            return Ok(());
+        } else if replaced.is_some_and(|it| !file.has_all(it)) {
+            return Err(Failure::Refused(format!("{} was changed meanwhile", file.place)));
+        }
+        self.replace_file(&file, &after, &copy).await
+    }
+
+    /// Takes the key of a replacement and the `lost` seeds out of `scylla.yaml`.
+    pub async fn tidy(self, lost: &[String], seeds: &[String]) -> Result<(), Failure> {
+        let file = self.inspect().await?.1.map_err(Failure::Refused)?;
+        let keys = [REPLACE_KEY, IGNORE_KEY].map(|key| (key.to_owned(), None));
+        let without_keys = file.changed(&keys.into()).map_err(Failure::Refused)?;
+
+        let after = as_text(&without_keys, |text, _| without_lost(text, lost, seeds))
+            .map_err(|why| Failure::Refused(format!("{} cannot be changed: {why}", file.place)))?;
+        if after == file.bytes {
+            return Ok(());
+        }
+        self.replace_file(&file, &after, "").await
+    }
+
+    /// Fails if another writer has changed the file since it was read.
+    async fn replace_file(
+        self,
+        file: &Configuration,
+        after: &[u8],
+        copy: &str,
+    ) -> Result<(), Failure> {
+        let sum = format!("{:x}", Sha256::digest(&file.bytes));
+        let variables = [
+            ("file", file.place.as_bytes()),
+            ("sum", sum.as_bytes()),
+            ("text", after),
+            ("kept", copy.as_bytes()),
+        ];
+        succeeded(
+            self.run("replace scylla.yaml", &variables, include_str!("replace-file.sh")).await?,
+        )
+        .map(drop)
+    }
+
+    pub async fn prepare(self, command: &str) -> Result<(), Failure> {
+        reported(self.attempt("prepare", &[("command", command)]).await?).map(drop)
+    }
+
+    /// Returns `false` if the start has failed.
+    pub async fn restart(self, order: &Restart) -> Result<bool, Failure> {
+        let variables = [
+            ("expected", order.precondition.as_str()),
+            ("command", order.install.as_deref().unwrap_or_default()),
+            ("needs_clean_stop", flag(order.needs_clean_stop)),
+        ];
+        let output = reported(self.attempt("restart", &variables).await?)?;
+        Ok(output.text().trim() != "failed")
+    }
+
+    /// Returns the last step of the stop in the log, while the server stops.
+    pub async fn stopping(self) -> Option<String> {
+        Some(self.task("stopping", &[]).await.ok()?.text())
+    }
+
+    /// Whether the server stops, and still waits for the requests of its clients.
+    pub async fn hangs_at_clients(self) -> bool {
+        let step = self.stopping().await;
+        step.is_some_and(|line| line.trim_end().ends_with("Shutting down native transport server"))
+    }
+
+    /// Kills the server, unless its stop has ended meanwhile.
+    pub async fn end_stop(self) -> Result<(), Failure> {
+        self.task("end-stop", &[]).await.map(drop)
+    }
+
+    /// Returns the last lines with one of these signs, each with some lines before it.
+    pub async fn log(self, seconds: &str, signs: &[&str]) -> Result<Output, Failure> {
+        self.task("log", &[("seconds", seconds), ("signs", &signs.join("\n"))]).await
+    }
+
+    /// `arguments` are words with blanks between them.
+    pub async fn nodetool(self, api_port: u16, arguments: &str) -> Result<Output, Failure> {
+        Self { user: User::Own, ..self }
+            .attempt("nodetool", &[("port", &api_port.to_string()), ("arguments", arguments)])
+            .await
+    }
+}

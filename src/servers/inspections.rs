@@ -1,0 +1,63 @@
+//! Keeps the last inspection of each machine. A plan asks for a new one, because each costs a session and sudo.
+
+use super::host::{Host, hooks::Hooks};
+use crate::{
+    client::{route::Route, scylla::ask::Access},
+    observation::{Inspection, PodName},
+    stored::journal::Action,
+};
+use futures::{StreamExt as _, stream};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The machines that are inspected at the same time. Each takes a process.
+pub(super) const AT_ONCE: usize = 16;
+
+/// Inspects each machine once that ssh reaches, for a command that has no plan yet.
+pub(crate) async fn read<'a>(
+    access: &Access,
+    hooks: &Hooks,
+    routes: impl Iterator<Item = (&'a String, &'a Route)>,
+) -> Vec<(&'a String, Inspection)> {
+    let reached = routes.filter(|(_, route)| route.ssh().is_some());
+    let all: Vec<_> =
+        reached
+            .map(|(name, route)| async move {
+                (name, Host { access, hooks, route }.inspect(None).await)
+            })
+            .collect();
+
+    stream::iter(all).buffered(AT_ONCE).collect().await
+}
+
+#[derive(Default)]
+pub(crate) struct Inspections {
+    all: BTreeMap<PodName, (Inspection, Timestamp)>,
+    /// The machines that were inspected for the present observation.
+    fresh: BTreeSet<PodName>,
+}
+
+impl Inspections {
+    /// Begins an observation with these inspections.
+    pub fn renew(&mut self, new: impl IntoIterator<Item = (PodName, Inspection)>, now: Timestamp) {
+        self.fresh.clear();
+        for (node, seen) in new {
+            self.fresh.insert(node.clone());
+            self.all.insert(node, (seen, now));
+        }
+    }
+
+    /// Forgets the file that a successful action has changed.
+    pub fn outdate(&mut self, action: &Action) {
+        self.all.retain(|node, _| !action.can_be_reverted() || action.pod() != Some(node));
+    }
+
+    pub fn of(&self, node: &PodName, now: Timestamp) -> Option<Inspection> {
+        let (seen, at) = self.all.get(node)?;
+        let age = now.duration_since(*at).abs().max(SignedDuration::from_millis(1));
+        Some(Inspection {
+            age: if self.fresh.contains(node) { SignedDuration::ZERO } else { age },
+            ..seen.clone()
+        })
+    }
+}

@@ -1,0 +1,258 @@
+//! Tries every route that the open steps of a recovery need, and describes them. Changes nothing.
+
+use super::{
+    jump::Installer,
+    tasks::{TaskKind, Way, can_press_enter},
+    views,
+};
+use crate::{
+    client::{route::Route, scylla::ask::Access},
+    observation::{GroupId, Service},
+    scylla::{
+        facts::{answer::Node, node::Facts},
+        procedure::writes::{IGNORE_KEY, LEADER_KEY},
+        recovery::{RecoveryPlan, steps::StepKind, version_upgrade::lacks},
+        release::version_upgrade::Target,
+    },
+    servers::host::{Host, READING_MAX, hooks::Hooks},
+    text::{
+        listed,
+        outline::{Entry, Section},
+    },
+};
+use futures::future::join_all;
+use std::collections::{BTreeMap, BTreeSet};
+use tokio::time::timeout;
+
+/// Says how each kind of step is carried out. The error lists each route that does not work.
+pub(crate) async fn try_routes(
+    access: &Access,
+    hooks: &Hooks,
+    plan: &RecoveryPlan,
+    nodes: &[(&Node, &Route)],
+    jump: Option<(Target, &Installer)>,
+) -> Result<Section, Section> {
+    // Only the procedure with a leader has tasks whose end no node shows.
+    let has_person = plan.led.is_none() || can_press_enter();
+    let trials = nodes.iter().map(async |&(node, route)| {
+        let Ok(facts) = &node.answer else { return Vec::new() };
+        let trial = Trial {
+            host: Host { access, hooks, route },
+            facts,
+            has_rest: node.api.mode.is_some(),
+            has_person,
+        };
+
+        trial.all(open_kinds(plan, &node.name), jump).await
+    });
+
+    let mut by_result = BTreeMap::<_, BTreeSet<_>>::new();
+    for ((node, _), results) in nodes.iter().zip(join_all(trials).await) {
+        for result in results {
+            by_result.entry(result).or_default().insert(&node.name);
+        }
+    }
+
+    let mut ways = Section::text("How the steps are carried out:");
+    let mut failures = Section::text(
+        "The plan needs these routes, which do not work. This run has changed nothing.",
+    );
+    for (result, names) in by_result {
+        let names = listed(&Vec::from_iter(names));
+        match result {
+            Ok(way) => ways.entries.push(Entry::Item(format!("{names}: {way}"))),
+            Err(why) => failures.entries.push(Entry::Item(format!("{names}: {why}"))),
+        }
+    }
+    if !failures.entries.is_empty() {
+        return Err(failures);
+    }
+
+    let has_ssh = nodes.iter().any(|(_, route)| route.ssh().is_some());
+    ways.entries.extend(of_replacements(hooks, plan));
+    ways.entries.extend(gaps(hooks, plan, has_ssh));
+    Ok(ways)
+}
+
+/// Returns the kinds of tasks that this node still has.
+fn open_kinds(plan: &RecoveryPlan, node: &str) -> BTreeSet<TaskKind> {
+    let group = GroupId(plan.group.unwrap_or_default());
+    let orders = plan
+        .steps
+        .iter()
+        .flat_map(|step| &step.orders)
+        .filter(|order| !order.done && order.node == node);
+
+    let tasks = orders.filter_map(|order| order.request.task(group, "", plan.led.as_ref()));
+    tasks.filter_map(|task| TaskKind::of(&task)).collect()
+}
+
+fn of_replacements(hooks: &Hooks, plan: &RecoveryPlan) -> Vec<Entry> {
+    if !plan.led.iter().flat_map(|led| led.fates.values()).any(|fate| fate.is_replaced) {
+        return Vec::new();
+    }
+    let Some(command) = &hooks.replace else {
+        return vec![Entry::item(
+            "each replacement: you start it when you are asked, or give --replace",
+        )];
+    };
+
+    let mut entries = Vec::new();
+    if plan.lost.len() > 1 && plan.steps.iter().all(|step| step.kind != StepKind::ExcludeHosts) {
+        entries.push(Entry::Item(format!(
+            "on this release, your --replace must also set {IGNORE_KEY}: $IGNORE"
+        )));
+    }
+    entries.push(Entry::Item(format!("each replacement: your --replace: {command}")));
+
+    entries
+}
+
+fn gaps(hooks: &Hooks, plan: &RecoveryPlan, has_ssh: bool) -> Vec<Entry> {
+    let mut gaps = Vec::new();
+
+    let reads_file = hooks.show_config.is_some() || (has_ssh && hooks.configure.is_none());
+    if plan.led.is_some() && !plan.keeps_group() && !reads_file {
+        gaps.push(Entry::item(
+            "not covered: whether another writer takes recovery_leader out of scylla.yaml again. \
+             Suspend such tools, or give --show-config",
+        ));
+    }
+    if !has_ssh && plan.steps.iter().any(|step| step.kind == StepKind::LoadSnapshot) {
+        gaps.push(Entry::item(
+            "the load of the snapshot: it needs ssh. Without --ssh, the recovery waits before its \
+             repair until you have run the command that it prints",
+        ));
+    }
+    if !has_ssh {
+        gaps.push(Entry::item(
+            "not covered: a second run with another journal. The lock on the cluster needs --ssh",
+        ));
+    }
+
+    gaps
+}
+
+/// One survivor.
+struct Trial<'a> {
+    host: Host<'a>,
+    facts: &'a Facts,
+    has_rest: bool,
+    has_person: bool,
+}
+
+impl Trial<'_> {
+    async fn all(
+        &self,
+        kinds: BTreeSet<TaskKind>,
+        jump: Option<(Target, &Installer)>,
+    ) -> Vec<Result<String, String>> {
+        let mut results = Vec::new();
+        for kind in kinds {
+            let result = timeout(READING_MAX, self.of(kind)).await;
+            results.push(result.unwrap_or_else(|_| Err("its machine does not answer".into())));
+        }
+
+        if let Some((target, installer)) = jump
+            && lacks(self.facts, target)
+        {
+            results.push(self.install(target, installer).await);
+        }
+
+        results
+    }
+
+    /// Returns how a kind of task is done, or why it cannot be done.
+    async fn of(&self, kind: TaskKind) -> Result<String, String> {
+        let (what, option) = (kind.name(), kind.option());
+        let status = || views::by_nodetool(self.host, [self.facts.host_id].into_iter());
+        match (kind, kind.way(self.host, self.has_rest)) {
+            (_, Way::Rest) => Ok(format!("{what}: its REST API")),
+            (TaskKind::Request, Way::Hook(command)) => {
+                status().await.map(|_| format!("{what}: your {option}: {command}"))
+            }
+            (_, Way::Hook(command)) => {
+                Ok(format!("{what}: your {option}, which was not tried: {command}"))
+            }
+            (_, Way::BuiltIn) => Ok(format!("{what}: {}", self.built_in(kind).await?)),
+            (_, Way::Person) if self.has_person || kind == TaskKind::Restart => Ok(format!(
+                "{what}: by you, when you are asked. With --ssh or {option}, this program does it"
+            )),
+            (_, Way::Person) => Err(format!(
+                "there is no route for {what}, and no terminal to ask you. Add --ssh, or give \
+                 {option}"
+            )),
+        }
+    }
+
+    async fn install(&self, target: Target, installer: &Installer) -> Result<String, String> {
+        let Host { hooks, route, .. } = self.host;
+        let can_install =
+            if hooks.run_server() { hooks.stop.is_some() } else { route.ssh().is_some() };
+        if !can_install {
+            return Err(
+                "--install runs while the node is stopped. Give --ssh without --restart, or \
+                        --stop and --start"
+                    .into(),
+            );
+        }
+        if !self.has_rest {
+            return Err("its snapshot needs its REST API. Add --ssh, and check --api-port".into());
+        }
+
+        // A dry run may lack the option.
+        let Some(name) = &installer.changes.install else {
+            return Ok(format!("the install of {target}: give --install"));
+        };
+        installer.try_on(self.host, target).await?;
+        Ok(format!("the install of {target}: {name}"))
+    }
+
+    async fn built_in(&self, kind: TaskKind) -> Result<String, String> {
+        self.host
+            .identify(self.facts.host_id)
+            .await
+            .map_err(|failure| failure.reason().to_owned())?;
+
+        Ok(match kind {
+            TaskKind::Restart => {
+                let seen = self.host.inspect(None).await;
+                match (seen.fault, seen.service) {
+                    (Some(why), _) => return Err(why),
+                    (_, Some(Service::Ended(why))) => {
+                        let why = why.lines().next().unwrap_or_default();
+                        return Err(format!("{why}. Name its unit with --unit, or give --restart"));
+                    }
+                    _ => format!("sudo systemctl restart {}", self.host.hooks.unit()),
+                }
+            }
+            TaskKind::Configure => {
+                let file = self
+                    .host
+                    .inspect(None)
+                    .await
+                    .configuration
+                    .ok_or("its file cannot be read")??;
+                file.changed(&[(LEADER_KEY.into(), Some("trial".into()))].into())?;
+                let mut dead: Vec<_> = file.seeds().collect();
+                dead.retain(|seed| {
+                    self.facts
+                        .members
+                        .iter()
+                        .any(|member| !member.up && member.peer.to_string() == *seed)
+                });
+                let seeds = if dead.is_empty() {
+                    String::new()
+                } else {
+                    format!(
+                        ". Its seed {} is lost, so a new node needs other seeds: --replace gets \
+                         them as $SEEDS",
+                        listed(&dead)
+                    )
+                };
+                format!("{} is replaced with sudo, and a copy is kept beside it{seeds}", file.place)
+            }
+            TaskKind::Request | TaskKind::Replace => "nodetool on its machine".into(),
+        })
+    }
+}

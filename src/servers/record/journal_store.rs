@@ -1,0 +1,252 @@
+//! Decides whether the local journal or the record is valid, and keeps both up to date.
+//!
+//! The local file gets every change. The machines get it before each action, when a node stops, returns or fails, and
+//! at the end. They refuse it if another run has written since this one has read them.
+
+use super::{Entry, FORMAT, Kind, Record, Recorded, trust::Trusted};
+use crate::{
+    error::Error,
+    plan::act::Failure,
+    servers::{file::Mark, progress::Events},
+    stored::open_run::OpenRun,
+    unique,
+};
+use k8s_openapi::jiff::Timestamp;
+use serde_json::{Value, json};
+
+const OVERTAKEN: &str = "Another run has acted on this cluster since this one has read its record. Ask that person, and see `health --ssh`, before you run any command again.";
+
+/// The places of a journal.
+pub(crate) trait Media {
+    fn now(&self) -> Timestamp;
+
+    /// Names the user, the computer and the process.
+    fn author(&self) -> String;
+
+    /// Replaces the local file.
+    async fn save(&mut self, journal: Value) -> Result<(), String>;
+
+    /// Whether no other run can have the lock now.
+    async fn has_lock(&mut self) -> bool;
+
+    /// Replaces the copies on a few machines, or on all. A machine refuses if another writer has gone above `base`.
+    async fn send(&mut self, record: &mut Record, base: u64, to_all: bool) -> Sent;
+}
+
+pub(crate) enum Sent {
+    /// At least one machine has it, and none has refused.
+    Kept,
+    Overtaken,
+    /// No machine has it. There is no reason if the run has no ssh.
+    Nowhere(Option<String>),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    Untried,
+    Kept,
+    /// The machines have an earlier state of this process, and take no newer one for now.
+    Outdated,
+    /// The run goes on with its local file alone.
+    Local,
+    Overtaken,
+}
+
+pub(crate) struct Keeper<M> {
+    pub media: M,
+    /// Only the local file gets these.
+    pub trusted: Trusted,
+    record: Record,
+    /// The highest counter that the machines had at the start.
+    base: u64,
+    mark: Mark,
+    /// The present journal, and its open runs.
+    present: Option<(Kind, Value, Vec<OpenRun>)>,
+    /// Whether the machines lack it.
+    is_due: bool,
+    state: State,
+    events: Events,
+}
+
+fn new_mark() -> Mark {
+    Mark { run: unique::id(), counter: 0 }
+}
+
+/// Whether both have the same runs with the same halts.
+fn are_alike(a: &[OpenRun], b: &[OpenRun]) -> bool {
+    a.iter().map(|it| (&it.what, &it.halt)).eq(b.iter().map(|it| (&it.what, &it.halt)))
+}
+
+impl<M: Media> Keeper<M> {
+    /// `local` is the content of the local file, or null.
+    pub fn new(media: M, record: Record, local: &Value, events: Events) -> Self {
+        let (base, mark) = (record.counter, Mark::of(local).unwrap_or_else(new_mark));
+        let record = Record {
+            format: FORMAT,
+            counter: base.max(mark.counter),
+            writer: unique::id(),
+            ..record
+        };
+        Self {
+            media,
+            trusted: Trusted::of(local),
+            record,
+            base,
+            mark,
+            present: None,
+            is_due: false,
+            state: State::Untried,
+            events,
+        }
+    }
+
+    /// Returns the journal of the record, if that takes the place of the local one.
+    pub fn newer<J: Recorded>(&mut self, local: Option<&J>) -> Result<Option<J>, Error> {
+        let Some(Entry { mark, open, journal }) = self.record.runs.get(&J::KIND) else {
+            return Ok(None);
+        };
+        // Every run with ssh takes an open record over. So a recorded run that the record lacks has ended.
+        let was_recorded = (1..mark.counter).contains(&self.mark.counter);
+        let is_newer = match local.map(|it| !it.open_runs().is_empty()) {
+            None => true,
+            Some(_) if mark.run == self.mark.run => mark.counter > self.mark.counter,
+            Some(true) if !was_recorded && !open.is_empty() => {
+                return Err(Error::mistake(
+                    "this journal has an unfinished run, and the machines have the record of another; first end that one, with an unused name for --journal. `health --ssh` shows it",
+                ));
+            }
+            Some(true) => was_recorded,
+            Some(false) => !open.is_empty(),
+        };
+        if !is_newer {
+            return Ok(None);
+        }
+        for it in open {
+            self.events.say(format!(
+                "The machines have the record of {}, which is unfinished. Its last writer was {}.",
+                it.what, it.by
+            ));
+        }
+        self.mark = *mark;
+        J::deserialize(journal).map(Some).map_err(|why| Error::mistake(format!("the record on the machines has a journal that this release cannot read ({why}); use the release that has begun the run")))
+    }
+
+    /// Whether the machines know of a run that came after that of this journal.
+    pub fn has_later(&self, kind: Kind) -> bool {
+        self.record
+            .runs
+            .get(&kind)
+            .is_some_and(|it| it.mark.run != self.mark.run && it.mark.counter > self.mark.counter)
+    }
+
+    /// Notes that the next journal continues no earlier one.
+    pub fn begin_anew(&mut self) {
+        self.mark = new_mark();
+    }
+
+    fn recorded(&self, kind: Kind) -> &[OpenRun] {
+        self.record
+            .runs
+            .get(&kind)
+            .filter(|it| it.mark.run == self.mark.run)
+            .map_or(&[], |it| &it.open)
+    }
+
+    pub async fn write<J: Recorded>(&mut self, journal: &J) -> Result<(), Failure> {
+        let (value, open, recorded) = (json!(journal), journal.open_runs(), self.recorded(J::KIND));
+        if self.present.as_ref().is_some_and(|it| it.1 == value) {
+            return Ok(());
+        }
+        let is_news =
+            !are_alike(&open, recorded) || open.iter().zip(recorded).any(|(a, b)| a.held != b.held);
+        self.is_due = is_news || !open.is_empty();
+        self.present = Some((J::KIND, value, open));
+        self.save().await.inspect_err(|_| self.present = None).map_err(Failure::Refused)?;
+        if is_news {
+            self.flush().await;
+        }
+        Ok(())
+    }
+
+    async fn save(&mut self) -> Result<(), String> {
+        let Some(mut journal) = self.present.as_ref().map(|it| it.1.clone()) else { return Ok(()) };
+        journal["record"] = json!(self.mark);
+        self.trusted.store_in(&mut journal);
+        self.media.save(journal).await
+    }
+
+    async fn flush(&mut self) {
+        let is_wanted = self.is_due && !matches!(self.state, State::Local | State::Overtaken);
+        let Some((kind, journal, mut open)) = self.present.as_ref().filter(|_| is_wanted).cloned()
+        else {
+            return;
+        };
+        if !self.media.has_lock().await {
+            return;
+        }
+        // Every machine learns of a new writer, of a halt and of the end, so that these outlive any loss.
+        let to_all = self.state != State::Kept || !are_alike(&open, self.recorded(kind));
+        for it in &mut open {
+            (it.by, it.at) = (self.media.author(), Some(self.media.now()));
+        }
+        let mut next = Record { counter: self.record.counter + 1, ..self.record.clone() };
+        let mark = Mark { counter: next.counter, ..self.mark };
+        next.runs.insert(kind, Entry { mark, open, journal });
+        self.state = match (self.media.send(&mut next, self.base, to_all).await, self.state) {
+            (Sent::Kept, _) => {
+                (self.record, self.mark, self.is_due) = (next, mark, false);
+                // If this fails, the next run takes the same journal from the record.
+                drop(self.save().await);
+                State::Kept
+            }
+            (Sent::Overtaken, _) => State::Overtaken,
+            (Sent::Nowhere(None), _) => State::Local,
+            (Sent::Nowhere(Some(why)), State::Untried) => {
+                self.events.say(format!("Not covered: no machine keeps the record of this run ({why}). Only this journal continues or undoes it."));
+                State::Local
+            }
+            (Sent::Nowhere(Some(why)), State::Kept) => {
+                self.events.say(format!("waiting: no machine takes the record of this run ({why}). Nothing is changed until one does."));
+                State::Outdated
+            }
+            (Sent::Nowhere(_), state) => state,
+        };
+    }
+
+    /// Fails unless this run has the lock, and the machines have its journal. Call it right before each action.
+    pub async fn confirm(&mut self) -> Result<(), Failure> {
+        self.flush().await;
+        if self.is_due && self.state != State::Local {
+            return Err(Failure::Running);
+        }
+        self.confirm_lock().await
+    }
+
+    /// The same for an action that no successor needs to know of.
+    pub async fn confirm_lock(&mut self) -> Result<(), Failure> {
+        let is_unsure = matches!(self.state, State::Outdated | State::Overtaken);
+        if !is_unsure && self.media.has_lock().await { Ok(()) } else { Err(Failure::Running) }
+    }
+
+    /// Fails if another run has acted. Call it before each observation, with whether the lock was taken anew.
+    pub async fn verify(&mut self, was_unlocked: bool) -> Result<(), String> {
+        if was_unlocked && self.state == State::Kept {
+            (self.is_due, self.state) = (true, State::Outdated);
+        }
+        if self.state == State::Outdated {
+            self.flush().await;
+        }
+        if self.state == State::Overtaken { Err(OVERTAKEN.into()) } else { Ok(()) }
+    }
+
+    /// Records the last state of a process that has acted, and why it has stopped.
+    pub async fn close(&mut self, reason: Option<String>) {
+        let own = self.present.as_mut().and_then(|it| it.2.first_mut());
+        if let Some(run) = own.filter(|it| it.halt.is_none() && reason.is_some()) {
+            (run.halt, self.is_due) = (reason, true);
+        }
+        if self.state != State::Untried {
+            self.flush().await;
+        }
+    }
+}

@@ -1,0 +1,96 @@
+//! The real places of a journal: its file, and the machines under their lock.
+
+use super::{
+    Record,
+    copies::Copies,
+    journal_store::{Keeper, Media, Sent},
+};
+use crate::{
+    error::Error,
+    servers::{file::JournalFile, lock::Lock, progress::Events},
+    text::printable,
+};
+use k8s_openapi::jiff::Timestamp;
+use serde_json::Value;
+
+pub(crate) struct Store {
+    /// `None` in a dry run, which stores nothing and takes no lock.
+    file: Option<JournalFile>,
+    lock: Lock,
+    copies: Copies,
+}
+
+/// The facts that a command has before it reads the record.
+pub(crate) struct Opening {
+    pub command: &'static str,
+    pub file: Option<JournalFile>,
+    pub is_dry_run: bool,
+    pub copies: Copies,
+    pub events: Events,
+}
+
+impl Keeper<Store> {
+    /// Reads the record on every machine. Also returns why an open one cannot be read.
+    pub async fn open(
+        Opening { command, file, is_dry_run, copies, events }: Opening,
+    ) -> Result<(Self, Option<String>), Error> {
+        let found = copies.read(true, true).await;
+        if found.is_of_later_release {
+            return Err(Error::mistake(
+                "a later release has written the record on the machines; continue with that release",
+            ));
+        } else if let Some(why) = found.gap {
+            events.say(format!(
+                "Not covered: the record of an unfinished run may be unread ({why})."
+            ));
+        }
+        let local = file.as_ref().map_or(Value::Null, |file| file.content.clone());
+        let store = Store {
+            file: file.filter(|_| !is_dry_run),
+            lock: Lock::new(command, events.clone()),
+            copies,
+        };
+        let unread = found.unread.map(|why| {
+            printable(&format!("a run is unfinished, and its record cannot be read ({why})"))
+        });
+        Ok((Self::new(store, found.record, &local, events), unread))
+    }
+
+    pub const fn is_dry_run(&self) -> bool {
+        self.media.file.is_none()
+    }
+
+    /// Takes the lock, or makes it whole again, on the machines that answer now. The error names the other run.
+    pub async fn hold(&mut self, copies: Copies) -> Result<(), String> {
+        if self.is_dry_run() {
+            return Ok(());
+        }
+        let was_unlocked = self.media.lock.hold(&copies.routes).await?;
+        if !copies.routes.is_empty() {
+            self.media.copies = copies;
+        }
+        self.verify(was_unlocked).await
+    }
+}
+
+impl Media for Store {
+    fn now(&self) -> Timestamp {
+        Timestamp::now()
+    }
+
+    fn author(&self) -> String {
+        self.lock.holder.clone()
+    }
+
+    async fn save(&mut self, journal: Value) -> Result<(), String> {
+        self.file.as_ref().map_or(Ok(()), |file| file.write(&journal))
+    }
+
+    async fn has_lock(&mut self) -> bool {
+        self.file.is_some() && self.lock.is_held().await
+    }
+
+    async fn send(&mut self, record: &mut Record, base: u64, to_all: bool) -> Sent {
+        Box::pin(self.copies.write(record, base, to_all)).await
+    }
+}

@@ -1,0 +1,87 @@
+//! One reading of all nodes, and its form for the engine.
+
+use super::journal::Members;
+use crate::{
+    client::route::Route,
+    error::Error,
+    observation::{Part, PodName, command_settings::CommandSettings},
+    scylla::{
+        ScyllaNode,
+        facts::{
+            cluster::{Samples, Signs, Survey},
+            details::Details,
+            placement::Placement,
+        },
+    },
+    servers::standin::known,
+};
+use std::collections::BTreeMap;
+use uuid::Uuid;
+
+pub(crate) trait Reader {
+    async fn read(&mut self, is_brief: bool) -> Result<Reading, Error>;
+
+    fn members(&self) -> &Members;
+}
+
+pub(crate) struct Reading {
+    pub nodes: BTreeMap<PodName, Part<ScyllaNode>>,
+    pub hosts: BTreeMap<PodName, Uuid>,
+    pub routes: BTreeMap<PodName, Route>,
+    pub commands: CommandSettings,
+    pub is_brief: bool,
+}
+
+/// Returns the answer of each member. The first of them carries what belongs to the whole cluster.
+pub(crate) fn answers(
+    mut survey: Survey,
+    placement: Result<Placement, String>,
+) -> BTreeMap<PodName, Part<ScyllaNode>> {
+    let failures = survey
+        .nodes
+        .iter()
+        .filter_map(|it| Some((it.name.clone(), it.answer.as_ref().err()?.clone())))
+        .collect();
+    let mut signs = Some(Box::new(Signs {
+        failures,
+        probes: survey.probes,
+        pulses: survey.pulses,
+        placement_failure: placement.as_ref().err().cloned(),
+    }));
+    let mut details = placement.ok().map(|it| Details {
+        history: it.history,
+        placement: Some(it.into()),
+        ..Details::default()
+    });
+    let members = survey.nodes.into_iter().filter(|it| it.host_id.is_some());
+    members
+        .map(|node| {
+            let answer = node.answer.map(|facts| ScyllaNode {
+                sequence: 0,
+                api: node.api,
+                heartbeats: None,
+                under_way: Vec::new(),
+                rehearsal: None,
+                details: details.take(),
+                samples: Samples {
+                    vitals: survey.vitals.remove(&facts.host_id),
+                    earlier: survey.earlier.remove(&facts.host_id),
+                    activity: survey.activity.take(),
+                    disks: std::mem::take(&mut survey.disks),
+                    signs: signs.take(),
+                },
+                facts,
+            });
+            (
+                PodName::of_machine(&node.name),
+                answer.map_or_else(|why| Part::Unknown(why.to_string()), known),
+            )
+        })
+        .collect()
+}
+
+impl Reading {
+    pub(super) fn answer(&self, node: &PodName) -> Option<&ScyllaNode> {
+        self.nodes.get(node)?.known()
+    }
+}

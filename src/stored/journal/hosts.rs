@@ -1,0 +1,52 @@
+//! Records the hosts that all peers consider down, and the hosts whose loss is proven.
+//!
+//! A host's loss is proven if its Kubernetes node is out of service, or if its volume is gone. The
+//! record keeps this proof, because the operator cannot observe it after the pod is deleted.
+//!
+//! Records are kept per host, not per pod, because a pod name can be reused. The StatefulSet may
+//! start a new host under that name before the operator has dealt with the loss of the old host.
+
+use crate::observation::PodName;
+use k8s_openapi::jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+use serde_with_macros::skip_serializing_none;
+
+/// A known host that no peer sees up, or whose loss is proven.
+#[skip_serializing_none]
+#[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[serde(rename_all = "camelCase", default)]
+pub struct UnresponsiveHost {
+    /// The pod in which it ran, if known.
+    pub pod: Option<PodName>,
+    /// Since when all peers have considered the host down. `None` while any peer still considers
+    /// the host up. Peers may take some time to notice that a host is gone.
+    pub since: Option<Timestamp>,
+    /// The proof that the host cannot come back.
+    pub evidence: Option<LossEvidence>,
+    /// Whether its claims and pod were deleted, so that a new host starts there.
+    pub replaced: bool,
+}
+
+/// Proof from Kubernetes that a host is permanently lost. A pod that is not ready is no such proof,
+/// and neither is a deleted Node object.
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Hash)]
+#[serde(rename_all = "camelCase")]
+pub struct LossEvidence {
+    /// The resource that was lost.
+    pub loss: Loss,
+    /// The UID of the pod that showed it.
+    #[serde(rename = "podUID")]
+    pub pod_uid: String,
+    /// When it was first observed.
+    pub at: Timestamp,
+}
+
+/// The resource that a host has lost.
+#[derive(Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Loss {
+    /// The host's Kubernetes node has the `out-of-service` taint, and the host has no volume that
+    /// another Kubernetes node could use.
+    Machine,
+    /// Its volume is gone, and its pod with it.
+    Volume,
+}
