@@ -17,7 +17,7 @@ use crate::{
         inspections,
         polled::{Machines, Member},
         progress::Events,
-        record::{journal_store::Keeper, store::Store},
+        record::{journal_store::JournalStore, store::Store},
     },
     stored::journal::{Journal, RecoveryState},
     text::{outline::Section, printable, shell_word},
@@ -28,7 +28,7 @@ use uuid::Uuid;
 
 /// Begins to poll the members of this cluster.
 pub(super) fn machines(
-    mut journal: (Keeper<Store>, Group0Upgrade),
+    mut journal: (JournalStore<Store>, Group0Upgrade),
     source: &Source,
     cluster: Cluster,
     hooks: Hooks,
@@ -49,7 +49,7 @@ pub(super) fn machines(
             name: node.name,
         })
     };
-    let members = cluster.survey.nodes.into_iter().filter_map(member).collect();
+    let members = cluster.cluster_facts.nodes.into_iter().filter_map(member).collect();
 
     let mut site = Machines::new(journal, access, members, hooks, events);
     (site.ssh, site.commands) = (source.ssh.clone(), commands);
@@ -77,7 +77,7 @@ pub(super) async fn read(
     source.lost = lost;
 
     let cluster = source.read(Purpose::Recovery).await?.swap_remove(0);
-    let nodes = &cluster.survey.nodes;
+    let nodes = &cluster.cluster_facts.nodes;
     let journal = stored.and_then(|it| it.status.as_ref()?.journal.as_deref());
 
     if let Some(Err(why)) = nodes.first().map(|it| &it.answer).filter(|_| cluster.name().is_none())
@@ -121,12 +121,12 @@ async fn ended_server(
         shell_word(hooks.unit())
     ));
 
-    let way_on = recovery
+    let next_step = recovery
         .map(|state| snapshot::from_net(state, &source.commands(cluster)))
         .unwrap_or_default();
-    if !way_on.is_empty() {
+    if !next_step.is_empty() {
         text += ".\n";
-        text += terminal::plan(&Section::lines(&way_on), "", WIDTH).trim_end();
+        text += terminal::plan(&Section::lines(&next_step), "", WIDTH).trim_end();
     }
     Some(text)
 }

@@ -39,12 +39,12 @@ pub(crate) fn protection(entries: &[Protection], width: usize) -> String {
     const MARGIN: &str = "           ";
 
     let mut text = String::new();
-    for Protection { subject, guarded, message, cure } in entries {
+    for Protection { subject, guarded, message, fix } in entries {
         let verdict = if *guarded { "guarded" } else { "NOT GUARDED" };
         let label = format!("{:1$}", printable(subject), MARGIN.len());
 
         text += &wrapped(&format!("{verdict}: {message}."), &label, MARGIN, width);
-        text.extend(cure.iter().map(|cure| wrapped(cure, MARGIN, MARGIN, width)));
+        text.extend(fix.iter().map(|fix| wrapped(fix, MARGIN, MARGIN, width)));
     }
 
     text

@@ -35,7 +35,8 @@ pub struct MemberVolume {
     pub uid: String,
     /// The name of its PersistentVolumeClaim.
     #[schemars(length(max = 253))]
-    pub claim: String,
+    #[serde(rename = "claim")]
+    pub pvc: String,
     /// Whether its reclaim policy keeps the data. The deletion of such a volume proves no loss.
     pub retained: bool,
 }

@@ -53,7 +53,7 @@ impl<N: NodeFacts> Census<'_, N> {
         let former =
             self.former_members().filter(|former| !former.volumes.is_empty()).find(has_pod)?;
 
-        let claims: Vec<_> = former.volumes.iter().map(|volume| volume.claim.as_str()).collect();
+        let pvcs: Vec<_> = former.volumes.iter().map(|volume| volume.pvc.as_str()).collect();
         let message = format!(
             "{pod} has the data of the host {}, which has left the cluster and cannot return. If \
              the cluster is to shrink, lower replicas; see {}. For a new node in that pod, save \
@@ -61,7 +61,7 @@ impl<N: NodeFacts> Census<'_, N> {
             former.host_id,
             self.link(),
             self.observed.object.namespace,
-            claims.join(" pvc/"),
+            pvcs.join(" pvc/"),
             pod = former.pod_name.as_deref()?,
         );
 
@@ -125,7 +125,7 @@ impl<N: NodeFacts> Census<'_, N> {
 
         let mut present = self.places.volumes.get(name).into_iter().flatten();
         let has_other_volume = present.any(|volume| {
-            member.volumes.iter().any(|own| own.claim == volume.claim && own.uid != volume.uid)
+            member.volumes.iter().any(|own| own.pvc == volume.pvc && own.uid != volume.uid)
         });
         let has_other_host = view.node.known().is_some();
         if !has_other_volume && !has_other_host && !self.places.wiped.contains(&host) {
@@ -142,7 +142,7 @@ impl<N: NodeFacts> Census<'_, N> {
         } else {
             "If that data is lost,".into()
         };
-        let cure = match self.places.dialect {
+        let fix = match self.places.dialect {
             Dialect::Group0 if is_proven => {
                 "the host counts as lost after spec.recovery.deadAfter. status.message then has \
                  the next step"
@@ -160,7 +160,7 @@ impl<N: NodeFacts> Census<'_, N> {
 
         let message = format!(
             "{pod} has lost the data of its host {host}, which is still a member, and counts as \
-             down. {rescue} {cure}"
+             down. {rescue} {fix}"
         );
         Some(Fault { reason: EMPTY_VOLUME, message })
     }

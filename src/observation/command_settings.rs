@@ -35,7 +35,7 @@ pub(crate) struct CommandSettings {
     /// The pods of scylla-operator, each with the name of the ConfigMap that has its `scylla.yaml`.
     pub config_maps: BTreeMap<String, String>,
     /// The volume claims of each pod, where they are known.
-    pub claims: BTreeMap<String, Vec<String>>,
+    pub pvcs: BTreeMap<String, Vec<String>>,
     /// The `Group0Upgrade` whose status lists the commands that are due.
     pub upgrade: Option<String>,
     /// The systemd unit of the server, if the user has named one.

@@ -108,7 +108,7 @@ pub struct Home {
     /// The IP of the pod, if its successor will get another one.
     pub pod_ip: Option<IpAddr>,
     /// The volume claims of the pod, without those that are being deleted.
-    pub claims: Vec<Claim>,
+    pub pvcs: Vec<Pvc>,
     /// Whether scylla-operator manages the pod. Its StatefulSet then starts pods only in their order.
     pub is_managed: bool,
     /// Why the operator cannot change the node's settings, if it cannot.
@@ -196,7 +196,7 @@ pub enum Seeding {
 
 /// A PersistentVolumeClaim. A later one with the same name has another UID.
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Claim {
+pub struct Pvc {
     /// Its name.
     pub name: String,
     /// Its UID.

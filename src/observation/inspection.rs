@@ -28,9 +28,9 @@ pub struct Inspection {
     /// The size of the data, without snapshots.
     pub data_bytes: Option<u64>,
     /// The precondition of a restart in any state. `None` while a stop or a command of a roll runs.
-    pub claim: Option<String>,
+    pub process_token: Option<String>,
     /// The last crash, or else the last failure of a restart.
-    pub mishap: Option<Mishap>,
+    pub start_failure: Option<StartFailure>,
     /// Every crash since this time would be a mishap here. A reboot erases the earlier ones.
     pub shows_crashes_since: Option<Timestamp>,
     /// The last stop of the server and the start after it. A reboot erases them.
@@ -43,7 +43,7 @@ pub struct Inspection {
 
 /// Something that went wrong with a server, even if it runs again.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Mishap {
+pub struct StartFailure {
     /// It happened at this time of our clock, or a moment later.
     pub at: Timestamp,
     /// Whether the server has ended without a request.

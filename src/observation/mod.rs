@@ -23,8 +23,8 @@ pub use group0_types::{
     Evidence, GroupId, HostId, Incarnation, Micros, PlanState, Position, Procedure, StoredPlan,
     UpgradeState, UpgradeStep, Wait, WaitKind,
 };
-pub use hosting::{Claim, Copied, Fence, Home, Hosting, Image, Seeding, Traces};
-pub use inspection::{Configuration, InEffect, Inspection, Mishap, Service};
+pub use hosting::{Copied, Fence, Home, Hosting, Image, Pvc, Seeding, Traces};
+pub use inspection::{Configuration, InEffect, Inspection, Service, StartFailure};
 pub(crate) use layout::{
     Arguments, FileSource, Layout, Layouts, Reading, SeedRole, Server, StopHook, Updater, User,
     Webhook,
@@ -33,7 +33,7 @@ pub use packages::Packages;
 pub use pod::{KubernetesNode, Pod, PodState};
 pub use set::{Owner, Set};
 pub use space::Space;
-pub(crate) use storage::{Backing, ClaimState, Mount, Storage};
+pub(crate) use storage::{Backing, Mount, PvcState, Storage};
 pub use traffic::Traffic;
 pub use writer::Shared;
 pub(crate) use writer::{FLUX_SWITCH, Writer};

@@ -20,7 +20,8 @@ pub(crate) struct Mount {
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub(crate) enum Backing {
     /// The PVC with this name.
-    Claim(String),
+    #[serde(rename = "claim")]
+    Pvc(String),
     /// A folder of the machine. A pinned pod can run on only one machine.
     HostPath { path: String, is_pinned: bool },
     /// A disk or a share that the template names itself, such as one of NFS.
@@ -34,7 +35,8 @@ pub(crate) enum Backing {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Storage {
     /// Those of the pod's claims that exist, by their names.
-    pub claims: Result<BTreeMap<String, ClaimState>, String>,
+    #[serde(rename = "claims")]
+    pub pvcs: Result<BTreeMap<String, PvcState>, String>,
     /// When the newest of them was created.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub claimed_at: Option<Timestamp>,
@@ -46,7 +48,7 @@ pub(crate) struct Storage {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) enum ClaimState {
+pub(crate) enum PvcState {
     Lasting,
     /// Its volume lies on the machine that is about to be deleted.
     OnGoingMachine,

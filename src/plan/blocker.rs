@@ -7,7 +7,7 @@
 use super::{
     finding::{Finding, RefusalCode},
     runbook::{Deployment, Runbook},
-    step_failure::Setback,
+    step_failure::StepFailure,
 };
 use crate::{
     crd::{FLAG, HOLD},
@@ -184,8 +184,8 @@ blockers! {
     /// Another writer has reverted the same change of `scylla.yaml` or of a pod template again and again, so the
     /// operator no longer repeats it. Ends when the object has the change, or when that writer is
     /// [suspended](gitops.md#if-a-change-is-reverted).
-    ChangeReverted { action: Action, cure: String }: ByRepair => row(format!(
-        "another writer keeps reverting this change: {action}. {cure}. Restart no node until then"
+    ChangeReverted { action: Action, fix: String }: ByRepair => row(format!(
+        "another writer keeps reverting this change: {action}. {fix}. Restart no node until then"
     )),
     /// The next step depends on the `scylla.yaml` with which a ScyllaDB node would start. Ends when its
     /// ConfigMap can be read.
@@ -274,7 +274,7 @@ blockers! {
     )),
     /// A step in the recovery of a ScyllaDB cluster has failed, and is not repeated. Ends when a person
     /// has done what the message says.
-    RecoveryStepFailed { setback: Setback }: ByRepair => row(setback.to_string()),
+    RecoveryStepFailed { step_failure: StepFailure }: ByRepair => row(step_failure.to_string()),
     /// Audit writes of logins wait for a lost ScyllaDB node, and block its replacement. Ends at the
     /// time that the message states, or when each node that has such writes has restarted.
     RecoveryAwaitsAuditWrites { why: String }: AsSpecified => row(why.clone()),

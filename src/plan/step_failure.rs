@@ -5,7 +5,7 @@ use std::fmt;
 
 /// Why a step cannot end without a person.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Setback {
+pub enum StepFailure {
     /// The new node `host` has ended before its tablets were rebuilt. It never starts again.
     ReplacementEnded { host: HostId, node: String },
     /// No node has taken the place of the lost `host`. `error` is that of the server or of a command.
@@ -16,7 +16,7 @@ pub enum Setback {
     SettingIgnored { pod: String },
 }
 
-impl fmt::Display for Setback {
+impl fmt::Display for StepFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::ReplacementEnded { host, node } => write!(

@@ -70,9 +70,9 @@ impl<N> PlanInput<'_, N> {
     pub(crate) fn reverted(&self, action: Action) -> Blocker {
         let hosting = &self.observed.reach.hosting;
         if hosting.is_on_machines {
-            let cure = "Make the change in the source of that writer, such as Git or Puppet, or \
+            let fix = "Make the change in the source of that writer, such as Git or Puppet, or \
                         suspend the writer and make it by hand";
-            return Blocker::ChangeReverted { action, cure: cure.into() };
+            return Blocker::ChangeReverted { action, fix: fix.into() };
         }
         let shared = match &action {
             Action::SetTemplate { set, .. } => hosting.shared.iter().find(|it| it.name == *set),
@@ -95,7 +95,7 @@ impl<N> PlanInput<'_, N> {
                 shell_word(&self.observed.object.namespace)
             ),
         };
-        Blocker::ChangeReverted { action, cure: format!("{who}{either}{how}{then}") }
+        Blocker::ChangeReverted { action, fix: format!("{who}{either}{how}{then}") }
     }
 }
 

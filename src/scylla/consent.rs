@@ -25,7 +25,7 @@ pub(crate) enum Consent {
 #[expect(clippy::struct_excessive_bools, reason = "each is a field of the spec")]
 pub(crate) struct Powers {
     pub carries_out: bool,
-    pub deletes_claims: bool,
+    pub deletes_pvcs: bool,
     pub acts_in_dry_run: bool,
     pub replaces_minority: bool,
     /// Whether new nodes follow the procedure with the state `recovery`.
@@ -50,7 +50,7 @@ impl Consent {
 
         Powers {
             carries_out: spec.carry_out.unwrap_or(is_implied),
-            deletes_claims: spec.delete_lost_claims.unwrap_or(is_implied),
+            deletes_pvcs: spec.delete_lost_claims.unwrap_or(is_implied),
             acts_in_dry_run: spec.despite_dry_run.unwrap_or(is_implied),
             replaces_minority: spec.replace_minority.unwrap_or(is_implied),
             adds_nodes: spec.add_nodes.unwrap_or(is_implied && spec.replace_lost_nodes),

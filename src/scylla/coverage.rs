@@ -140,7 +140,7 @@ checks! {
         ),
         Yes, Yes, Yes,
     ],
-    Gate, "votes and replicas before each stop": [Yes, Yes, Yes, FOREIGN_STOP],
+    StopCheck, "votes and replicas before each stop": [Yes, Yes, Yes, FOREIGN_STOP],
     Repairs, "running repairs": [
         Yes, Yes, Needless("the preconditions of the move name them"), FOREIGN_STOP,
     ],

@@ -60,7 +60,7 @@ pub(crate) struct Eviction<'a> {
 }
 
 /// The pod that would take the place of an evicted one.
-pub(crate) struct Successor {
+pub(crate) struct ReplacementPod {
     /// The UID of that one.
     pub of: String,
     pub keeps_template: bool,
@@ -91,11 +91,11 @@ impl Eviction<'_> {
     }
 
     /// A pod gets a change only in its turn, and only the change of that run.
-    pub fn of_change(&self, next: &Successor) -> Result<(), String> {
+    pub fn of_change(&self, next: &ReplacementPod) -> Result<(), String> {
         let stored = self.journal().and_then(|it| it.rollout.as_ref());
-        let loaded = stored.and_then(|it| it.ledger.loaded.values().find(|it| it.pod == next.of));
+        let loaded = stored.and_then(|it| it.history.loaded.values().find(|it| it.pod == next.of));
         let is_wanted =
-            |hash: &str| stored.is_some_and(|it| it.ledger.wanted.split(' ').any(|it| it == hash));
+            |hash: &str| stored.is_some_and(|it| it.history.wanted.split(' ').any(|it| it == hash));
         let keeps_file =
             loaded.map_or_else(|| is_wanted(&next.file), |it| it.file.as_ref() == Some(&next.file));
         let mut away = self
@@ -106,7 +106,7 @@ impl Eviction<'_> {
         let has_turn = away.any(|it| it.pod.as_ref() == Some(&next.of));
 
         // Under a tag that has moved, the same template brings another release.
-        let awaits_release = stored.is_some_and(|it| it.ledger.reported.is_some())
+        let awaits_release = stored.is_some_and(|it| it.history.reported.is_some())
             && self.journal().and_then(|journal| journal.roll.as_ref()).is_none_or(|roll| {
                 roll.turns.iter().any(|turn| turn.node == self.pod && turn.awaits_stop())
             });
@@ -148,9 +148,9 @@ impl Eviction<'_> {
         let work = moves
             .then_some("moves the topology to Raft")
             .or(repairs.then_some("repairs system_auth"))?;
-        let cure =
+        let fix =
             if self.object.spec.paused { " It is paused: run kubectl group0 resume." } else { "" };
-        Some(Err(format!("The operator {work}, which needs every node.{cure}")))
+        Some(Err(format!("The operator {work}, which needs every node.{fix}")))
     }
 
     /// Whether the request may be on its way, or the minute of rest runs. The nodes show the time between.
@@ -196,7 +196,7 @@ impl Eviction<'_> {
                 host: member.host_id,
                 process: roll::process(view, member.host_id),
                 pod: stops.uids.get(self.pod).cloned(),
-                at: view.survey.at,
+                at: view.cluster_facts.at,
             }));
         }
         let others: Vec<_> =
@@ -214,11 +214,14 @@ impl Eviction<'_> {
     fn may_join(&self, view: &View<'_>, member: Option<&Member>) -> bool {
         let any_joins =
             view.operations().iter().any(|it| matches!(it.work(), Work::Join | Work::Replace))
-                || view.survey.vitals.values().any(|it| !it.joiners.is_empty());
+                || view.cluster_facts.vitals.values().any(|it| !it.joiners.is_empty());
         let is_replaced = |it: &Member| {
-            view.survey.activity.as_ref().is_none_or(|all| all.replaced.contains(&it.host_id))
+            view.cluster_facts
+                .activity
+                .as_ref()
+                .is_none_or(|all| all.replaced.contains(&it.host_id))
         };
-        let has_process = view.survey.probes.contains_key(self.pod);
+        let has_process = view.cluster_facts.probes.contains_key(self.pod);
         member.map_or(any_joins || has_process, |it| {
             it.state == State::Joining
                 || (any_joins && it.failure.is_some() && (has_process || is_replaced(it)))

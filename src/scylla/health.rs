@@ -3,7 +3,7 @@
 
 use super::{
     cluster::{members::Member, operations::Operation, view::View, voters::VoterCount},
-    facts::{cluster::Survey, placement::Placement},
+    facts::{cluster::ClusterFacts, placement::Placement},
     findings::{
         self,
         finding::{ExplainedFinding, Grade},
@@ -64,21 +64,21 @@ pub(crate) struct Health {
 /// Judges a cluster. An operation that stands still for `stuck_after` is a problem. With `placement`,
 /// advice says exactly what it costs.
 pub(crate) fn assess(
-    survey: &Survey,
+    cluster_facts: &ClusterFacts,
     placement: Option<&Placement>,
     stuck_after: SignedDuration,
 ) -> Health {
-    let view = View::of(survey)
+    let view = View::of(cluster_facts)
         .map(|view| View { placement: placement.map_or(view.placement, Ok), ..view });
     let mut all = view
         .as_ref()
-        .map_or_else(|| findings::of_unread(survey), |it| advice::checked(it, stuck_after));
+        .map_or_else(|| findings::of_unread(cluster_facts), |it| advice::checked(it, stuck_after));
 
-    let readiness_to_move = readiness::of(survey, view.as_ref(), &all);
+    let readiness_to_move = readiness::of(cluster_facts, view.as_ref(), &all);
     all.extend(view.iter().flat_map(findings::of_next_release));
 
     Health {
-        readiness: readiness::of(survey, view.as_ref(), &all),
+        readiness: readiness::of(cluster_facts, view.as_ref(), &all),
         readiness_to_move,
         findings: by_cause(all.into_iter().filter_map(shown).collect()),
         voters: view.as_ref().and_then(View::voters),

@@ -1,6 +1,6 @@
 //! Finds in the log of a server why it has ended.
 
-use crate::{observation::Mishap, text::shortened};
+use crate::{observation::StartFailure, text::shortened};
 
 /// The first line of a server's log, and the signs of its end.
 pub(crate) const START: &str = "Scylla version";
@@ -80,14 +80,14 @@ pub(crate) fn tail(lines: &[String]) -> Option<String> {
 }
 
 /// Returns the last end of the server that supervisord has not expected. Each line begins with Kubernetes' time.
-pub(crate) fn supervised_crash(log: &str) -> Option<Mishap> {
+pub(crate) fn supervised_crash(log: &str) -> Option<StartFailure> {
     log.lines().rev().find_map(|line| {
         let (at, text) = line.split_once(' ')?;
         // The server's own lines begin with their level, and may quote a client.
         let (_, end) =
             text.strip_prefix(|it: char| it.is_ascii_digit())?.split_once(" exited: scylla (")?;
         let how = shortened(end.strip_suffix("; not expected)")?, 100);
-        Some(Mishap {
+        Some(StartFailure {
             at: at.parse().ok()?,
             is_crash: true,
             text: format!("its server has crashed under supervisord ({how})"),
@@ -96,7 +96,7 @@ pub(crate) fn supervised_crash(log: &str) -> Option<Mishap> {
 }
 
 /// Returns that crash only if supervisord has not started the server since, and never will.
-pub(crate) fn final_crash(log: &str) -> Option<Mishap> {
+pub(crate) fn final_crash(log: &str) -> Option<StartFailure> {
     let (_, rest) = log.rsplit_once("gave up: scylla entered FATAL state")?;
     if rest.contains("spawned: 'scylla'") { None } else { supervised_crash(log) }
 }

@@ -6,7 +6,7 @@ use super::{
         impediments::{NAME_CONTAINER, REMOVE_HOOK},
         storage,
     },
-    facts::cluster::Survey,
+    facts::cluster::ClusterFacts,
     findings::finding::ExplainedFinding,
     procedure::pods::without_rollout,
     release::{Release, version_upgrade::Target},
@@ -50,9 +50,13 @@ struct Gap(String, String);
 
 /// Returns a line for each gap, and one for each subject that has none. `findings` are those of
 /// `health`.
-pub(crate) fn of(survey: &Survey, findings: &[ExplainedFinding], setup: &Setup) -> Vec<Protection> {
+pub(crate) fn of(
+    cluster_facts: &ClusterFacts,
+    findings: &[ExplainedFinding],
+    setup: &Setup,
+) -> Vec<Protection> {
     let mut pods = Vec::new();
-    for (name, facts) in &survey.pods {
+    for (name, facts) in &cluster_facts.pods {
         let Some(layout) = &facts.layout else { continue };
         let next = match &layout.next {
             Ok(next) => next,
@@ -61,7 +65,7 @@ pub(crate) fn of(survey: &Survey, findings: &[ExplainedFinding], setup: &Setup) 
             }
         };
 
-        let node = survey.nodes.iter().find(|node| node.name == *name);
+        let node = cluster_facts.nodes.iter().find(|node| node.name == *name);
         let running = node.and_then(|node| node.answer.as_ref().ok()?.version.parse().ok());
         pods.push(Pod { name, layout, next, running });
     }
@@ -76,7 +80,7 @@ pub(crate) fn of(survey: &Survey, findings: &[ExplainedFinding], setup: &Setup) 
         ("drains", drain_gaps(&pods, &setup.webhook), "the webhook judges each eviction".into()),
         (
             "recovery",
-            recovery_gaps(survey, &pods, findings, setup),
+            recovery_gaps(cluster_facts, &pods, findings, setup),
             "`kubectl group0 recover` can run".into(),
         ),
     ];
@@ -84,7 +88,7 @@ pub(crate) fn of(survey: &Survey, findings: &[ExplainedFinding], setup: &Setup) 
     let mut lines = Vec::new();
     for (subject, gaps, message) in subjects {
         if gaps.is_empty() {
-            lines.push(Protection { subject: subject.into(), guarded: true, message, cure: None });
+            lines.push(Protection { subject: subject.into(), guarded: true, message, fix: None });
         }
 
         // The pods of one StatefulSet have the same gaps.
@@ -101,14 +105,14 @@ pub(crate) fn of(survey: &Survey, findings: &[ExplainedFinding], setup: &Setup) 
 /// Returns the line of an object that has neither switched rollouts on, nor declined them.
 pub(crate) fn without_rollouts() -> Protection {
     let cause = "this object checks no change of an image or a setting";
-    let cure = "Set spec.rollout to {enabled: true, requireClients: true}. The operator then \
+    let fix = "Set spec.rollout to {enabled: true, requireClients: true}. The operator then \
                 restarts each outdated pod. To decline, set spec.rollout.enabled to false.";
-    gap(Protection::IMAGES, Gap(cause.into(), cure.into()))
+    gap(Protection::IMAGES, Gap(cause.into(), fix.into()))
 }
 
-fn gap(subject: &str, Gap(message, cure): Gap) -> Protection {
+fn gap(subject: &str, Gap(message, fix): Gap) -> Protection {
     let message = message.trim_end_matches('.').into();
-    Protection { subject: subject.into(), guarded: false, message, cure: Some(cure) }
+    Protection { subject: subject.into(), guarded: false, message, fix: Some(fix) }
 }
 
 fn images(pods: &[Pod<'_>]) -> String {
@@ -336,7 +340,7 @@ fn drain_gaps(pods: &[Pod<'_>], webhook: &Webhook) -> Vec<Gap> {
 }
 
 fn recovery_gaps(
-    survey: &Survey,
+    cluster_facts: &ClusterFacts,
     pods: &[Pod<'_>],
     findings: &[ExplainedFinding],
     setup: &Setup,
@@ -347,12 +351,12 @@ fn recovery_gaps(
 
     // Without a majority, `health` looks for no obstacle, so their absence proves nothing.
     if findings.iter().any(|finding| finding.code == Code::QuorumLost) {
-        let cure = "`kubectl group0 recover --dry-run` shows the plan, or each obstacle.";
-        return vec![Gap("the majority is lost already".into(), cure.into())];
+        let fix = "`kubectl group0 recover --dry-run` shows the plan, or each obstacle.";
+        return vec![Gap("the majority is lost already".into(), fix.into())];
     }
 
     let mut gaps = Vec::new();
-    for (_, fault) in storage::faults(survey) {
+    for (_, fault) in storage::faults(cluster_facts) {
         gaps.push(Gap(fault.cause, fault.remedy));
     }
     for finding in findings {
@@ -365,8 +369,8 @@ fn recovery_gaps(
     if !findings.iter().any(prevents_recovery)
         && let Some(lack) = &setup.unprepared
     {
-        let cure = "Give clusterRef.scylla.credentialsSecretRef the login of a superuser.";
-        gaps.push(Gap(lack.clone(), cure.into()));
+        let fix = "Give clusterRef.scylla.credentialsSecretRef the login of a superuser.";
+        gaps.push(Gap(lack.clone(), fix.into()));
     }
 
     gaps

@@ -49,7 +49,7 @@ pub(crate) struct Request {
     pub stop_after: Option<usize>,
     pub before_last: BeforeLast,
     /// How long the first changed node must serve clients before a second one stops.
-    pub watch: SignedDuration,
+    pub bake_time: SignedDuration,
     /// Whether no second node stops before clients have tested the change, or a person has consented.
     pub requires_clients: bool,
     /// The user's command that judges a node.
@@ -89,7 +89,7 @@ impl Request {
         if self.accepted.contains(&Risk::Urgent) {
             self.pause = Some(SignedDuration::ZERO);
             self.between_stops = SignedDuration::ZERO;
-            self.watch = SignedDuration::ZERO;
+            self.bake_time = SignedDuration::ZERO;
             self.accepted.extend([Risk::ClientErrors, Risk::Unwatched]);
         }
 

@@ -47,8 +47,8 @@ impl Rules for ScyllaNode {
     }
 
     fn decide(input: &PlanInput<'_>) -> Plan {
-        let survey = answers::survey(input);
-        let health = assess(&survey, None, STUCK_AFTER);
+        let cluster_facts = answers::cluster_facts(input);
+        let health = assess(&cluster_facts, None, STUCK_AFTER);
         let status = health.status();
         let mut plan = match recovery::run::decide(input) {
             Outcome::Recover(plan) => plan,
@@ -70,7 +70,7 @@ impl Rules for ScyllaNode {
         upgrade::admit(input, &mut plan);
         due::leave_to_plugin(input, &mut plan);
         writers::report(input, &mut plan);
-        plan.report.status.protection = report::protection(input, &survey, &health.findings);
+        plan.report.status.protection = report::protection(input, &cluster_facts, &health.findings);
         plan.report.status.pods = report::pods(input);
         plan.report.health = Some(status);
 

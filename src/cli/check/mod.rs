@@ -47,16 +47,17 @@ async fn reports(mut source: Source) -> Result<Vec<CheckReport>, Error> {
     let clusters = source.read(Purpose::Check).await?;
     let webhook = source.webhook().await;
 
-    let report = |Cluster { found, survey, .. }: &Cluster| {
-        let health = assess(survey, None, STUCK_AFTER);
+    let report = |Cluster { found, cluster_facts, .. }: &Cluster| {
+        let health = assess(cluster_facts, None, STUCK_AFTER);
         let api_port = source.settings.access.api_port;
-        let mut report = CheckReport::new(&survey.nodes, health.readiness, api_port, &found.shell);
+        let mut report =
+            CheckReport::new(&cluster_facts.nodes, health.readiness, api_port, &found.shell);
 
         // A port-forward does not reach the metrics of every image, so only the operator tries them.
-        if !survey.facts().any(Facts::is_group0_node) {
+        if !cluster_facts.facts().any(Facts::is_group0_node) {
             let setup =
                 Setup { webhook: webhook.clone(), clients: Clients::Untried, unprepared: None };
-            report.protection = protection::of(survey, &health.findings, &setup);
+            report.protection = protection::of(cluster_facts, &health.findings, &setup);
         }
         report
     };

@@ -47,7 +47,7 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
     for cluster in &source.read(Purpose::Recovery).await? {
         let mut situation = situation::of(cluster, arguments.lost.as_ref());
         situation.is_assumed_down = arguments.assume_down;
-        situation.wishes.to_replace =
+        situation.options.to_replace =
             situation::among_lost("--replace-host", &arguments.replace_host, &situation.lost)?;
 
         let commands = &source.commands(cluster);

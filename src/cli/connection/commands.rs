@@ -48,14 +48,14 @@ pub(super) fn options(arguments: &CheckArguments) -> String {
 pub(super) fn of(
     settings: &Settings,
     own_options: Option<String>,
-    Cluster { found, survey, .. }: &Cluster,
+    Cluster { found, cluster_facts, .. }: &Cluster,
 ) -> Commands {
     let absolute = |path: &PathBuf| std::path::absolute(path).unwrap_or_else(|_| path.clone());
     let access = &settings.access;
     let in_file = access.login.as_ref().map(|login| Role::InCqlshrc(login.user.clone()));
     let ports = found.routes.iter().filter_map(|(name, it)| Some((name.clone(), it.cql_port()?)));
-    let open = survey.nodes.iter().filter(|node| has_open_api(node));
-    let claims = found.config_maps.keys().map(|pod| (pod.clone(), vec![format!("data-{pod}")]));
+    let open = cluster_facts.nodes.iter().filter(|node| has_open_api(node));
+    let pvcs = found.config_maps.keys().map(|pod| (pod.clone(), vec![format!("data-{pod}")]));
     Commands(CommandSettings {
         shell: found.shell.clone(),
         api_port: access.api_port,
@@ -71,7 +71,7 @@ pub(super) fn of(
             has_identity: settings.has_identity,
         },
         config_maps: found.config_maps.clone(),
-        claims: claims.collect(),
+        pvcs: pvcs.collect(),
         upgrade: None,
         unit: None,
         own_options,

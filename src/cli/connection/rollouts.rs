@@ -72,5 +72,5 @@ async fn neglect(client: &Client, object: Option<&Group0Upgrade>) -> Option<Stri
 
 fn former_features(object: &Group0Upgrade, pod: &PodFacts) -> Option<usize> {
     let rollout = object.status.as_ref()?.journal.as_ref()?.rollout.as_ref()?;
-    rollout.ledger.features.get(pod.next_release.as_ref()?).copied()
+    rollout.history.features.get(pod.next_release.as_ref()?).copied()
 }

@@ -9,7 +9,7 @@ use crate::{
     scylla::{
         cluster::view::View,
         facts::{
-            cluster::{Activity, Survey, TabletKeyspace},
+            cluster::{Activity, ClusterFacts, TabletKeyspace},
             details::Details,
             placement::{Placement, keyspace_of},
         },
@@ -39,7 +39,7 @@ const FILE_BYTES_MAX: u64 = 512 << 20;
 pub(crate) struct Cluster {
     /// The ways to its nodes. The nodes themselves are in `survey`.
     pub found: Found,
-    pub survey: Survey,
+    pub cluster_facts: ClusterFacts,
     pub details: BTreeMap<Uuid, Details>,
     /// The places of its data, or why they are not known.
     pub placement: Result<Placement, String>,
@@ -48,10 +48,10 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    pub(super) fn new(found: Found, survey: Survey) -> Self {
+    pub(super) fn new(found: Found, cluster_facts: ClusterFacts) -> Self {
         Self {
             found,
-            survey,
+            cluster_facts,
             details: BTreeMap::new(),
             placement: Err("they were not read".into()),
             stillness: BTreeMap::new(),
@@ -61,7 +61,7 @@ impl Cluster {
     /// Returns the machines that keep the record of its runs.
     pub fn copies(&self) -> Copies {
         Copies::of(
-            self.survey.nodes.iter().filter_map(|it| {
+            self.cluster_facts.nodes.iter().filter_map(|it| {
                 Some((it.answer.as_ref().ok()?, self.found.routes.get(&it.name)?))
             }),
         )
@@ -71,13 +71,13 @@ impl Cluster {
     pub fn view(&self) -> Option<View<'_>> {
         Some(View {
             placement: self.placement.as_ref().map_err(String::as_str),
-            ..View::of(&self.survey)?
+            ..View::of(&self.cluster_facts)?
         })
     }
 
     /// Returns the words after "the cluster". The shipped scylla.yaml gives a cluster no name.
     pub(crate) fn title(&self) -> String {
-        let node = self.survey.nodes.first().map_or("?", |it| &it.name);
+        let node = self.cluster_facts.nodes.first().map_or("?", |it| &it.name);
         self.name()
             .filter(|it| !it.is_empty())
             .map_or_else(|| format!("of {node}, which has no name"), Into::into)
@@ -85,7 +85,7 @@ impl Cluster {
 
     /// Returns its name, if a node has answered.
     pub fn name(&self) -> Option<&str> {
-        self.survey.nodes.iter().find_map(|node| Some(&*node.answer.as_ref().ok()?.cluster))
+        self.cluster_facts.nodes.iter().find_map(|node| Some(&*node.answer.as_ref().ok()?.cluster))
     }
 }
 
@@ -97,7 +97,8 @@ struct File<Clusters> {
 
 #[derive(Serialize, Deserialize)]
 struct Saved<'a> {
-    survey: Cow<'a, Survey>,
+    #[serde(rename = "survey")]
+    cluster_facts: Cow<'a, ClusterFacts>,
     details: Cow<'a, BTreeMap<Uuid, Details>>,
     placement: Cow<'a, Result<Placement, String>>,
     obstacles: Vec<Refusal>,
@@ -116,17 +117,20 @@ pub(super) fn check_place(path: &Path) -> Result<(), Error> {
 }
 
 pub(super) fn write(path: &Path, clusters: &[Cluster]) -> Result<(), Error> {
-    let saved = clusters.iter().map(|Cluster { found, survey, details, placement, .. }| Saved {
-        survey: Cow::Borrowed(survey),
-        details: Cow::Borrowed(details),
-        placement: Cow::Borrowed(placement),
-        obstacles: found.obstacles.clone(),
-        pods: match &found.shell {
-            Shell::Machine => None,
-            Shell::Pod { namespace, container, .. } => Some((namespace.clone(), container.clone())),
-        },
-        config_maps: found.config_maps.clone(),
-    });
+    let saved =
+        clusters.iter().map(|Cluster { found, cluster_facts, details, placement, .. }| Saved {
+            cluster_facts: Cow::Borrowed(cluster_facts),
+            details: Cow::Borrowed(details),
+            placement: Cow::Borrowed(placement),
+            obstacles: found.obstacles.clone(),
+            pods: match &found.shell {
+                Shell::Machine => None,
+                Shell::Pod { namespace, container, .. } => {
+                    Some((namespace.clone(), container.clone()))
+                }
+            },
+            config_maps: found.config_maps.clone(),
+        });
     let file = File { group0_facts: FORMAT, clusters: saved.collect::<Vec<_>>() };
     let written = serde_json::to_string(&file).map_err(io::Error::from);
     let written = written.and_then(|text| fs::write(path, text + "\n"));
@@ -161,7 +165,7 @@ pub(super) fn read(path: &Path) -> Result<Vec<Cluster>, Error> {
     // The names become parts of commands that a person may run.
     let is_name =
         |name: &String| name.chars().all(|it| it.is_ascii_alphanumeric() || "._-:[]".contains(it));
-    let names = file.clusters.iter().flat_map(|it| &it.survey.nodes).map(|node| &node.name);
+    let names = file.clusters.iter().flat_map(|it| &it.cluster_facts.nodes).map(|node| &node.name);
     if file.clusters.is_empty() || !names.into_iter().all(is_name) {
         return Err(wrong(&"it has no cluster, or a node with an impossible name"));
     }
@@ -176,10 +180,11 @@ impl Saved<'_> {
             options: String::new(),
         });
         let (obstacles, config_maps) = (self.obstacles, self.config_maps);
-        let (mut survey, placement) = (self.survey.into_owned(), self.placement.into_owned());
+        let (mut cluster_facts, placement) =
+            (self.cluster_facts.into_owned(), self.placement.into_owned());
         let details = self.details.into_owned();
 
-        if let (Some(activity), Ok(placement)) = (&mut survey.activity, &placement)
+        if let (Some(activity), Ok(placement)) = (&mut cluster_facts.activity, &placement)
             && activity.tablet_keyspaces.is_empty()
         {
             complete(activity, placement);
@@ -187,7 +192,7 @@ impl Saved<'_> {
 
         Cluster {
             found: Found { obstacles, shell, config_maps, ..Found::of_machines(Vec::new()) },
-            survey,
+            cluster_facts,
             details,
             placement,
             stillness: BTreeMap::new(),

@@ -204,10 +204,10 @@ impl Source {
             self.settings = settings;
             clusters = self.read_once(purpose).await?;
         }
-        for Cluster { found, survey, .. } in &clusters {
+        for Cluster { found, cluster_facts, .. } in &clusters {
             // The report on a node that cannot be read has its failure of ssh already.
             let partly =
-                survey.nodes.iter().filter(|it| it.answer.is_ok() && it.api.mode.is_none());
+                cluster_facts.nodes.iter().filter(|it| it.answer.is_ok() && it.api.mode.is_none());
             for line in self.warnings.unseen(partly.filter_map(|it| found.routes.get(&it.name))) {
                 eprintln!("{line}");
             }
@@ -218,7 +218,7 @@ impl Source {
 
     /// Returns the settings of the user's cqlshrc, if they could help after this reading.
     async fn fallback_after(&mut self, clusters: &[Cluster]) -> Result<Option<Settings>, Error> {
-        let nodes = || clusters.iter().flat_map(|cluster| &cluster.survey.nodes);
+        let nodes = || clusters.iter().flat_map(|cluster| &cluster.cluster_facts.nodes);
         let Place::Hosts(hosts) = &self.place else { return Ok(None) };
         if nodes().any(|node| node.answer.is_ok()) {
             return Ok(None);
@@ -235,7 +235,7 @@ impl Source {
     }
 
     /// Adds the space on the machines, or in the pods, as far as a command can run there.
-    pub async fn add_volumes(&self, Cluster { found, survey, .. }: &mut Cluster) {
+    pub async fn add_volumes(&self, Cluster { found, cluster_facts, .. }: &mut Cluster) {
         let read = async |node: &Node| {
             Some((
                 node.answer.as_ref().ok()?.host_id,
@@ -246,19 +246,19 @@ impl Source {
             ))
         };
         // Each reading takes a process.
-        let all: Vec<_> = stream::iter(&survey.nodes).map(read).buffered(16).collect().await;
-        survey.volumes.extend(all.into_iter().flatten());
+        let all: Vec<_> = stream::iter(&cluster_facts.nodes).map(read).buffered(16).collect().await;
+        cluster_facts.volumes.extend(all.into_iter().flatten());
     }
 
     /// Adds the `scylla.yaml` of each node that answers, as far as ssh reads it without sudo. Returns
     /// the long absences that systemd remembers.
     async fn add_files(
         &self,
-        Cluster { found, survey, .. }: &mut Cluster,
+        Cluster { found, cluster_facts, .. }: &mut Cluster,
     ) -> BTreeMap<Uuid, Downtime> {
         let mut downtimes = BTreeMap::new();
         let hooks = Hooks { only_reads: true, ..Hooks::default() };
-        let answering = survey.nodes.iter().filter(|node| node.answer.is_ok());
+        let answering = cluster_facts.nodes.iter().filter(|node| node.answer.is_ok());
         let routes = answering.clone().filter_map(|node| found.routes.get_key_value(&node.name));
 
         for (name, seen) in inspections::read(&self.settings.access, &hooks, routes).await {
@@ -266,17 +266,17 @@ impl Source {
             downtimes.extend(host.zip(seen.downtime.map(|(from, until)| Downtime { from, until })));
 
             let Some(file) = seen.file().and_then(FileOptions::of_file) else { continue };
-            let running = host.and_then(|host| survey.vitals.get(&host)?.options.as_ref());
+            let running = host.and_then(|host| cluster_facts.vitals.get(&host)?.options.as_ref());
 
             // Under another unit, or in a container, the server may have another file.
             if matches!(seen.service, Some(Service::Runs(_)))
                 || running.is_some_and(|it| it.has_address_of(&file))
             {
-                survey.files.insert(name.clone(), file);
+                cluster_facts.files.insert(name.clone(), file);
             }
         }
 
-        downtimes.retain(|_, it| it.length() >= Downtime::MIN && it.is_recent(survey.at));
+        downtimes.retain(|_, it| it.length() >= Downtime::MIN && it.is_recent(cluster_facts.at));
         downtimes
     }
 
@@ -302,7 +302,7 @@ impl Source {
     async fn read_once(&self, purpose: Purpose) -> Result<Vec<Cluster>, Error> {
         let depth = match (&self.place, purpose) {
             (Place::Hosts(_), Purpose::Health) if self.save.is_none() => Depth::Views,
-            (Place::Hosts(_), Purpose::Gate | Purpose::Return) if self.save.is_none() => {
+            (Place::Hosts(_), Purpose::StopCheck | Purpose::Return) if self.save.is_none() => {
                 Depth::Down
             }
             _ => Depth::AllViews,
@@ -320,22 +320,23 @@ impl Source {
         };
         let mut clusters = Vec::new();
         for mut found in all {
-            let mut survey = sampler.survey(std::mem::take(&mut found.nodes));
-            survey.pods = std::mem::take(&mut found.pods);
+            let mut cluster_facts = sampler.cluster_facts(std::mem::take(&mut found.nodes));
+            cluster_facts.pods = std::mem::take(&mut found.pods);
             let stillness = sampler.stillness();
             let wanted = Wanted {
                 // A file must serve every command, and the gate reads most.
-                purpose: if self.save.is_some() { Purpose::Gate } else { purpose },
+                purpose: if self.save.is_some() { Purpose::StopCheck } else { purpose },
                 gap: self.gap,
                 stuck_after: self.stuck_after,
                 known: None,
             };
-            let placement = Box::pin(sampler.complete(&mut survey, &found.routes, wanted)).await;
-            let has_silent_node = survey.nodes.iter().any(|it| it.answer.is_err());
-            let mut cluster = Cluster { stillness, ..Cluster::new(found, survey) };
+            let placement =
+                Box::pin(sampler.complete(&mut cluster_facts, &found.routes, wanted)).await;
+            let has_silent_node = cluster_facts.nodes.iter().any(|it| it.answer.is_err());
+            let mut cluster = Cluster { stillness, ..Cluster::new(found, cluster_facts) };
             cluster.placement = placement.unwrap_or(cluster.placement);
             if purpose == Purpose::Health || (purpose == Purpose::Check && has_silent_node) {
-                cluster.survey.runs = Box::pin(cluster.copies().open_runs()).await;
+                cluster.cluster_facts.runs = Box::pin(cluster.copies().open_runs()).await;
             }
             // A node walks through its folders for this list, so a watch seldom repeats it.
             if purpose == Purpose::Health && self.lists_snapshots {
@@ -360,32 +361,33 @@ impl Source {
 /// The operations are read again, because only now they include the grace periods of the tables.
 async fn add_downtimes(
     sampler: &Sampler<'_>,
-    Cluster { found, survey, .. }: &mut Cluster,
+    Cluster { found, cluster_facts, .. }: &mut Cluster,
     downtimes: BTreeMap<Uuid, Downtime>,
 ) {
-    let furthest = survey.furthest().map(|(host, _)| host);
-    if let Some(vitals) = furthest.and_then(|host| survey.vitals.get_mut(&host)) {
+    let furthest = cluster_facts.furthest().map(|(host, _)| host);
+    if let Some(vitals) = furthest.and_then(|host| cluster_facts.vitals.get_mut(&host)) {
         vitals.downtimes = downtimes;
-        sampler.add_activity(survey, &found.routes).await;
+        sampler.add_activity(cluster_facts, &found.routes).await;
     }
 }
 
 /// Adds the snapshots of each ScyllaDB node that lists them in time.
-async fn add_snapshots(access: &Access, Cluster { found, survey, .. }: &mut Cluster) {
+async fn add_snapshots(access: &Access, Cluster { found, cluster_facts, .. }: &mut Cluster) {
     let read = async |node: &Node| {
         let facts = node.answer.as_ref().ok().filter(|facts| !facts.is_group0_node())?;
         let snapshots = access.snapshots(found.routes.get(&node.name)?).await.ok()?;
         (!snapshots.is_empty()).then_some((facts.host_id, snapshots))
     };
 
-    let all: Vec<_> = stream::iter(&survey.nodes).map(read).buffered(AT_ONCE).collect().await;
-    survey.snapshots.extend(all.into_iter().flatten());
+    let all: Vec<_> =
+        stream::iter(&cluster_facts.nodes).map(read).buffered(AT_ONCE).collect().await;
+    cluster_facts.snapshots.extend(all.into_iter().flatten());
 }
 
 /// Reads what only a recovery needs from the nodes that have answered. With a login, also tests
 /// whether the role could run the statements of a plan.
 async fn add_details(access: &Access, cluster: &mut Cluster) {
-    let Cluster { found, survey, details, .. } = cluster;
+    let Cluster { found, cluster_facts, details, .. } = cluster;
     let read = async |node: &Node| {
         let route = found.routes.get(&node.name).filter(|_| node.answer.is_ok())?;
         let read = async {
@@ -400,9 +402,10 @@ async fn add_details(access: &Access, cluster: &mut Cluster) {
         };
         Some(read.await)
     };
-    let answers: Vec<_> = stream::iter(&survey.nodes).map(read).buffered(AT_ONCE).collect().await;
+    let answers: Vec<_> =
+        stream::iter(&cluster_facts.nodes).map(read).buffered(AT_ONCE).collect().await;
     let mut denial = None;
-    for (node, answer) in survey.nodes.iter_mut().zip(answers) {
+    for (node, answer) in cluster_facts.nodes.iter_mut().zip(answers) {
         match (answer, &mut node.answer) {
             (Some(Ok((read, denied))), Ok(facts)) => {
                 details.insert(facts.host_id, read);

@@ -12,7 +12,7 @@ use crate::{
 /// Whether a node has the snapshot of a recovery. Only then is a journal worth its reading.
 pub(super) fn is_possible(cluster: &Cluster) -> bool {
     let start = snapshot_name("before-");
-    cluster.survey.snapshots.values().flatten().any(|(name, _)| name.starts_with(&start))
+    cluster.cluster_facts.snapshots.values().flatten().any(|(name, _)| name.starts_with(&start))
 }
 
 /// `objects` may also belong to other clusters, whose snapshots have other names.
@@ -26,8 +26,8 @@ pub(super) async fn add(access: &Access, cluster: &mut Cluster, objects: &[Group
     for SnapshotLoad { snapshot, tables, .. } in loads {
         let mut unloaded = Unloaded { snapshot, ..Unloaded::default() };
 
-        for node in &cluster.survey.nodes {
-            let listed = node.host_id.and_then(|host| cluster.survey.snapshots.get(&host));
+        for node in &cluster.cluster_facts.nodes {
+            let listed = node.host_id.and_then(|host| cluster.cluster_facts.snapshots.get(&host));
             let route = cluster.found.routes.get(&node.name);
             let (Some(listed), Some(route)) = (listed, route) else { continue };
             if !listed.contains_key(&unloaded.snapshot) {
@@ -45,7 +45,7 @@ pub(super) async fn add(access: &Access, cluster: &mut Cluster, objects: &[Group
         }
 
         if !unloaded.tables.is_empty() {
-            cluster.survey.unloaded.push(unloaded);
+            cluster.cluster_facts.unloaded.push(unloaded);
         }
     }
 }

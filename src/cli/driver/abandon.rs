@@ -8,7 +8,7 @@ use crate::{
     error::Error,
     servers::{
         progress::{End, Outcome},
-        record::{Recorded, copies::Copies, journal_store::Keeper, store::Store},
+        record::{Recorded, copies::Copies, journal_store::JournalStore, store::Store},
     },
     stored::open_run::OpenRun,
     text::outline::{Entry, Section},
@@ -17,14 +17,14 @@ use crate::{
 /// `run` has the run, and the journal without it.
 pub(in crate::cli) async fn abandon(
     run: Option<(OpenRun, impl Recorded)>,
-    (mut keeper, copies): (Keeper<Store>, Copies),
+    (mut journal_store, copies): (JournalStore<Store>, Copies),
     mut console: Console,
 ) -> Result<End, Error> {
     let Some((run, journal)) = run else {
         console.events.say("This command has no unfinished run here.");
         return Ok(Outcome::NotNeeded.with_code(0));
     };
-    if let Err(why) = keeper.hold(copies).await {
+    if let Err(why) = journal_store.hold(copies).await {
         console.yield_to(why);
         return Ok(Outcome::OtherRun.with_code(STOPPED.exit_code));
     }
@@ -33,13 +33,13 @@ pub(in crate::cli) async fn abandon(
     let entries =
         [run.progress].into_iter().chain(run.halt).chain([effect.into()]).map(Entry::Item);
     console.show_plan(vec![Section::new(format!("Abandon {}.", run.what), entries)]);
-    if keeper.is_dry_run() {
+    if journal_store.is_dry_run() {
         return Ok(PLANNED);
     } else if !console.confirms("Abandon it?").await {
         return Ok(NOT_CONFIRMED);
     }
-    keeper.write(&journal).await.map_err(|it| Error::mistake(it.reason()))?;
-    keeper.confirm().await.map_err(|_| {
+    journal_store.write(&journal).await.map_err(|it| Error::mistake(it.reason()))?;
+    journal_store.confirm().await.map_err(|_| {
         Error::mistake("the machines have not taken the record; see `health --ssh`")
     })?;
     console.events.say("The run is abandoned.");

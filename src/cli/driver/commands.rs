@@ -42,7 +42,7 @@ pub(in crate::cli) fn passed_on(words: impl Iterator<Item = String>) -> Vec<Stri
 }
 
 /// Returns the command that continues a run, and the one that undoes it.
-pub(in crate::cli) fn ways_on(run: &OpenRun) -> [Option<String>; 2] {
+pub(in crate::cli) fn next_steps(run: &OpenRun) -> [Option<String>; 2] {
     let Some(command) = run.command else { return [None, None] };
     let options = passed_on(run.options.iter().cloned());
     let with = |direction: Option<&str>| {

@@ -19,7 +19,7 @@ use std::time::Duration;
 pub(crate) const HEALTH_EXIT_CODES: &str =
     "Exit code: 0 if there is no problem, 1 if there is one, 2 if the command cannot tell.";
 
-pub(crate) const GATE_EXIT_CODES: &str = "Exit code: 0 for yes, 1 for no, 2 for wrong arguments. \
+pub(crate) const STOP_CHECK_EXIT_CODES: &str = "Exit code: 0 for yes, 1 for no, 2 for wrong arguments. \
                                           Unknown is no.\n\nA yes is no lock: another node can \
                                           fail, or somebody else can stop one, a moment later.";
 
@@ -59,7 +59,7 @@ impl HealthOptions {
 
 /// Arguments of `ok-to-stop`.
 #[derive(Args, Debug)]
-#[command(about = None, long_about = None, after_help = GATE_EXIT_CODES)]
+#[command(about = None, long_about = None, after_help = STOP_CHECK_EXIT_CODES)]
 pub struct StopArguments {
     #[command(flatten)]
     pub(super) stop: Stop,
@@ -84,12 +84,12 @@ pub(crate) struct Stop {
     #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code)]
     pub allow: Vec<Code>,
     #[command(flatten)]
-    pub options: GateOptions,
+    pub options: StopCheckOptions,
 }
 
 /// Arguments of `ok-to-remove`.
 #[derive(Args, Debug)]
-#[command(about = None, long_about = None, after_help = GATE_EXIT_CODES)]
+#[command(about = None, long_about = None, after_help = STOP_CHECK_EXIT_CODES)]
 pub struct RemoveArguments {
     #[command(flatten)]
     pub(super) remove: Remove,
@@ -103,12 +103,12 @@ pub(crate) struct Remove {
     /// A host id, or the address, name or pod of its node.
     pub host: String,
     #[command(flatten)]
-    pub options: GateOptions,
+    pub options: StopCheckOptions,
 }
 
 /// The options of both questions.
 #[derive(Args, Debug)]
-pub(crate) struct GateOptions {
+pub(crate) struct StopCheckOptions {
     /// Ask again until the answer is yes, for at most this time.
     #[arg(long, value_name = "DURATION", value_parser = time)]
     pub wait: Option<Duration>,

@@ -22,16 +22,16 @@ pub(super) fn json(all: &[Judged<'_>], is_one_line: bool) -> String {
         value
     };
     let cluster = |judged: &Judged<'_>| {
-        let (survey, health) = (&judged.cluster.survey, &judged.health);
+        let (cluster_facts, health) = (&judged.cluster.cluster_facts, &judged.health);
         json!({
             "name": judged.cluster.name(),
             "status": judged.status(),
-            "time": survey.at,
-            "samples": if survey.earlier.is_empty() { 1 } else { 2 },
+            "time": cluster_facts.at,
+            "samples": if cluster_facts.earlier.is_empty() { 1 } else { 2 },
             "voters": health.voters,
             "nodes": health.members,
             "operations": health.operations,
-            "runs": survey.runs.iter().map(run).collect::<Value>(),
+            "runs": cluster_facts.runs.iter().map(run).collect::<Value>(),
         })
     };
     let findings = all.iter().flat_map(|it| it.health.findings.iter().map(|one| finding(it, one)));
@@ -45,7 +45,7 @@ pub(super) fn json(all: &[Judged<'_>], is_one_line: bool) -> String {
 
 fn run(run: &OpenRun) -> Value {
     let mut value = json!(run);
-    [value["resumeCommand"], value["rollbackCommand"]] = commands::ways_on(run).map(Value::from);
+    [value["resumeCommand"], value["rollbackCommand"]] = commands::next_steps(run).map(Value::from);
     value
 }
 
@@ -94,7 +94,7 @@ pub(super) fn prometheus(all: &[Judged<'_>]) -> String {
             member.lag.into_iter().for_each(|lag| set("node_lag", &node, lag));
         }
         set("operations", &[], whole(health.operations.len()));
-        set("timestamp_seconds", &[], judged.cluster.survey.at.as_second());
+        set("timestamp_seconds", &[], judged.cluster.cluster_facts.at.as_second());
     }
     let mut text = String::new();
     for (gauge, help) in GAUGES {

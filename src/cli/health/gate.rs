@@ -1,6 +1,6 @@
 //! `ok-to-stop` and `ok-to-remove`: finds the nodes that the user means, and prints the answer.
 
-use super::args::{GateOptions, Remove, Stop};
+use super::args::{Remove, Stop, StopCheckOptions};
 use crate::{
     cli::{
         connection::{
@@ -14,7 +14,7 @@ use crate::{
         cluster::view::View,
         findings::{self, STUCK_AFTER},
         stop_check::{
-            self, Gate,
+            self, StopCheck,
             answer::{Objection, Ruling},
         },
     },
@@ -52,7 +52,7 @@ pub(crate) async fn answer(
     let (began, wait) = (Instant::now(), question.options().wait.filter(|_| source.is_live()));
     let mut told = None;
     let answer = loop {
-        let mut clusters = source.read(Purpose::Gate).await?;
+        let mut clusters = source.read(Purpose::StopCheck).await?;
         for cluster in clusters.iter_mut().filter(|_| matches!(question, Question::Remove(_))) {
             source.add_volumes(cluster).await;
         }
@@ -115,7 +115,7 @@ impl Answer {
 }
 
 impl Question<'_> {
-    const fn options(&self) -> &GateOptions {
+    const fn options(&self) -> &StopCheckOptions {
         match self {
             Self::Stop(Stop { options, .. }) | Self::Remove(Remove { options, .. }) => options,
         }
@@ -128,12 +128,12 @@ impl Question<'_> {
             let Some(view) = cluster.view() else {
                 let deed =
                     if matches!(self, Self::Stop(_)) { "stop any node" } else { "remove any node" };
-                let ruling = stop_check::doubts(&findings::of_unread(&cluster.survey));
+                let ruling = stop_check::doubts(&findings::of_unread(&cluster.cluster_facts));
                 answers.push(Answer {
                     hosts: BTreeSet::new(),
                     deed: deed.into(),
                     ruling,
-                    at: cluster.survey.at,
+                    at: cluster.cluster_facts.at,
                 });
                 continue;
             };
@@ -153,14 +153,15 @@ impl Question<'_> {
     }
 
     fn of(self, view: &View<'_>, hosts: BTreeSet<Uuid>) -> Answer {
-        let GateOptions { consistency, ignore_keyspace, .. } = self.options();
+        let StopCheckOptions { consistency, ignore_keyspace, .. } = self.options();
         let allowed = if let Self::Stop(stop) = self { &stop.allow[..] } else { &[] };
         // A user who allows a finding may have seen it with a shorter --stuck-after.
         let findings = &findings::of(
             view,
             if allowed.is_empty() { STUCK_AFTER } else { SignedDuration::ZERO },
         );
-        let gate = Gate { view, findings, levels: consistency, ignored: ignore_keyspace, allowed };
+        let gate =
+            StopCheck { view, findings, levels: consistency, ignored: ignore_keyspace, allowed };
         let mut names: Vec<_> = hosts.iter().map(|host| view.name(*host)).collect();
         names.sort();
         let (verb, ruling) = match (self, hosts.first()) {
@@ -176,7 +177,12 @@ impl Question<'_> {
             }
             _ => ("stop", gate.stop(&hosts)),
         };
-        Answer { hosts, deed: format!("{verb} {}", listed(&names)), ruling, at: view.survey.at }
+        Answer {
+            hosts,
+            deed: format!("{verb} {}", listed(&names)),
+            ruling,
+            at: view.cluster_facts.at,
+        }
     }
 
     /// Returns the hosts that the question is about.

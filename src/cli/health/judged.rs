@@ -24,7 +24,7 @@ pub(super) struct Judged<'a> {
 impl<'a> Judged<'a> {
     pub fn new(cluster: &'a Cluster, commands: Commands, options: &'a HealthOptions) -> Self {
         let mut health =
-            assess(&cluster.survey, cluster.placement.as_ref().ok(), options.stuck_after());
+            assess(&cluster.cluster_facts, cluster.placement.as_ref().ok(), options.stuck_after());
         // A problem makes requests fail, and already denies that the cluster is healthy.
         let counted = health
             .findings
@@ -52,22 +52,22 @@ impl<'a> Judged<'a> {
 
     /// Returns the way on which the cluster would get a lost majority back, if that is known.
     pub fn way(&self) -> Option<Way> {
-        let survey = &self.cluster.survey;
-        let nodes: Vec<_> = survey.facts().collect();
+        let cluster_facts = &self.cluster.cluster_facts;
+        let nodes: Vec<_> = cluster_facts.facts().collect();
 
         let can_recover = |facts: &&Facts| {
             facts.group.is_some() && facts.version.parse().is_ok_and(Release::can_recover)
         };
-        let has_tablets = survey.activity.as_ref()?.has_tablets;
+        let has_tablets = cluster_facts.activity.as_ref()?.has_tablets;
         let view = self.cluster.view().filter(|_| nodes.iter().all(can_recover))?;
         Some(view.way(has_tablets))
     }
 
     /// Returns the commands for the unfinished runs, and for the cluster, each after the sentence that says when to run it.
-    pub fn ways_on(&self) -> Vec<(String, String)> {
+    pub fn next_steps(&self) -> Vec<(String, String)> {
         let mut all = Vec::new();
-        for run in self.cluster.survey.runs.iter().filter(|it| !it.is_running) {
-            let each = ["continues", "undoes"].into_iter().zip(commands::ways_on(run));
+        for run in self.cluster.cluster_facts.runs.iter().filter(|it| !it.is_running) {
+            let each = ["continues", "undoes"].into_iter().zip(commands::next_steps(run));
             all.extend(each.filter_map(|(verb, command)| {
                 Some((format!("This {verb} {}:", run.what), command?))
             }));
@@ -86,7 +86,7 @@ impl<'a> Judged<'a> {
         }
 
         let dead: Vec<_> = view
-            .those(|it| it.state.is_dead() && !view.survey.is_held(it.host_id))
+            .those(|it| it.state.is_dead() && !view.cluster_facts.is_held(it.host_id))
             .iter()
             .map(|it| it.host_id)
             .collect();
@@ -102,7 +102,7 @@ impl<'a> Judged<'a> {
             };
             return Some((text, commands::recovery(&survivors, &dead, false) + " --dry-run"));
         }
-        let is_due = view.survey.runs.is_empty()
+        let is_due = view.cluster_facts.runs.is_empty()
             && self.status() == Status::Healthy
             && self.counted().any(|it| it.code.is_ended_by_upgrade());
         is_due.then(|| {

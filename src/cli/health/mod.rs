@@ -61,11 +61,11 @@ pub(crate) async fn show(
         for cluster in clusters.iter_mut().filter(|_| options.watch) {
             let known = unloaded.entry(cluster.title()).or_insert_with(Vec::new);
             if source.lists_snapshots {
-                known.clone_from(&cluster.survey.unloaded);
+                known.clone_from(&cluster.cluster_facts.unloaded);
                 listed_at = Some(Instant::now());
             }
-            cluster.survey.unloaded.clone_from(known);
-            cluster.survey.snapshots.clear();
+            cluster.cluster_facts.unloaded.clone_from(known);
+            cluster.cluster_facts.snapshots.clear();
         }
 
         let judged = clusters.iter().map(|it| Judged::new(it, source.commands(it), options));

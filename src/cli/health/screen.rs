@@ -31,7 +31,7 @@ const SHORT_ID: usize = 8;
 const LABEL: usize = 9;
 
 pub(super) fn text(judged: &Judged<'_>, is_on_machines: bool, layout: Layout) -> String {
-    let (health, at) = (&judged.health, judged.cluster.survey.at);
+    let (health, at) = (&judged.health, judged.cluster.cluster_facts.at);
     let field = |label: &str, text: &str| {
         wrapped(text, &format!("{label:LABEL$}"), &" ".repeat(LABEL), layout.width)
     };
@@ -62,7 +62,7 @@ pub(super) fn text(judged: &Judged<'_>, is_on_machines: bool, layout: Layout) ->
         }
     }
     text.extend(others.iter().map(|it| finding(judged, it, false, layout)));
-    for (when, command) in is_on_machines.then(|| judged.ways_on()).into_iter().flatten() {
+    for (when, command) in is_on_machines.then(|| judged.next_steps()).into_iter().flatten() {
         let _ =
             writeln!(text, "\n{}  {}", wrapped(&when, "", "", layout.width), printable(&command));
     }

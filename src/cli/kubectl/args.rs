@@ -3,7 +3,9 @@
 use super::explain::DIALECTS;
 use crate::{
     cli::{
-        health::args::{GATE_EXIT_CODES, HEALTH_EXIT_CODES, HealthOptions, Remove, Stop, formats},
+        health::args::{
+            HEALTH_EXIT_CODES, HealthOptions, Remove, STOP_CHECK_EXIT_CODES, Stop, formats,
+        },
         help,
         recover::args::risks,
         snapshot::args::SnapshotTarget,
@@ -280,27 +282,27 @@ pub struct HealthTarget {
 
 /// Arguments of `ok-to-stop`.
 #[derive(Args, Debug)]
-#[command(about = None, long_about = None, after_help = GATE_EXIT_CODES)]
+#[command(about = None, long_about = None, after_help = STOP_CHECK_EXIT_CODES)]
 pub struct StopTarget {
     #[command(flatten)]
     pub(super) stop: Stop,
     #[command(flatten)]
-    pub(super) about: GateTarget,
+    pub(super) about: StopCheckTarget,
 }
 
 /// Arguments of `ok-to-remove`.
 #[derive(Args, Debug)]
-#[command(about = None, long_about = None, after_help = GATE_EXIT_CODES)]
+#[command(about = None, long_about = None, after_help = STOP_CHECK_EXIT_CODES)]
 pub struct RemoveTarget {
     #[command(flatten)]
     pub(super) remove: Remove,
     #[command(flatten)]
-    pub(super) about: GateTarget,
+    pub(super) about: StopCheckTarget,
 }
 
 /// The cluster of a question, and the format of its answer.
 #[derive(Args, Debug)]
-pub(super) struct GateTarget {
+pub(super) struct StopCheckTarget {
     /// The Group0Upgrade with the login and the certificates, if the namespace has several.
     #[arg(long, value_name = "NAME")]
     pub upgrade: Option<String>,

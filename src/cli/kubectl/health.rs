@@ -2,7 +2,7 @@
 //! the login and the certificates of a `Group0Upgrade`.
 
 use super::{
-    args::{GateTarget, HealthTarget, Place, Target},
+    args::{HealthTarget, Place, StopCheckTarget, Target},
     check::{object, plain_access, source},
     place::Cluster,
 };
@@ -29,7 +29,7 @@ pub(super) async fn show(place: &Place, arguments: &HealthTarget) -> Result<u8, 
 pub(super) async fn gate(
     place: &Place,
     question: Question<'_>,
-    about: &GateTarget,
+    about: &StopCheckTarget,
 ) -> Result<u8, Error> {
     let source = live(place, &Target { name: about.upgrade.clone() }).await.map_err(as_unknown)?;
     health::gate::answer(source, question, about.output).await.map_err(as_unknown)

@@ -29,8 +29,8 @@ impl Rollout {
 
     /// A move and a recovery keep their own screen.
     pub fn of(status: &Group0UpgradeStatus) -> Option<Self> {
-        let ledger = &status.journal.as_ref()?.rollout.as_ref()?.ledger;
-        if ledger.work == Work::Move || status.phase == Phase::Recovering {
+        let history = &status.journal.as_ref()?.rollout.as_ref()?.history;
+        if history.work == Work::Move || status.phase == Phase::Recovering {
             return None;
         }
 

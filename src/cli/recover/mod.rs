@@ -32,7 +32,7 @@ use crate::{
         progress::{End, Events},
         record::{
             Recorded as _,
-            journal_store::Keeper,
+            journal_store::JournalStore,
             store::{Opening, Store},
         },
         standin::new_object,
@@ -57,7 +57,7 @@ struct Run<'a> {
     arguments: &'a RecoverArguments,
     source: Source,
     cluster: Cluster,
-    keeper: Keeper<Store>,
+    journal_store: JournalStore<Store>,
     /// The journal of the last recovery, which may have ended.
     stored: Option<Group0Upgrade>,
     /// The file that gets the facts from before the first write. Only these show what was lost.
@@ -97,22 +97,23 @@ async fn start(arguments: &RecoverArguments, events: Events) -> Result<End, Erro
         copies: cluster.copies(),
         events,
     };
-    let (mut keeper, unread) = Keeper::open(opening).await?;
+    let (mut journal_store, unread) = JournalStore::open(opening).await?;
     if let Some(why) = unread {
         console.events.say(format!("Not covered: {why}."));
     }
 
-    let stored = object::valid(local, &mut keeper)?;
+    let stored = object::valid(local, &mut journal_store)?;
     if arguments.abandon {
         let run = stored.and_then(|object| object.open_runs().pop()).map(|run| (run, new_object()));
-        return abandon(run, (keeper, cluster.copies()), console).await;
+        return abandon(run, (journal_store, cluster.copies()), console).await;
     }
 
-    Box::pin(carry_out(Run { arguments, source, cluster, keeper, stored, facts, console })).await
+    Box::pin(carry_out(Run { arguments, source, cluster, journal_store, stored, facts, console }))
+        .await
 }
 
 async fn carry_out(run: Run<'_>) -> Result<End, Error> {
-    let Run { arguments, source, mut cluster, keeper, stored, facts, mut console } = run;
+    let Run { arguments, source, mut cluster, journal_store, stored, facts, mut console } = run;
     let events = console.events.clone();
     let installer = version_upgrade::installer(arguments)?;
     let hooks = Hooks {
@@ -163,7 +164,7 @@ async fn carry_out(run: Run<'_>) -> Result<End, Error> {
     };
 
     let mut site = machines(
-        (keeper, object::declared(arguments, begun, &lost)),
+        (journal_store, object::declared(arguments, begun, &lost)),
         &source,
         cluster,
         hooks,

@@ -7,7 +7,7 @@ use crate::{
     servers::{
         record::{
             Recorded as _,
-            journal_store::{Keeper, Media},
+            journal_store::{JournalStore, Media},
             recovery::sanitized,
         },
         standin::new_object,
@@ -20,13 +20,13 @@ use uuid::Uuid;
 /// Returns the journal with the last recovery: the local one, or that of the record.
 pub(in crate::cli) fn valid(
     local: Option<Group0Upgrade>,
-    keeper: &mut Keeper<impl Media>,
+    journal_store: &mut JournalStore<impl Media>,
 ) -> Result<Option<Group0Upgrade>, Error> {
     let local = local.filter(|object| last_recovery(object).is_some());
-    let stored = keeper.newer(local.as_ref())?.or(local).map(sanitized);
+    let stored = journal_store.newer(local.as_ref())?.or(local).map(sanitized);
 
     if stored.as_ref().is_none_or(|object| object.open_runs().is_empty()) {
-        keeper.begin_anew();
+        journal_store.begin_anew();
     }
     Ok(stored)
 }

@@ -80,7 +80,7 @@ impl Review<'_> {
         let jump = version_upgrade::checked(self.arguments, &situation)?;
         let mut reviewed = Reviewed {
             lost: situation.lost.clone(),
-            to_replace: situation.wishes.to_replace.clone(),
+            to_replace: situation.options.to_replace.clone(),
             is_jump: jump.is_some(),
             remarks: Vec::new(),
         };
@@ -137,11 +137,11 @@ impl Review<'_> {
 
         situation.begun = begun;
         situation.is_assumed_down = arguments.assume_down;
-        situation.wishes.release = arguments.to.or(approved_release);
-        situation.wishes.skips_repair = arguments.skip_repair;
-        situation.wishes.skips_snapshots = arguments.accepts(NO_SNAPSHOT);
-        situation.wishes.replaces_minority = !arguments.lost.is_empty();
-        situation.wishes.to_replace = self.to_replace(&situation)?;
+        situation.options.release = arguments.to.or(approved_release);
+        situation.options.skips_repair = arguments.skip_repair;
+        situation.options.skips_snapshots = arguments.accepts(NO_SNAPSHOT);
+        situation.options.replaces_minority = !arguments.lost.is_empty();
+        situation.options.to_replace = self.to_replace(&situation)?;
 
         Ok(situation)
     }
@@ -182,7 +182,7 @@ impl Review<'_> {
 
         let routes = &cluster.found.routes;
         let nodes: Vec<_> = cluster
-            .survey
+            .cluster_facts
             .nodes
             .iter()
             .filter_map(|node| Some((node, routes.get(&node.name)?)))

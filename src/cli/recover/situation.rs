@@ -10,7 +10,7 @@ use crate::{
     observation::command_settings::Shell,
     plan::finding::RefusalCode,
     scylla::{
-        facts::cluster::Survey,
+        facts::cluster::ClusterFacts,
         procedure::commands::Commands,
         recovery::{Situation, policy::Policy, refusal::Refusal, snapshot},
     },
@@ -20,32 +20,32 @@ use std::{collections::BTreeSet, sync::Arc};
 use uuid::Uuid;
 
 pub(in crate::cli) fn of<'a>(cluster: &'a Cluster, lost: Option<&Lost>) -> Situation<'a> {
-    let survey = &cluster.survey;
+    let cluster_facts = &cluster.cluster_facts;
     let policy = match cluster.found.shell {
         Shell::Machine => &Policy::MACHINES,
         Shell::Pod { .. } => &Policy::PODS,
     };
 
     let mut details = cluster.details.clone();
-    if let Some(furthest) = survey.furthest().and_then(|(host, _)| details.get_mut(&host)) {
+    if let Some(furthest) = cluster_facts.furthest().and_then(|(host, _)| details.get_mut(&host)) {
         furthest.placement = cluster.placement.clone().ok().map(Arc::new);
     }
 
     let hosts = match lost {
         Some(Lost(hosts)) => hosts.clone(),
-        None => excluded(survey),
+        None => excluded(cluster_facts),
     };
     Situation {
         none_lost: lost.is_some_and(|Lost(hosts)| hosts.is_empty()),
         obstacles: cluster.found.obstacles.clone(),
-        ..Situation::new(survey, details, hosts, policy)
+        ..Situation::new(cluster_facts, details, hosts, policy)
     }
 }
 
 /// In the middle of a recovery, the cluster itself says which hosts are lost.
-fn excluded(survey: &Survey) -> BTreeSet<Uuid> {
+fn excluded(cluster_facts: &ClusterFacts) -> BTreeSet<Uuid> {
     let mut hosts = BTreeSet::new();
-    for facts in survey.nodes.iter().flat_map(|node| &node.answer) {
+    for facts in cluster_facts.nodes.iter().flat_map(|node| &node.answer) {
         hosts.extend(
             facts.excluded.iter().filter(|host| facts.in_group().all(|member| member != *host)),
         );
@@ -83,9 +83,9 @@ pub(in crate::cli) fn refusal_text(objections: &[Refusal], commands: &Commands) 
         text += &(printable(&format!("- {subject}: {message}")) + "\n");
     }
 
-    let way_on = snapshot::way_on(objections, commands);
-    if !way_on.is_empty() {
-        text += &terminal::plan(&Section::lines(&way_on), "", WIDTH);
+    let next_step = snapshot::next_step(objections, commands);
+    if !next_step.is_empty() {
+        text += &terminal::plan(&Section::lines(&next_step), "", WIDTH);
     }
 
     text

@@ -45,8 +45,8 @@ pub(crate) async fn of_removals(
     let Ruling { objections, covers, caveats } = ruling;
     if !accepts_little_space && let Some(objection) = objections.first() {
         let title = "The removal of the lost nodes may fill a disk. This run has changed nothing.";
-        let way_on = "This is an estimate. To go on all the same, add --accept little-space.";
-        return Err(Section::new(title, [Entry::item(&objection.message), Entry::item(way_on)]));
+        let next_step = "This is an estimate. To go on all the same, add --accept little-space.";
+        return Err(Section::new(title, [Entry::item(&objection.message), Entry::item(next_step)]));
     }
 
     Ok(covers.into_iter().chain(caveats.into_iter().map(|caveat| caveat.message)).collect())
@@ -54,10 +54,10 @@ pub(crate) async fn of_removals(
 
 /// Names the survivors whose snapshots can outgrow their disks. That takes days, so it refuses nothing.
 fn of_snapshots(cluster: &Cluster, plan: &RecoveryPlan) -> Option<String> {
-    let survey = &cluster.survey;
+    let cluster_facts = &cluster.cluster_facts;
     let is_tight = |name: &&String| {
-        let node = survey.nodes.iter().find(|node| node.name == **name);
-        let volume = node.and_then(|node| survey.volumes.get(&node.host_id?));
+        let node = cluster_facts.nodes.iter().find(|node| node.name == **name);
+        let volume = node.and_then(|node| cluster_facts.volumes.get(&node.host_id?));
         volume.is_some_and(|volume| volume.free < volume.data)
     };
     let tight: Vec<_> = safety_snapshot::open(plan).filter(is_tight).collect();

@@ -6,7 +6,7 @@ use crate::{
         Plan,
         blocker::Blocker,
         finding::{Code, Severity},
-        step_failure::Setback,
+        step_failure::StepFailure,
     },
     servers::{
         progress::Events,
@@ -75,33 +75,34 @@ impl Watch {
         let events = &console.events;
         let started_at = *self.started_at.get_or_insert(site.now());
         let failed_hook = site.failed_hook();
-        let setback =
-            if let Some(Blocker::RecoveryStepFailed { setback }) = plan.report.blockers.first() {
-                let is_final = matches!(setback, Setback::ReplacementFailed { .. });
-                (is_final || self.since.get_or_insert_with(Instant::now).elapsed() >= LASTS)
-                    .then(|| setback.clone())
-            } else {
-                self.since = None;
-                self.of_new_node(events, begun, site, failed_hook).await
-            };
-        let Some(setback) = setback else { return false };
+        let step_failure = if let Some(Blocker::RecoveryStepFailed { step_failure }) =
+            plan.report.blockers.first()
+        {
+            let is_final = matches!(step_failure, StepFailure::ReplacementFailed { .. });
+            (is_final || self.since.get_or_insert_with(Instant::now).elapsed() >= LASTS)
+                .then(|| step_failure.clone())
+        } else {
+            self.since = None;
+            self.of_new_node(events, begun, site, failed_hook).await
+        };
+        let Some(step_failure) = step_failure else { return false };
 
-        let (option, error) = match &setback {
-            Setback::ReplacementEnded { host, node } => {
+        let (option, error) = match &step_failure {
+            StepFailure::ReplacementEnded { host, node } => {
                 (format!("--lost {host}"), site.last_error(node, begun.began_at).await)
             }
-            Setback::ReplacementFailed { .. } => (retry(begun), None),
-            Setback::SettingIgnored { .. } => (String::new(), None),
-            Setback::NoRoom { host, .. } => (format!("--replace-host {host}"), None),
+            StepFailure::ReplacementFailed { .. } => (retry(begun), None),
+            StepFailure::SettingIgnored { .. } => (String::new(), None),
+            StepFailure::NoRoom { host, .. } => (format!("--replace-host {host}"), None),
         };
         let log = error.map(|error| format!(" Its log says: {error}.")).unwrap_or_default();
 
         // A script that repeats the command must not wipe a server each time, so --yes does not answer this.
         let is_of_earlier_run = begun.replacing().is_some_and(|(_, last)| last.at < started_at);
-        if matches!(setback, Setback::ReplacementFailed { .. })
+        if matches!(step_failure, StepFailure::ReplacementFailed { .. })
             && is_of_earlier_run
             && io::stdin().is_terminal()
-            && console.asks(&format!("{setback} Begin the replacement again?")).await
+            && console.asks(&format!("{step_failure} Begin the replacement again?")).await
         {
             if let Some(journal) = site.object().status.as_mut().and_then(|it| it.journal.as_mut())
             {
@@ -112,7 +113,7 @@ impl Watch {
         }
 
         events.instruct(
-            format!("{setback}{log} The recovery has stopped. This command goes on:"),
+            format!("{step_failure}{log} The recovery has stopped. This command goes on:"),
             vec![again(&option)],
         );
         true
@@ -125,7 +126,7 @@ impl Watch {
         begun: &RecoveryState,
         site: &(impl Site + Replacements),
         failed_hook: Option<String>,
-    ) -> Option<Setback> {
+    ) -> Option<StepFailure> {
         let (host, last) = begun.replacing().filter(|(host, _)| site.awaits_successor(*host))?;
 
         let mut logged = None;
@@ -134,7 +135,7 @@ impl Watch {
             self.read = Some(Instant::now());
         }
         if let Some(error) = logged.or(failed_hook) {
-            return Some(Setback::ReplacementFailed { host, error });
+            return Some(StepFailure::ReplacementFailed { host, error });
         }
 
         if site.now().duration_since(last.at) >= APPEARS_WITHIN

@@ -32,7 +32,7 @@ pub(super) fn checked(
     arguments: &RecoverArguments,
     situation: &Situation<'_>,
 ) -> Result<Option<Target>, Error> {
-    if situation.wishes.release.is_none() && arguments.install.is_some() {
+    if situation.options.release.is_none() && arguments.install.is_some() {
         return Err(Error::mistake("--install needs the release: add --to, such as --to 2026.1"));
     }
 

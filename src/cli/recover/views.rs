@@ -11,7 +11,7 @@ use futures::future::join_all;
 
 /// Says why a node gives none.
 pub(super) async fn add(access: &Access, hooks: &Hooks, cluster: &mut Cluster) {
-    if cluster.survey.nodes.iter().all(|node| node.answer.is_ok()) {
+    if cluster.cluster_facts.nodes.iter().all(|node| node.answer.is_ok()) {
         return;
     }
 
@@ -27,5 +27,5 @@ pub(super) async fn add(access: &Access, hooks: &Hooks, cluster: &mut Cluster) {
         }
     };
 
-    join_all(cluster.survey.nodes.iter_mut().map(add)).await;
+    join_all(cluster.cluster_facts.nodes.iter_mut().map(add)).await;
 }

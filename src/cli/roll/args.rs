@@ -4,7 +4,7 @@ use super::values::{command, key, moment, risks, script, setting};
 use crate::{
     cli::{
         connection::args::{CheckArguments, seconds},
-        health::args::{GateOptions, code, time},
+        health::args::{StopCheckOptions, code, time},
         servers::on_machines,
     },
     error::Error,
@@ -115,7 +115,7 @@ pub(in crate::cli) struct Options {
     #[arg(long, value_name = "FILE", default_value = "group0-roll.json")]
     pub journal: PathBuf,
     #[command(flatten)]
-    pub gate: GateOptions,
+    pub gate: StopCheckOptions,
     #[command(flatten)]
     pub cluster: CheckArguments,
     #[command(flatten)]
@@ -181,7 +181,7 @@ impl Options {
             } else {
                 BeforeLast::Continue
             },
-            watch: signed(self.watch),
+            bake_time: signed(self.watch),
             check: self.check.clone(),
             ..Request::default()
         })

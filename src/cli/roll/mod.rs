@@ -30,7 +30,7 @@ use crate::{
         file::JournalFile,
         host::hooks::Hooks,
         progress::{End, Events},
-        record::{Recorded as _, journal_store::Keeper, store::Opening},
+        record::{Recorded as _, journal_store::JournalStore, store::Opening},
         sampled::{Channels, Sampled, journal::RollJournal},
     },
     text::{meant, printable},
@@ -81,22 +81,23 @@ pub(super) async fn start(
     let command = if roll.is_some() { "roll" } else { "upgrade" };
     let opening =
         Opening { command, file, is_dry_run: options.dry_run, copies: cluster.copies(), events };
-    let (mut keeper, unread) = Keeper::open(opening).await?;
+    let (mut journal_store, unread) = JournalStore::open(opening).await?;
     if let Some(why) = unread.filter(|_| local.as_ref().is_none_or(|it| it.open_runs().is_empty()))
     {
         return Err(Error::mistake(format!(
             "{why}; log in as a user with sudo, or give the --journal of that run. If all copies are damaged, delete them"
         )));
     }
-    let mut stored = RollJournal::valid(local, &mut keeper, &request)?;
+    let mut stored = RollJournal::valid(local, &mut journal_store, &request)?;
     if options.abandon {
         let run = stored.open_runs().into_iter().next().zip(stored.abandoned(&request));
-        return abandon(run, (keeper, cluster.copies()), console).await;
-    } else if request.undoes.is_some() && keeper.has_later(RollJournal::KIND) {
+        return abandon(run, (journal_store, cluster.copies()), console).await;
+    } else if request.undoes.is_some() && journal_store.has_later(RollJournal::KIND) {
         console.events.say("The machines know of another run than this journal has. To undo that one, give --journal an unused name.");
     }
     stored.complete(&mut request)?;
-    if let Err(end) = inherited::confirm(&mut stored, &request, &mut keeper.trusted, &console).await
+    if let Err(end) =
+        inherited::confirm(&mut stored, &request, &mut journal_store.trusted, &console).await
     {
         return Ok(end);
     }
@@ -117,9 +118,9 @@ pub(super) async fn start(
         hooks,
         events: console.events.clone(),
     };
-    let recorded_at = (!reader.source.is_live()).then_some(cluster.survey.at);
+    let recorded_at = (!reader.source.is_live()).then_some(cluster.cluster_facts.at);
     let reading = reader.reading(cluster, recorded_at.is_none());
-    let mut site = Sampled::new(request, (keeper, stored), (reader, reading), channels);
+    let mut site = Sampled::new(request, (journal_store, stored), (reader, reading), channels);
     site.recorded_at = recorded_at;
     let procedure =
         Rolling::at(&mut site, !options.details && options.cluster.output == Output::Text);

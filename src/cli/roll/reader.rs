@@ -47,7 +47,7 @@ impl MemberReader {
             return Ok(cluster);
         }
         let why = cluster
-            .survey
+            .cluster_facts
             .nodes
             .iter()
             .find_map(|it| Some(format!(": {}: {}", it.name, it.answer.as_ref().err()?)));
@@ -59,24 +59,24 @@ impl MemberReader {
         else {
             return Err(Error::mistake("the file must have the facts of exactly one cluster"));
         };
-        let survey = &cluster.survey;
+        let cluster_facts = &cluster.cluster_facts;
         self.is_restless = purpose == Purpose::Return
-            && !survey.is_quiet()
-            && survey.nodes.iter().all(|it| it.answer.is_ok());
+            && !cluster_facts.is_quiet()
+            && cluster_facts.nodes.iter().all(|it| it.answer.is_ok());
         if cluster.name().is_some() {
             self.remember(&cluster)?;
         }
         Ok(cluster)
     }
 
-    fn remember(&mut self, Cluster { survey, found, .. }: &Cluster) -> Result<(), Error> {
+    fn remember(&mut self, Cluster { cluster_facts, found, .. }: &Cluster) -> Result<(), Error> {
         let known = &self.members;
-        if !known.is_empty() && survey.facts().all(|it| !known.contains_key(&it.host_id)) {
+        if !known.is_empty() && cluster_facts.facts().all(|it| !known.contains_key(&it.host_id)) {
             return Err(Error::mistake(
                 "the journal belongs to another cluster; give another file with --journal",
             ));
         }
-        let members = survey.nodes.iter().filter_map(|node| {
+        let members = cluster_facts.nodes.iter().filter_map(|node| {
             let (host, route) = (node.host_id?, found.routes.get(&node.name)?);
             // The others know a silent node only by the address that it announces.
             let former = known.get(&host).filter(|_| node.answer.is_err()).cloned();
@@ -96,7 +96,7 @@ impl MemberReader {
     }
 
     pub fn reading(&self, cluster: Cluster, is_brief: bool) -> Reading {
-        let nodes = cluster.survey.nodes.iter();
+        let nodes = cluster.cluster_facts.nodes.iter();
         let hosts: BTreeMap<_, _> =
             nodes.filter_map(|it| Some((PodName::of_machine(&it.name), it.host_id?))).collect();
         let route = |(node, host): (&PodName, _)| {
@@ -110,7 +110,7 @@ impl MemberReader {
                 unit: self.unit.clone(),
                 ..self.source.commands(&cluster).0
             },
-            nodes: reading::answers(cluster.survey, cluster.placement),
+            nodes: reading::answers(cluster.cluster_facts, cluster.placement),
             hosts,
             is_brief,
         }
@@ -126,7 +126,8 @@ impl Reader for MemberReader {
             sleep(ASK_EVERY).await;
             self.cluster(Purpose::Return).await?;
         }
-        let cluster = self.cluster(if is_brief { Purpose::Return } else { Purpose::Gate }).await?;
+        let cluster =
+            self.cluster(if is_brief { Purpose::Return } else { Purpose::StopCheck }).await?;
         Ok(self.reading(cluster, is_brief))
     }
 

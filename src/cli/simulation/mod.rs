@@ -5,7 +5,7 @@ mod operator;
 mod volumes;
 
 pub use operator::{Webhook, measurements};
-pub use volumes::{BoundClaim, Volumes};
+pub use volumes::{BoundPvc, Volumes};
 
 use super::{
     check::args::Lost,
@@ -39,7 +39,7 @@ use crate::{
         progress::Events,
         record::{
             Record,
-            journal_store::{Keeper, Media, Sent},
+            journal_store::{JournalStore, Media, Sent},
         },
         sampled::journal::{Members, RollJournal},
         site::{Halt, Replacements, Site},
@@ -128,15 +128,16 @@ pub async fn run(
     let record = serde_json::from_value::<Option<Record>>(world.record())
         .map_err(wrong)?
         .unwrap_or_default();
-    let keeper = Keeper::new(world, record, &journal, console.events.clone());
+    let journal_store = JournalStore::new(world, record, &journal, console.events.clone());
     let mut site =
-        Simulated { keeper, object: standin::new_object(), roll: None, inspections, needs };
+        Simulated { journal_store, object: standin::new_object(), roll: None, inspections, needs };
     let mut request = match Line::try_parse_from(line).map_err(wrong)? {
         Line::Roll(it) => it.request()?,
         Line::Upgrade(it) => it.request()?,
         Line::Recover(it) => {
             let lost = it.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect();
-            let stored = valid(serde_json::from_value(journal).map_err(wrong)?, &mut site.keeper)?;
+            let stored =
+                valid(serde_json::from_value(journal).map_err(wrong)?, &mut site.journal_store)?;
             let terms =
                 Terms { is_dry_run: false, lacks_consent: lacks_consent(&it, stored.as_ref()) };
             let procedure = Recovery::new(Vec::new(), false, terms);
@@ -147,28 +148,29 @@ pub async fn run(
         }
     };
     let local = serde_json::from_value(journal).map_err(wrong)?;
-    let stored = RollJournal::valid(local, &mut site.keeper, &request)?;
+    let stored = RollJournal::valid(local, &mut site.journal_store, &request)?;
     if line.contains(&"--abandon") {
         if let Some(ended) = stored.abandoned(&request) {
-            site.keeper.write(&ended).await.map_err(wrong)?;
-            site.keeper.confirm().await.map_err(|_| wrong("the record is not confirmed"))?;
+            site.journal_store.write(&ended).await.map_err(wrong)?;
+            site.journal_store.confirm().await.map_err(|_| wrong("the record is not confirmed"))?;
         }
         return Ok(0);
     }
 
     let stored = site.roll.insert(stored);
     stored.complete(&mut request)?;
-    if let Err(end) = inherited::confirm(stored, &request, &mut site.keeper.trusted, &console).await
+    if let Err(end) =
+        inherited::confirm(stored, &request, &mut site.journal_store.trusted, &console).await
     {
         return Ok(end.exit_code);
     }
-    site.object = stored.resume(request, site.keeper.media.time());
+    site.object = stored.resume(request, site.journal_store.media.time());
     let procedure = Rolling::at(&mut site, false);
     drive(&mut site, procedure, console, Warnings::default()).await.map(|it| it.exit_code)
 }
 
 struct Simulated<'a, W> {
-    keeper: Keeper<&'a mut W>,
+    journal_store: JournalStore<&'a mut W>,
     object: Group0Upgrade,
     /// `None` in a recovery.
     roll: Option<RollJournal>,
@@ -209,7 +211,7 @@ impl<W: World> Media for &mut W {
 
 impl<W: World> Platform for Simulated<'_, W> {
     fn now(&self) -> Timestamp {
-        self.keeper.media.time()
+        self.journal_store.media.time()
     }
 
     async fn read(&mut self) -> Result<Option<Stored>, Failure> {
@@ -219,8 +221,8 @@ impl<W: World> Platform for Simulated<'_, W> {
     async fn write(&mut self, _: &str, status: &Group0UpgradeStatus) -> Result<String, Failure> {
         self.object.status = Some(status.clone());
         match self.roll.as_ref().map(|it| it.after(status, &Members::new())) {
-            None => self.keeper.write(&self.object).await?,
-            Some(Some(next)) => self.keeper.write(self.roll.insert(next)).await?,
+            None => self.journal_store.write(&self.object).await?,
+            Some(Some(next)) => self.journal_store.write(self.roll.insert(next)).await?,
             Some(None) => {}
         }
         Ok(String::new())
@@ -234,7 +236,7 @@ impl<W: World> Platform for Simulated<'_, W> {
             self.roll.is_none() || self.needs.as_ref().is_some_and(|it| it.heartbeats);
         let (mut nodes, mut hosting) =
             (BTreeMap::new(), Hosting { inspects_on_demand: true, is_brief, ..Hosting::default() });
-        for (name, (mut node, home)) in self.keeper.media.look() {
+        for (name, (mut node, home)) in self.journal_store.media.look() {
             if let Part::Known { value, .. } = &mut node {
                 value.details.take_if(|_| is_brief);
                 value.heartbeats.take_if(|_| !has_heartbeats);
@@ -253,8 +255,8 @@ impl<W: World> Platform for Simulated<'_, W> {
     }
 
     async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {
-        self.keeper.confirm().await?;
-        self.keeper.media.apply(action).await.inspect(|()| self.inspections.outdate(action))
+        self.journal_store.confirm().await?;
+        self.journal_store.media.apply(action).await.inspect(|()| self.inspections.outdate(action))
     }
 
     async fn event(&mut self, _: &Event) {}
@@ -266,20 +268,20 @@ impl<W: World> Site for Simulated<'_, W> {
     }
 
     async fn lock(&mut self) -> Result<(), Halt> {
-        let was_unlocked = std::mem::take(self.keeper.media.is_unlocked());
-        self.keeper.verify(was_unlocked).await.map_err(Halt::Locked)
+        let was_unlocked = std::mem::take(self.journal_store.media.is_unlocked());
+        self.journal_store.verify(was_unlocked).await.map_err(Halt::Locked)
     }
 
     async fn close(&mut self, reason: Option<String>) {
-        self.keeper.close(reason).await;
+        self.journal_store.close(reason).await;
     }
 
     async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), Halt> {
-        self.keeper.media.wait(pause);
+        self.journal_store.media.wait(pause);
         self.lock().await?;
         self.inspections.renew(
-            needs.machines.iter().map(|it| (it.clone(), self.keeper.media.inspect(it))),
-            self.keeper.media.time(),
+            needs.machines.iter().map(|it| (it.clone(), self.journal_store.media.inspect(it))),
+            self.journal_store.media.time(),
         );
         self.needs = Some(needs.clone());
         Ok(())

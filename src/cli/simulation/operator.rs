@@ -11,7 +11,7 @@ use crate::{
     reconcile::database::Observed,
     scylla::{
         ScyllaNode,
-        eviction::{Eviction, Grant, Stops, Successor},
+        eviction::{Eviction, Grant, ReplacementPod, Stops},
         observation::answers,
     },
 };
@@ -71,7 +71,7 @@ impl Webhook {
             let set = input.set_of(name.rack).map_err(|blocker| blocker.to_string())?;
             let file = input.observed.reach.hosting.inspection(name).and_then(Inspection::file);
 
-            eviction.of_change(&Successor {
+            eviction.of_change(&ReplacementPod {
                 of: pod.uid.clone(),
                 keeps_template: pod.template_hash == set.template_hash,
                 template: set.template_hash.clone(),
@@ -82,8 +82,8 @@ impl Webhook {
             return answer;
         }
 
-        let survey = answers::survey(input);
-        let view = answers::view(input, &survey).ok_or("no node answers")?;
+        let cluster_facts = answers::cluster_facts(input);
+        let view = answers::view(input, &cluster_facts).ok_or("no node answers")?;
 
         let mut deleted = BTreeSet::new();
         let mut uids = BTreeMap::new();

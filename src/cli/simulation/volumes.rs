@@ -4,8 +4,8 @@ use crate::{
     crd::{Admission, Group0Upgrade, MemberVolume, ProtectedSet},
     members::{Neighbour, Places},
     observation::{
-        Arguments, Backing, ClaimState, FileSource, Home, Layout, Layouts, Mount, Observation,
-        PodName, SeedRole, Server, StopHook, Storage, Updater, User,
+        Arguments, Backing, FileSource, Home, Layout, Layouts, Mount, Observation, PodName,
+        PvcState, SeedRole, Server, StopHook, Storage, Updater, User,
     },
     reconcile::database::Observed,
     scylla::cluster::storage::USUAL_FOLDER,
@@ -17,14 +17,14 @@ use std::{collections::BTreeMap, net::IpAddr};
 #[derive(Clone, Debug, Default)]
 pub struct Volumes {
     /// The claims by the names of their pods, which may be gone.
-    pub claims: BTreeMap<String, BoundClaim>,
+    pub pvcs: BTreeMap<String, BoundPvc>,
     /// The pods of the StatefulSets that the object does not list, with their addresses.
     pub neighbours: BTreeMap<String, IpAddr>,
 }
 
 /// A claim, and its volume.
 #[derive(Clone, Debug)]
-pub struct BoundClaim {
+pub struct BoundPvc {
     /// The name and the UID of the volume.
     pub volume: String,
     /// Whether only its pod still keeps the claim.
@@ -59,9 +59,9 @@ impl Volumes {
 
     /// Whether the status lets the PVC of this pod be deleted.
     pub fn may_delete(&self, object: &Group0Upgrade, pod: &str) -> bool {
-        let Some(claim) = self.claims.get(pod) else { return true };
+        let Some(pvc) = self.pvcs.get(pod) else { return true };
 
-        admission(object).is_some_and(|known| known.removable_volumes.contains(&claim.volume))
+        admission(object).is_some_and(|known| known.removable_volumes.contains(&pvc.volume))
     }
 
     /// Whether the status lets a scale-down remove this pod.
@@ -87,17 +87,16 @@ impl Volumes {
         }
 
         for (pod, view) in &observed.nodes {
-            if let (Some(_), Some(claim)) = (view.pod.known(), self.claims.get(&pod.name)) {
-                let (name, uid) = (claim.volume.clone(), claim.volume.clone());
+            if let (Some(_), Some(pvc)) = (view.pod.known(), self.pvcs.get(&pod.name)) {
+                let (name, uid) = (pvc.volume.clone(), pvc.volume.clone());
                 let volume =
-                    MemberVolume { name, uid, claim: claim_name(&pod.name), retained: false };
+                    MemberVolume { name, uid, pvc: claim_name(&pod.name), retained: false };
                 places.volumes.insert(pod.clone(), vec![volume]);
-                places.claimed_at.extend(claim.created_at.map(|at| (pod.clone(), at)));
+                places.claimed_at.extend(pvc.created_at.map(|at| (pod.clone(), at)));
             }
         }
 
-        let exists =
-            |volume: &MemberVolume| self.claims.values().any(|it| it.volume == volume.name);
+        let exists = |volume: &MemberVolume| self.pvcs.values().any(|it| it.volume == volume.name);
         if let Some(status) = &object.status {
             places.recall(status, Clone::clone, exists, |volume| !exists(volume));
         }
@@ -117,11 +116,11 @@ impl Volumes {
     }
 
     fn layout(&self, namespace: &str, pod: &PodName, home: &Home) -> Layout {
-        let state = |claim: &BoundClaim| {
-            let state = if claim.is_deleted { ClaimState::Deleted } else { ClaimState::Lasting };
+        let state = |pvc: &BoundPvc| {
+            let state = if pvc.is_deleted { PvcState::Deleted } else { PvcState::Lasting };
             (claim_name(&pod.name), state)
         };
-        let claims = Ok(self.claims.get(&pod.name).map(state).into_iter().collect());
+        let pvcs = Ok(self.pvcs.get(&pod.name).map(state).into_iter().collect());
 
         Layout {
             namespace: namespace.into(),
@@ -134,7 +133,7 @@ impl Volumes {
             unwatched: Vec::new(),
             seed: Ok(SeedRole::None),
             storage: Some(Storage {
-                claims,
+                pvcs,
                 claimed_at: home.emptied_at,
                 going_machine: None,
                 is_vouched: false,
@@ -148,7 +147,7 @@ fn server(pod: &PodName, release: Option<String>) -> Server {
         volume: "data".into(),
         path: USUAL_FOLDER.into(),
         sub_path: String::new(),
-        backing: Backing::Claim(claim_name(&pod.name)),
+        backing: Backing::Pvc(claim_name(&pod.name)),
     };
 
     Server {

@@ -94,7 +94,7 @@ fn transfer(source: &Source, cluster: &Cluster, accepts_deleted_rows: bool) -> T
 }
 
 fn routes(cluster: &Cluster, is_wanted: impl Fn(&Node) -> bool) -> Vec<Route> {
-    let nodes = cluster.survey.nodes.iter().filter(|node| is_wanted(node));
+    let nodes = cluster.cluster_facts.nodes.iter().filter(|node| is_wanted(node));
     nodes.filter_map(|node| cluster.found.routes.get(&node.name).cloned()).collect()
 }
 
@@ -102,7 +102,7 @@ fn routes(cluster: &Cluster, is_wanted: impl Fn(&Node) -> bool) -> Vec<Route> {
 fn answering(cluster: &Cluster) -> Result<Vec<Route>, String> {
     let routes = routes(cluster, |node| node.answer.is_ok());
 
-    match cluster.survey.nodes.first().map(|node| (&node.name, &node.answer)) {
+    match cluster.cluster_facts.nodes.first().map(|node| (&node.name, &node.answer)) {
         Some((name, Err(why))) if routes.is_empty() => {
             Err(format!("no node can be read: {name}: {why}"))
         }
@@ -128,7 +128,7 @@ async fn save(
         let data = configured_data_folder(source, &route).await;
         nodes.push((route, data));
     }
-    let furthest = cluster.survey.furthest().map(|(host, _)| host);
+    let furthest = cluster.cluster_facts.furthest().map(|(host, _)| host);
     let witness = routes(&cluster, |node| {
         node.answer.as_ref().is_ok_and(|facts| furthest.is_none_or(|host| host == facts.host_id))
     });
@@ -144,7 +144,7 @@ async fn save(
     let count = transfer(source, &cluster, false).save(&saving).await?;
 
     let mut text = format!("Saved {} in {}.", counted(count, "SSTable"), folder.display());
-    let silent = cluster.survey.nodes.iter().filter(|node| is_whole && node.answer.is_err());
+    let silent = cluster.cluster_facts.nodes.iter().filter(|node| is_whole && node.answer.is_err());
     let silent: Vec<_> = silent.map(|node| &node.name).collect();
     if !silent.is_empty() {
         text.extend([

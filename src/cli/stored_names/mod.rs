@@ -12,14 +12,15 @@ use crate::{
     local::set::LocalSet,
     scylla::{
         eviction::Grant,
-        facts::{cluster::Survey, details::Details, placement::Placement},
+        facts::{cluster::ClusterFacts, details::Details, placement::Placement},
         recovery::refusal::Refusal,
         request::Intent,
     },
     servers::record::Record,
     stored::{
         journal::{
-            Comparison, Exposure, Job, Journal, Ledger, Loss, Maintenance, Roll, Step, TurnStage,
+            Comparison, Exposure, Job, Journal, Loss, Maintenance, Roll, RolloutHistory, Step,
+            TurnStage,
         },
         open_run::OpenRun,
     },
@@ -35,7 +36,7 @@ fn today() -> Names {
     let mut names = Names::new();
 
     trace::<Journal>("journal", &mut names);
-    trace::<Ledger>("journal.rollout", &mut names);
+    trace::<RolloutHistory>("journal.rollout", &mut names);
     trace::<Exposure>("exposure", &mut names);
     trace::<Grant>("grant", &mut names);
     trace::<LocalSet>("localSet", &mut names);
@@ -48,7 +49,7 @@ fn today() -> Names {
     trace::<Record>("record", &mut names);
     trace::<OpenRun>("openRun", &mut names);
 
-    trace::<Survey>("facts.survey", &mut names);
+    trace::<ClusterFacts>("facts.survey", &mut names);
     trace::<Details>("facts.details", &mut names);
     trace::<Placement>("facts.placement", &mut names);
     trace::<Refusal>("facts.obstacles", &mut names);

@@ -15,7 +15,7 @@ use crate::{
         file::JournalFile,
         host::hooks::Hooks,
         progress::{End, Events},
-        record::{copies::Copies, journal_store::Keeper, store::Opening},
+        record::{copies::Copies, journal_store::JournalStore, store::Opening},
         standin::new_object,
     },
     text::listed,
@@ -47,9 +47,9 @@ pub(super) async fn start(options: &Options, events: Events) -> Result<End, Erro
         copies: Copies::default(),
         events: console.events.clone(),
     };
-    let (keeper, _) = Keeper::open(opening).await?;
+    let (journal_store, _) = JournalStore::open(opening).await?;
     let mut site = machines(
-        (keeper, stored.unwrap_or_else(new_object)),
+        (journal_store, stored.unwrap_or_else(new_object)),
         &source,
         cluster,
         hooks,
@@ -60,7 +60,7 @@ pub(super) async fn start(options: &Options, events: Events) -> Result<End, Erro
 
 /// Returns why the move cannot be requested from here. Only a node's own REST API shows its repairs.
 fn against_move(cluster: &Cluster, has_ssh: bool) -> Option<String> {
-    let answering = || cluster.survey.nodes.iter().filter(|node| node.answer.is_ok());
+    let answering = || cluster.cluster_facts.nodes.iter().filter(|node| node.answer.is_ok());
     let is_left = answering().flat_map(|it| &it.answer).all(|it| it.topology == Migration::NotYet);
     let without: Vec<_> =
         answering().filter(|it| it.api.mode.is_none()).map(|it| &it.name).collect();

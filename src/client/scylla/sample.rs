@@ -15,7 +15,7 @@ use crate::{
         cluster::view::View,
         facts::{
             answer::{Api, Node, ReadFailure},
-            cluster::{Probe, Survey, Vitals},
+            cluster::{ClusterFacts, Probe, Vitals},
             disks::Disk,
             fact::Fact,
             heartbeats::{HeartbeatPair, Heartbeats},
@@ -196,14 +196,19 @@ impl<'a> Sampler<'a> {
     }
 
     /// Returns the first sample of these nodes, which were asked before.
-    pub fn survey(&self, nodes: Vec<Node>) -> Survey {
+    pub fn cluster_facts(&self, nodes: Vec<Node>) -> ClusterFacts {
         let taken = self.notes();
         let answering = nodes.iter().filter(|node| node.answer.is_ok());
         let vitals = answering.filter_map(|node| {
             let host = node.host_id?;
             Some((host, taken.readings.get(&host)?.vitals.clone()))
         });
-        Survey { at: Timestamp::now(), vitals: vitals.collect(), nodes, ..Survey::default() }
+        ClusterFacts {
+            at: Timestamp::now(),
+            vitals: vitals.collect(),
+            nodes,
+            ..ClusterFacts::default()
+        }
     }
 
     /// Returns the position of each node in the first sample. The second one forgets that.
@@ -215,12 +220,12 @@ impl<'a> Sampler<'a> {
     /// waiting gets only `gap` to answer, so both samples take at most one time limit and one gap.
     pub(super) async fn again(
         &self,
-        survey: &mut Survey,
+        cluster_facts: &mut ClusterFacts,
         routes: &BTreeMap<String, Route>,
         gap: Duration,
     ) {
-        let mut ranked: Vec<_> = survey.facts().collect();
-        ranked.sort_by_cached_key(|it| Reverse(survey.rank(it)));
+        let mut ranked: Vec<_> = cluster_facts.facts().collect();
+        ranked.sort_by_cached_key(|it| Reverse(cluster_facts.rank(it)));
         let witnesses: BTreeSet<_> = ranked.iter().take(WITNESSES).map(|it| it.host_id).collect();
         let ask = |node: Node| async {
             let route = routes.get(&node.name);
@@ -231,39 +236,40 @@ impl<'a> Sampler<'a> {
                 || node.host_id.is_some_and(|host| witnesses.contains(&host));
             self.ask_again(node, route, gap, is_witness).await
         };
-        let has_silent_host = survey.nodes.iter().any(|it| it.answer.is_err())
-            || survey.vitals.values().any(|it| !it.joiners.is_empty());
-        let listeners = survey
+        let has_silent_host = cluster_facts.nodes.iter().any(|it| it.answer.is_err())
+            || cluster_facts.vitals.values().any(|it| !it.joiners.is_empty());
+        let listeners = cluster_facts
             .nodes
             .iter()
             .filter(|it| has_silent_host && self.directory().is_large() && it.api.mode.is_some());
         let listeners = listeners.filter_map(|it| routes.get(&it.name)).take(LISTENERS);
         let pairs = join_all(listeners.map(|it| self.listen(it, gap)));
-        let nodes = std::mem::take(&mut survey.nodes);
+        let nodes = std::mem::take(&mut cluster_facts.nodes);
         let (answers, pairs) =
             tokio::join!(stream::iter(nodes).map(ask).buffered(AT_ONCE).collect::<Vec<_>>(), pairs);
-        pairs.iter().flatten().for_each(|it| survey.hear(it));
-        survey.earlier = std::mem::take(&mut survey.vitals);
+        pairs.iter().flatten().for_each(|it| cluster_facts.hear(it));
+        cluster_facts.earlier = std::mem::take(&mut cluster_facts.vitals);
         for (node, reading, probe) in answers {
             if let Some((host, Reading { at, vitals, heartbeats, .. })) = node.host_id.zip(reading)
             {
-                survey.vitals.insert(host, vitals);
+                cluster_facts.vitals.insert(host, vitals);
                 if let Some(first) = self.notes().readings.remove(&host) {
                     let between = (at - first.at).try_into().unwrap_or(SignedDuration::MAX);
-                    survey.hear(&HeartbeatPair {
+                    cluster_facts.hear(&HeartbeatPair {
                         before: first.heartbeats,
                         after: heartbeats,
                         between,
                     });
                 }
             }
-            survey.probes.extend(probe.map(|probe| (node.name.clone(), probe)));
-            survey.nodes.push(node);
+            cluster_facts.probes.extend(probe.map(|probe| (node.name.clone(), probe)));
+            cluster_facts.nodes.push(node);
         }
-        keep_strangers_out(&mut survey.nodes, &self.own_hosts);
-        let answering: BTreeSet<_> = survey.nodes.iter().filter_map(|node| node.host_id).collect();
-        survey.vitals.retain(|host, _| answering.contains(host));
-        survey.at = Timestamp::now();
+        keep_strangers_out(&mut cluster_facts.nodes, &self.own_hosts);
+        let answering: BTreeSet<_> =
+            cluster_facts.nodes.iter().filter_map(|node| node.host_id).collect();
+        cluster_facts.vitals.retain(|host, _| answering.contains(host));
+        cluster_facts.at = Timestamp::now();
     }
 
     async fn listen(&self, route: &Route, gap: Duration) -> Option<HeartbeatPair> {
@@ -319,15 +325,19 @@ impl<'a> Sampler<'a> {
     }
 
     /// Adds the signs of the nodes that did not answer, in place of a second sample.
-    pub(super) async fn add_probes(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
+    pub(super) async fn add_probes(
+        &self,
+        cluster_facts: &mut ClusterFacts,
+        routes: &BTreeMap<String, Route>,
+    ) {
         let probe = async |node: &Node| {
             let route = routes.get(&node.name)?;
             let has_hung = self.notes().hanging.contains(&route.to_string());
             Some((node.name.clone(), self.probe(node, route, has_hung).await?))
         };
         let probes: Vec<_> =
-            stream::iter(&survey.nodes).map(probe).buffered(AT_ONCE).collect().await;
-        survey.probes.extend(probes.into_iter().flatten());
+            stream::iter(&cluster_facts.nodes).map(probe).buffered(AT_ONCE).collect().await;
+        cluster_facts.probes.extend(probes.into_iter().flatten());
     }
 
     async fn probe(&self, node: &Node, route: &Route, has_hung: bool) -> Option<Probe> {
@@ -345,23 +355,27 @@ impl<'a> Sampler<'a> {
     /// Connects to the node that has applied most of the log of group 0.
     async fn furthest<'r>(
         &self,
-        survey: &Survey,
+        cluster_facts: &ClusterFacts,
         routes: &'r BTreeMap<String, Route>,
     ) -> Result<(Session, &'r Route), PlacementError> {
-        let host = survey.furthest().map(|(host, _)| host);
-        let node = survey.nodes.iter().find(|node| host.is_some() && node.host_id == host);
+        let host = cluster_facts.furthest().map(|(host, _)| host);
+        let node = cluster_facts.nodes.iter().find(|node| host.is_some() && node.host_id == host);
         let route = node.and_then(|node| routes.get(&node.name)).ok_or(PlacementError::NoNode)?;
         Ok((self.open(route).await.map_err(PlacementError::Node)?, route))
     }
 
     /// Adds the operations, from one node.
-    pub async fn add_activity(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
-        let opened = self.furthest(survey, routes).await;
-        let host = survey.furthest().map(|it| it.0);
-        let Some(vitals) = host.and_then(|it| survey.vitals.get_mut(&it)) else { return };
+    pub async fn add_activity(
+        &self,
+        cluster_facts: &mut ClusterFacts,
+        routes: &BTreeMap<String, Route>,
+    ) {
+        let opened = self.furthest(cluster_facts, routes).await;
+        let host = cluster_facts.furthest().map(|it| it.0);
+        let Some(vitals) = host.and_then(|it| cluster_facts.vitals.get_mut(&it)) else { return };
         match opened {
             Ok((mut session, route)) => {
-                survey.activity = session.activity(vitals).await;
+                cluster_facts.activity = session.activity(vitals).await;
                 self.close(route, session);
             }
             Err(why) => {
@@ -371,8 +385,12 @@ impl<'a> Sampler<'a> {
     }
 
     /// Adds the disks, if group 0 has a leader that can know them.
-    pub(super) async fn add_disks(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
-        let can_know = View::of(survey).is_some_and(|it| {
+    pub(super) async fn add_disks(
+        &self,
+        cluster_facts: &mut ClusterFacts,
+        routes: &BTreeMap<String, Route>,
+    ) {
+        let can_know = View::of(cluster_facts).is_some_and(|it| {
             // Between two releases, the leader may lack the table that the asked node has.
             let is_mixed = it.facts().any(|facts| facts.version != it.reference.version);
             it.reference.topology == Migration::Raft
@@ -380,8 +398,8 @@ impl<'a> Sampler<'a> {
                 && !is_mixed
         });
         if can_know {
-            survey.disks = self
-                .disks(survey, routes)
+            cluster_facts.disks = self
+                .disks(cluster_facts, routes)
                 .await
                 .unwrap_or_else(|why| Fact::Unread { why: format!("system.load_per_node: {why}") });
         }
@@ -389,11 +407,11 @@ impl<'a> Sampler<'a> {
 
     async fn disks(
         &self,
-        survey: &Survey,
+        cluster_facts: &ClusterFacts,
         routes: &BTreeMap<String, Route>,
     ) -> Result<Fact<BTreeMap<Uuid, Disk>>, String> {
         let (mut session, route) =
-            self.furthest(survey, routes).await.map_err(|why| why.to_string())?;
+            self.furthest(cluster_facts, routes).await.map_err(|why| why.to_string())?;
         // A connection whose answer is still to come cannot be used again.
         let answer = timeout(DISKS_MAX, session.disks())
             .await
@@ -409,10 +427,10 @@ impl<'a> Sampler<'a> {
     /// Reads where the data lies, from one node.
     pub(super) async fn placement(
         &self,
-        survey: &Survey,
+        cluster_facts: &ClusterFacts,
         routes: &BTreeMap<String, Route>,
     ) -> Result<Placement, PlacementError> {
-        let (mut session, route) = self.furthest(survey, routes).await?;
+        let (mut session, route) = self.furthest(cluster_facts, routes).await?;
         let placement = session.placement().await?;
         self.close(route, session);
         Ok(placement)

@@ -53,7 +53,7 @@ pub struct Caches {
     /// The templates that pods were created from.
     pub revisions: Cache<ControllerRevision>,
     /// The volume claims of pods.
-    pub claims: Cache<PersistentVolumeClaim>,
+    pub pvcs: Cache<PersistentVolumeClaim>,
     /// PodDisruptionBudgets.
     pub budgets: Cache<PodDisruptionBudget>,
     changed: watch::Receiver<u64>,
@@ -87,7 +87,7 @@ impl Caches {
             sets: Cache::watch(Api::namespaced(client.clone(), namespace), count.clone()),
             pods: Cache::watch(Api::namespaced(client.clone(), namespace), count.clone()),
             revisions: Cache::watch(Api::namespaced(client.clone(), namespace), count.clone()),
-            claims: Cache::watch(Api::namespaced(client.clone(), namespace), count.clone()),
+            pvcs: Cache::watch(Api::namespaced(client.clone(), namespace), count.clone()),
             budgets: Cache::watch(Api::namespaced(client.clone(), namespace), count),
             changed,
         }
@@ -98,7 +98,7 @@ impl Caches {
         self.sets.read().await;
         self.pods.read().await;
         self.revisions.read().await;
-        self.claims.read().await;
+        self.pvcs.read().await;
         self.budgets.read().await;
     }
 

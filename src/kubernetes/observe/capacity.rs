@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 pub(crate) fn of_pod(reader: &Reader, name: &str) -> BTreeMap<String, u64> {
     let Ok(Some(found)) = reader.pod(name) else { return BTreeMap::new() };
     let capacity = |name: &str| {
-        let pvc = reader.claim(name).ok()??;
+        let pvc = reader.pvc(name).ok()??;
         let bound = pvc.status.as_ref().and_then(|status| status.capacity.as_ref());
         let requested = || pvc.spec.as_ref()?.resources.as_ref()?.requests.as_ref();
         Some((name.to_owned(), bytes(&bound.or_else(requested)?.get("storage")?.0)?))
     };
 
-    pod::own_claims(&found).filter_map(capacity).collect()
+    pod::own_pvcs(&found).filter_map(capacity).collect()
 }
 
 /// Reads a quantity in the API server's canonical form, which is a whole number and a suffix.

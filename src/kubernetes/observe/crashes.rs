@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     crd::{ClusterRef, Group0Upgrade},
-    observation::{Fence, Hosting, Mishap, PodName, PodState},
+    observation::{Fence, Hosting, PodName, PodState, StartFailure},
     scylla::{NodeView, log},
     stored::journal::{DatabaseTask, TurnStage},
 };
@@ -45,7 +45,7 @@ pub(crate) async fn add(
             && let Ok(Some(pod)) = reader.pod(&name.name)
         {
             reads.push(async move {
-                inspection.mishap = crash(pods, &pod, container_of(&pod, cluster)).await;
+                inspection.start_failure = crash(pods, &pod, container_of(&pod, cluster)).await;
             });
         }
     }
@@ -59,11 +59,11 @@ fn may_have_crashed(view: &NodeView) -> bool {
 }
 
 /// Returns the last crash, if it is recent or final. No status of the pod shows one under supervisord.
-pub(crate) async fn crash(pods: &Api<Pod>, pod: &Pod, container: String) -> Option<Mishap> {
+pub(crate) async fn crash(pods: &Api<Pod>, pod: &Pod, container: String) -> Option<StartFailure> {
     if let Some((at, code)) = last_failure(pod, &container)
         && Timestamp::now().duration_since(at).as_secs() <= CRASH_SECONDS
     {
-        return Some(Mishap {
+        return Some(StartFailure {
             at,
             is_crash: true,
             text: format!("its container has crashed with code {code}"),
@@ -104,7 +104,7 @@ pub(crate) async fn add_errors(
     let pods = Api::namespaced(client.clone(), &reader.namespace);
 
     for (name, home) in &mut hosting.homes {
-        let has_crashed = home.inspection.as_ref().is_some_and(|it| it.mishap.is_some());
+        let has_crashed = home.inspection.as_ref().is_some_and(|it| it.start_failure.is_some());
         let recovery = journal.active_database_recovery();
         let is_restarted = recovery.and_then(|it| it.last.as_ref()).is_some_and(|last| {
             last.node == *name && matches!(last.task, DatabaseTask::RestartPod { .. })

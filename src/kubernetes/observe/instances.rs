@@ -14,7 +14,7 @@ use crate::{
     crd::{ClusterRef, Group0Upgrade},
     kubernetes::api::presence::is_attended,
     observation::{
-        Claim, FileSource, Home, Hosting, Inspection, Layout, Layouts, PodName, SeedRole, Seeding,
+        FileSource, Home, Hosting, Inspection, Layout, Layouts, PodName, Pvc, SeedRole, Seeding,
         command_settings::CommandSettings,
     },
     scylla::{
@@ -150,11 +150,11 @@ fn home(
     layout: &Layout,
 ) -> Option<Home> {
     let Rack { set, cluster, .. } = *rack;
-    let claims = live_claims(reader, set, name).ok()?;
+    let pvcs = live_pvcs(reader, set, name).ok()?;
     let server = layout::server_of(set, cluster).ok()?;
 
     let mut probes = server.liveness_probe.iter().chain(&server.startup_probe);
-    let newest_claim = claims.iter().filter_map(|claim| claim.creation_timestamp()).max();
+    let newest_pvc = pvcs.iter().filter_map(|pvc| pvc.creation_timestamp()).max();
     let mut home = Home {
         image: image::of(layout),
         reads_name: rack.reads_name(),
@@ -164,11 +164,11 @@ fn home(
             configuration: rack.file.configuration.clone(),
             ..Inspection::default()
         }),
-        claims: claims
+        pvcs: pvcs
             .iter()
-            .filter_map(|claim| Some(Claim { name: claim.name_any(), uid: claim.uid()? }))
+            .filter_map(|pvc| Some(Pvc { name: pvc.name_any(), uid: pvc.uid()? }))
             .collect(),
-        emptied_at: newest_claim.map(|time| time.0),
+        emptied_at: newest_pvc.map(|time| time.0),
         is_managed: layout.is_managed(),
         fixed_settings: layout.file.is_fixed().then_some(FileSource::NO_CONFIG_MAP),
         has_impatient_probe: probes.any(|probe| needs_cql(probe, cluster)),
@@ -179,7 +179,7 @@ fn home(
     // A missing pod needs no fence, and no other node waits for its address.
     let Some(pod) = pod else {
         home.seeding = seeding(server, layout, false);
-        if !claims.is_empty() {
+        if !pvcs.is_empty() {
             home.creation = creation(set, name);
         }
         return Some(home);
@@ -190,7 +190,7 @@ fn home(
     home.pod_ip = changing_address(set, pod);
 
     // A lost node can return only with its PVCs.
-    let needs_policy = !claims.is_empty() && !network.isolates(&name.name);
+    let needs_policy = !pvcs.is_empty() && !network.isolates(&name.name);
     let machine = Machine::of_pod(reader, pod);
     home.machine = node_name(pod).map(str::to_owned);
     home.seeding = seeding(server, layout, lacks_address(pod, &machine));
@@ -209,21 +209,21 @@ fn seeding(server: &Container, layout: &Layout, lacks_address: bool) -> Option<S
 }
 
 /// Returns the PVCs of a pod that exist, and are not being deleted.
-fn live_claims(
+fn live_pvcs(
     reader: &Reader,
     set: &StatefulSet,
     pod: &PodName,
 ) -> Result<Vec<Arc<PersistentVolumeClaim>>, String> {
-    let mut claims = Vec::new();
+    let mut pvcs = Vec::new();
     for template in set.spec.iter().flat_map(|spec| &spec.volume_claim_templates).flatten() {
         let name = format!("{}-{pod}", template.name_any());
-        if let Some(claim) = reader.claim(&name)?
-            && claim.metadata.deletion_timestamp.is_none()
+        if let Some(pvc) = reader.pvc(&name)?
+            && pvc.metadata.deletion_timestamp.is_none()
         {
-            claims.push(claim);
+            pvcs.push(pvc);
         }
     }
-    Ok(claims)
+    Ok(pvcs)
 }
 
 /// Returns the command that creates a pod as its StatefulSet would, which then adopts it.
@@ -249,8 +249,8 @@ fn creation(set: &StatefulSet, pod: &PodName) -> Option<String> {
     let mut volumes = Vec::new();
     for template in spec.volume_claim_templates.iter().flatten() {
         let name = template.name_any();
-        let claim = format!("{name}-{pod}");
-        volumes.push(json!({"name": name, "persistentVolumeClaim": {"claimName": claim}}));
+        let pvc = format!("{name}-{pod}");
+        volumes.push(json!({"name": name, "persistentVolumeClaim": {"claimName": pvc}}));
     }
     let patch = json!({
         "metadata": {"name": pod.name, "labels": {REVISION: revision, NAME_LABEL: pod.name}},

@@ -85,8 +85,8 @@ impl Reader {
     }
 
     /// Returns `None` if the PVC does not exist, and an error if that is unknown.
-    pub(crate) fn claim(&self, name: &str) -> Result<Option<Arc<PersistentVolumeClaim>>, String> {
-        self.caches.claims.get(Some(&self.namespace), name)
+    pub(crate) fn pvc(&self, name: &str) -> Result<Option<Arc<PersistentVolumeClaim>>, String> {
+        self.caches.pvcs.get(Some(&self.namespace), name)
     }
 
     /// Returns the names of all pods that this StatefulSet should have or still has. If the
@@ -225,9 +225,9 @@ impl Reader {
         }
 
         let Some(name) = pod::node_name(pod) else { return KubernetesNode::Exists };
-        let has_claims = pod::own_claims(pod).next().is_some();
+        let has_pvcs = pod::own_pvcs(pod).next().is_some();
         match self.cluster_caches.kubernetes_nodes.get(None, name) {
-            Ok(node) => pod::kubernetes_node(Some(name), node.as_deref(), has_claims),
+            Ok(node) => pod::kubernetes_node(Some(name), node.as_deref(), has_pvcs),
             // While the Kubernetes nodes cannot be watched, none is known to be gone.
             Err(_) => KubernetesNode::Exists,
         }
@@ -236,29 +236,29 @@ impl Reader {
     fn has_no_kubernetes_node_for_its_volumes(&self, pod: &ApiPod) -> bool {
         // A loss permits a removal, so an object that cannot be read must not prove one.
         let Ok(nodes) = self.cluster_caches.kubernetes_nodes.all() else { return false };
-        let mut volumes = pod::own_claims(pod).filter_map(|claim| self.volume_of(claim));
+        let mut volumes = pod::own_pvcs(pod).filter_map(|pvc| self.volume_of(pvc));
         volumes.any(|volume| volume::is_out_of_service(&volume, &nodes))
     }
 
-    pub(crate) fn volume_of(&self, claim: &str) -> Option<Arc<PersistentVolume>> {
-        let claim = self.claim(claim).ok()??;
-        let name = claim.spec.as_ref()?.volume_name.as_deref()?;
+    pub(crate) fn volume_of(&self, pvc: &str) -> Option<Arc<PersistentVolume>> {
+        let pvc = self.pvc(pvc).ok()??;
+        let name = pvc.spec.as_ref()?.volume_name.as_deref()?;
         self.cluster_caches.volumes.get(None, name).ok()?
     }
 
     fn has_lost_its_volume(&self, pod: &ApiPod, status: Option<&Group0UpgradeStatus>) -> bool {
         // The volume of a deleted claim can be bound again, as long as it exists.
-        let may_return = |claim: &str| {
+        let may_return = |pvc: &str| {
             let volumes =
                 status.iter().flat_map(|status| &status.members).flat_map(|member| &member.volumes);
-            volumes.filter(|volume| volume.claim == claim).any(|volume| {
+            volumes.filter(|volume| volume.pvc == pvc).any(|volume| {
                 !matches!(self.cluster_caches.volumes.get(None, &volume.name), Ok(None))
             })
         };
 
-        pod::own_claims(pod).any(|name| match self.claim(name) {
-            Ok(Some(claim)) => {
-                claim.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Lost")
+        pod::own_pvcs(pod).any(|name| match self.pvc(name) {
+            Ok(Some(pvc)) => {
+                pvc.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Lost")
             }
             Ok(None) => !may_return(name),
             // A PVC that cannot be read proves no loss.

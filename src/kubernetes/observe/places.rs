@@ -29,8 +29,7 @@ pub(crate) fn read(
     for name in cached.members.keys() {
         let Some(volumes) = volumes_of(reader, &name.name) else { continue };
 
-        let created =
-            |volume: &MemberVolume| reader.claim(&volume.claim).ok()??.creation_timestamp();
+        let created = |volume: &MemberVolume| reader.pvc(&volume.pvc).ok()??.creation_timestamp();
         if let Some(youngest) = volumes.iter().filter_map(created).max() {
             places.claimed_at.insert(name.clone(), youngest.0);
         }
@@ -53,13 +52,13 @@ pub(crate) fn read(
 /// Returns `None` unless the pod exists, and each of its own claims is bound to a known volume.
 fn volumes_of(reader: &Reader, pod: &str) -> Option<Vec<MemberVolume>> {
     let pod = reader.pod(pod).ok()??;
-    let bound = |claim: &str| {
-        let volume = reader.volume_of(claim)?;
+    let bound = |pvc: &str| {
+        let volume = reader.volume_of(pvc)?;
         let (name, uid) = (volume.name_any(), volume.uid()?);
-        Some(MemberVolume { name, uid, claim: claim.into(), retained: is_retained(&volume) })
+        Some(MemberVolume { name, uid, pvc: pvc.into(), retained: is_retained(&volume) })
     };
 
-    pod::own_claims(&pod).take(VOLUMES_MAX).map(bound).collect()
+    pod::own_pvcs(&pod).take(VOLUMES_MAX).map(bound).collect()
 }
 
 /// People set `Retain` just before they move a volume to another claim.
@@ -83,9 +82,9 @@ fn is_retained(volume: &PersistentVolume) -> bool {
 
 /// While the claim cannot be read, it counts as unchanged.
 fn is_claimed(reader: &Reader, volume: &MemberVolume) -> bool {
-    match reader.claim(&volume.claim) {
-        Ok(Some(claim)) => {
-            claim.spec.as_ref().and_then(|spec| spec.volume_name.as_ref()) == Some(&volume.name)
+    match reader.pvc(&volume.pvc) {
+        Ok(Some(pvc)) => {
+            pvc.spec.as_ref().and_then(|spec| spec.volume_name.as_ref()) == Some(&volume.name)
         }
         Ok(None) => false,
         Err(_) => true,
@@ -96,10 +95,10 @@ fn is_claimed(reader: &Reader, volume: &MemberVolume) -> bool {
 /// that cannot be read proves none.
 fn is_wiped(reader: &Reader, volume: &MemberVolume) -> bool {
     let Ok(present) = reader.cluster_caches.volumes.get(None, &volume.name) else { return false };
-    let Ok(claim) = reader.claim(&volume.claim) else { return false };
+    let Ok(pvc) = reader.pvc(&volume.pvc) else { return false };
 
     // The new claim may get a copy of the data, from a snapshot or another claim.
-    let spec = claim.as_ref().and_then(|claim| claim.spec.as_ref());
+    let spec = pvc.as_ref().and_then(|pvc| pvc.spec.as_ref());
     let is_copy =
         spec.is_some_and(|spec| spec.data_source.is_some() || spec.data_source_ref.is_some());
 

@@ -248,13 +248,13 @@ fn since(pod: &ApiPod, container: &str) -> Timestamp {
 /// `volumeClaimTemplates`. Claims that the pod shares with other pods are left out. The operator
 /// must not delete a shared claim, and the loss of a shared claim does not mean that this host is
 /// lost.
-pub fn own_claims(pod: &ApiPod) -> impl Iterator<Item = &str> {
+pub fn own_pvcs(pod: &ApiPod) -> impl Iterator<Item = &str> {
     let volumes = pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
     let name = pod.metadata.name.as_deref().unwrap_or_default();
     volumes.filter_map(move |volume| {
-        let claim = volume.persistent_volume_claim.as_ref()?.claim_name.as_str();
-        let is_own = claim.strip_prefix(volume.name.as_str())?.strip_prefix('-')? == name;
-        is_own.then_some(claim)
+        let pvc = volume.persistent_volume_claim.as_ref()?.claim_name.as_str();
+        let is_own = pvc.strip_prefix(volume.name.as_str())?.strip_prefix('-')? == name;
+        is_own.then_some(pvc)
     })
 }
 
@@ -267,7 +267,7 @@ pub fn own_claims(pod: &ApiPod) -> impl Iterator<Item = &str> {
 pub fn kubernetes_node(
     node_name: Option<&str>,
     node: Option<&Node>,
-    has_claims: bool,
+    has_pvcs: bool,
 ) -> KubernetesNode {
     if node_name.is_none() {
         return KubernetesNode::Exists;
@@ -275,9 +275,7 @@ pub fn kubernetes_node(
 
     match node {
         None => KubernetesNode::Deleted,
-        Some(node) if has_taint(node, OUT_OF_SERVICE) && !has_claims => {
-            KubernetesNode::OutOfService
-        }
+        Some(node) if has_taint(node, OUT_OF_SERVICE) && !has_pvcs => KubernetesNode::OutOfService,
         Some(_) => KubernetesNode::Exists,
     }
 }
@@ -328,20 +326,20 @@ mod tests {
 
     #[test]
     fn shared_volume_claims_are_not_the_pods_own() {
-        let claim = |volume: &str, claim: &str| {
-            let source = json!({"claimName": claim});
+        let pvc = |volume: &str, pvc: &str| {
+            let source = json!({"claimName": pvc});
             json!({"name": volume, "persistentVolumeClaim": source})
         };
         let volumes = [
-            claim("data", "data-db-0"),
-            claim("backups", "backups"),
-            claim("other", "data-db-1"),
+            pvc("data", "data-db-0"),
+            pvc("backups", "backups"),
+            pvc("other", "data-db-1"),
             json!({"name": "tmp"}),
         ];
         let pod =
             json!({"metadata": {"name": "db-0"}, "spec": {"containers": [], "volumes": volumes}});
         let pod = serde_json::from_value(pod).unwrap();
-        assert_eq!(own_claims(&pod).collect::<Vec<_>>(), ["data-db-0"]);
+        assert_eq!(own_pvcs(&pod).collect::<Vec<_>>(), ["data-db-0"]);
     }
 
     #[test]

@@ -100,13 +100,13 @@ fn add_spare_volumes(
     places: &mut Places,
 ) {
     // While the PVCs cannot be read, none is released.
-    let Ok(claims) = reader.caches.claims.all() else { return };
+    let Ok(pvcs) = reader.caches.pvcs.all() else { return };
 
-    for claim in claims {
-        let name = claim.name_any();
+    for pvc in pvcs {
+        let name = pvc.name_any();
         let mut prefixes = protected.pvc_prefixes.iter();
         let ordinal = prefixes.find_map(|prefix| name.strip_prefix(prefix)?.parse::<u32>().ok());
-        let volume = claim.spec.as_ref().and_then(|spec| spec.volume_name.clone());
+        let volume = pvc.spec.as_ref().and_then(|spec| spec.volume_name.clone());
         let (Some(ordinal), Some(volume)) = (ordinal, volume) else { continue };
 
         let pod = format!("{}-{ordinal}", protected.name);

@@ -12,7 +12,7 @@ use kube::{Api, Client, ResourceExt as _, api::PostParams};
 /// The annotation with the grants as JSON. Replicas of two releases read it during an upgrade.
 const GRANTS: &str = "group0.dev/evictions";
 
-pub(super) struct Ledger {
+pub(super) struct GrantStore {
     leases: Api<Lease>,
     name: String,
 }
@@ -23,7 +23,7 @@ pub(super) struct Page {
     pub grants: Vec<Grant>,
 }
 
-impl Ledger {
+impl GrantStore {
     pub fn new(client: &Client, namespace: &str, lease: &str) -> Self {
         Self {
             leases: Api::namespaced(client.clone(), namespace),

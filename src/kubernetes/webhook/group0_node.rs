@@ -43,7 +43,7 @@ impl Webhook {
 
         // If another grant is stored first, this eviction is judged again. The caller limits the time.
         loop {
-            let page = self.ledger.read().await?;
+            let page = self.grant_store.read().await?;
             let is_stopping = |pod: &&Pod| {
                 let is_open = |grant: &Grant| {
                     grant.pod == pod.uid() && began.duration_since(grant.at) < RESERVED_FOR
@@ -56,7 +56,7 @@ impl Webhook {
             objects::check_budget(&self.client, pod).await?;
 
             let grant = Grant { host: host.0, process: None, pod: pod.uid(), at: Timestamp::now() };
-            if is_dry_run || self.ledger.add(page, grant).await? {
+            if is_dry_run || self.grant_store.add(page, grant).await? {
                 return Ok(());
             }
         }

@@ -1,7 +1,7 @@
 //! The admission webhook by which a drain asks whether the pod of a node may stop.
 //!
 //! Every replica answers, whether it leads or not. It takes a new [`reading`] for each question,
-//! and stores each yes in the [`ledger`] that all replicas share. [`server`] speaks to the API
+//! and stores each yes in the [`grant_store`] that all replicas share. [`server`] speaks to the API
 //! server, with a [`certificate`] of its own, and recognises it by a [`secret`]. [`watchers`] knows which
 //! pods concern us, and the [`registration`] asks for only their evictions. [`refusals`] reports a drain
 //! that waits for long. [`presence`] proves that the API server gets through.
@@ -33,7 +33,7 @@ use crate::{
     scylla::eviction::{Eviction, Stops},
     text::{printable, shortened},
 };
-use grants::Ledger;
+use grants::GrantStore;
 use k8s_openapi::{api::core::v1::Pod, jiff::Timestamp};
 use kube::{Api, Client, ResourceExt as _, runtime::events::Recorder};
 use registration::Registration;
@@ -59,7 +59,7 @@ fn refusal_text(namespace: &str, pod: &str, reason: &str) -> String {
 
 pub(super) struct Webhook {
     client: Client,
-    ledger: Ledger,
+    grant_store: GrantStore,
     readers: reading::Readers,
     refusals: refusals::Refusals,
     registration: Registration,
@@ -79,7 +79,7 @@ impl Webhook {
     ) -> Self {
         Self {
             client: client.clone(),
-            ledger: Ledger::new(client, home, lease),
+            grant_store: GrantStore::new(client, home, lease),
             readers: reading::Readers::default(),
             refusals: refusals::Refusals::new(recorder, metrics),
             registration: Registration::new(client, configuration),
@@ -166,7 +166,7 @@ impl Webhook {
         // If another grant is stored first, this eviction is judged again. The caller limits the
         // time.
         loop {
-            let page = self.ledger.read().await?;
+            let page = self.grant_store.read().await?;
             let stops = Stops {
                 began: reading.began,
                 deleted: &reading.deleted,
@@ -179,7 +179,7 @@ impl Webhook {
 
             objects::check_budget(&self.client, pod).await?;
 
-            if is_dry_run || self.ledger.add(page, grant).await? {
+            if is_dry_run || self.grant_store.add(page, grant).await? {
                 return Ok(());
             }
         }

@@ -17,7 +17,7 @@ use crate::{
     },
     scylla::{
         cluster::storage,
-        eviction::{Eviction, Successor},
+        eviction::{Eviction, ReplacementPod},
     },
 };
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Pod, policy::v1::PodDisruptionBudget};
@@ -58,7 +58,7 @@ pub(super) async fn check_rollout(
         Revisions::read(client, namespace_of(pod), &[&set], std::slice::from_ref(pod)).await;
     let keeps_template = template::is_outdated(&set, pod, revisions.of(&set, pod)) == Ok(false);
 
-    eviction.of_change(&Successor {
+    eviction.of_change(&ReplacementPod {
         of: pod.uid().unwrap_or_default(),
         keeps_template,
         template: template::of_set(&set),
@@ -80,12 +80,12 @@ pub(super) async fn check_volumes(
 
     let disks = Disks::read(client, namespace_of(pod), &[pod]).await;
     let volumes = disks.of_pod(&StatefulSet::default(), pod);
-    let claims =
-        volumes.claims.as_ref().map_err(|reason| format!("Its PVCs cannot be read: {reason}."))?;
+    let pvcs =
+        volumes.pvcs.as_ref().map_err(|reason| format!("Its PVCs cannot be read: {reason}."))?;
 
     // A PVC that is gone has nothing left to lose.
-    let mut existing = pod::own_claims(pod).filter(|claim| claims.contains_key(*claim));
-    match existing.find_map(|claim| storage::claim_fault(&volumes, claim)) {
+    let mut existing = pod::own_pvcs(pod).filter(|pvc| pvcs.contains_key(*pvc));
+    match existing.find_map(|pvc| storage::pvc_fault(&volumes, pvc)) {
         Some(fault) => Err(format!("{} {}", fault.cause, fault.remedy)),
         None => Ok(()),
     }

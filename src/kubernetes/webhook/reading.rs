@@ -28,7 +28,7 @@ use crate::{
         facts::{
             addresses::addresses,
             answer::{self, Node, ReadFailure},
-            cluster::Survey,
+            cluster::ClusterFacts,
             identity::{add_remote, keep_strangers_out, unlisted},
             placement::Placement,
             pod::PodFacts,
@@ -60,7 +60,7 @@ const KEPT_FOR: Duration = Duration::from_mins(10);
 
 pub(super) struct Reading {
     pub began: Timestamp,
-    pub survey: Survey,
+    pub cluster_facts: ClusterFacts,
     pub placement: Result<Arc<Placement>, String>,
     /// The pods that are being deleted.
     pub deleted: BTreeSet<String>,
@@ -70,8 +70,8 @@ pub(super) struct Reading {
 impl Reading {
     /// Fails if no node has answered.
     pub fn view(&self) -> Result<View<'_>, String> {
-        let Some(view) = View::of(&self.survey) else {
-            let findings = findings::of_unread(&self.survey);
+        let Some(view) = View::of(&self.cluster_facts) else {
+            let findings = findings::of_unread(&self.cluster_facts);
             return Err(findings.first().map_or_else(String::new, ExplainedFinding::described));
         };
 
@@ -159,7 +159,7 @@ impl Reader {
         let mut sampler = Sampler::new(&access, Depth::Down);
         sampler.own_hosts = object.own_hosts();
         sampler.sessions = Some(self.sessions.clone());
-        let mut survey = sampler.survey(nodes(&sampler, object, &mut routes).await);
+        let mut cluster_facts = sampler.cluster_facts(nodes(&sampler, object, &mut routes).await);
 
         // The sampler reads the replicas only if the last ones are outdated.
         let last_placement = match &self.last {
@@ -167,28 +167,28 @@ impl Reader {
             None => Err("they were not read".into()),
         };
         let wanted = Wanted {
-            purpose: Purpose::Gate,
+            purpose: Purpose::StopCheck,
             gap: GAP,
             stuck_after: STUCK_AFTER,
             known: last_placement.as_deref().ok(),
         };
-        let new_placement = Box::pin(sampler.complete(&mut survey, &routes, wanted)).await;
+        let new_placement = Box::pin(sampler.complete(&mut cluster_facts, &routes, wanted)).await;
         let placement = match new_placement {
             Some(placement) => placement.map(Arc::new),
             None => last_placement,
         };
 
-        survey.pods = pod_facts(client, namespace, cluster, &pods).await?;
+        cluster_facts.pods = pod_facts(client, namespace, cluster, &pods).await?;
 
         // A rollout judges the image itself, and gives it to a pod only in its turn.
         if object.enabled_rollout().is_some() && !object.spec.dry_run {
-            for facts in survey.pods.values_mut() {
+            for facts in cluster_facts.pods.values_mut() {
                 facts.next_release.take_if(|_| !facts.layout.iter().any(Layout::is_managed));
             }
         }
 
         let uids = pods.iter().filter_map(|pod| Some((pod.name_any(), pod.uid()?))).collect();
-        Ok(Reading { began, survey, placement, deleted, uids })
+        Ok(Reading { began, cluster_facts, placement, deleted, uids })
     }
 }
 

@@ -84,8 +84,8 @@ fn without_wait(plan: &Plan) -> String {
             let text = "every node has completed the upgrade and belongs to the same group 0";
             let mut lines = plan.report.status.protection.iter();
             match lines.find(|line| line.subject == Protection::IMAGES) {
-                Some(Protection { message, cure: Some(cure), .. }) => {
-                    bounded(&format!("{text}. But rollouts are not protected: {message}. {cure}"))
+                Some(Protection { message, fix: Some(fix), .. }) => {
+                    bounded(&format!("{text}. But rollouts are not protected: {message}. {fix}"))
                 }
                 _ => format!("{text}: the operator has nothing left to do"),
             }

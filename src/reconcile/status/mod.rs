@@ -121,11 +121,11 @@ fn of_report(
     };
     status.release = cluster.release.clone().or_else(|| before.release.clone());
     if let Some(rollout) = &plan.journal.rollout {
-        status.change = rollout.ledger.change.as_deref().map(bounded);
-        status.unwatched = rollout.ledger.unwatched.as_deref().map(bounded);
+        status.change = rollout.history.change.as_deref().map(bounded);
+        status.unwatched = rollout.history.unwatched.as_deref().map(bounded);
     }
     if status.phase == Phase::Complete
-        && plan.journal.rollout.as_ref().is_some_and(|it| it.ledger.work == Work::Nothing)
+        && plan.journal.rollout.as_ref().is_some_and(|it| it.history.work == Work::Nothing)
     {
         status.completed_release.clone_from(&cluster.release);
         status.completed_revision = cluster.revision.as_ref().map(|it| cut(it, MAX_NAME_CHARS));
@@ -139,7 +139,7 @@ fn lines(plan: &Plan) -> Vec<String> {
     let mut lines = plan.report.outlook.clone();
     for entry in &plan.report.status.protection {
         lines.push(entry.line());
-        lines.extend(entry.cure.iter().map(|cure| format!("cure: {cure}")));
+        lines.extend(entry.fix.iter().map(|fix| format!("cure: {fix}")));
     }
 
     lines.iter().take(MAX_LINES).map(|line| cut(line, MAX_LINE_CHARS)).collect()
@@ -149,7 +149,7 @@ fn protection(plan: &Plan) -> Vec<Protection> {
     let entries = plan.report.status.protection.iter().take(MAX_PROTECTIONS);
     let fitted = |entry: &Protection| Protection {
         message: bounded(&entry.message),
-        cure: entry.cure.as_deref().map(bounded),
+        fix: entry.fix.as_deref().map(bounded),
         ..entry.clone()
     };
 
@@ -222,7 +222,7 @@ fn run(plan: &Plan, now: Timestamp) -> Option<Run> {
 }
 
 fn rollout(plan: &Plan) -> Option<Run> {
-    let last = plan.journal.rollout.as_ref()?.ledger.ended.as_ref()?;
+    let last = plan.journal.rollout.as_ref()?.history.ended.as_ref()?;
     let result = if last.is_rollback { "RolledBack" } else { "RolledOut" };
 
     Some(Run {

@@ -45,9 +45,9 @@ pub(super) fn is_harmless(
     let Some((work, members)) = regrouped(observed, journal) else { return false };
     let is_member = |pod| members.nodes.contains_key(pod);
     match task {
-        DatabaseTask::AddNode { claims } => {
-            spec.recovery.present_powers(journal).deletes_claims
-                && work.pods.get(&node.name) == Some(claims)
+        DatabaseTask::AddNode { pvcs } => {
+            spec.recovery.present_powers(journal).deletes_pvcs
+                && work.pods.get(&node.name) == Some(pvcs)
                 && !is_member(node)
                 && observed
                     .reach

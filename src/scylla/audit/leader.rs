@@ -124,15 +124,11 @@ pub(super) fn is_harmless(
         (DatabaseTask::Configure { key, value: None }, _) => {
             have_joined && (key == LEADER_KEY || key == REPLACE_KEY)
         }
-        (DatabaseTask::Replace { host, claims }, None) => {
-            is_doomed(host, true).is_some_and(|fate| {
-                let may_delete =
-                    claims.is_empty() || spec.recovery.powers(&recovery.plan_hash).deletes_claims;
-                fate.node == node.name
-                    && (claims.is_empty() || fate.claims == *claims)
-                    && may_delete
-            })
-        }
+        (DatabaseTask::Replace { host, pvcs }, None) => is_doomed(host, true).is_some_and(|fate| {
+            let may_delete =
+                pvcs.is_empty() || spec.recovery.powers(&recovery.plan_hash).deletes_pvcs;
+            fate.node == node.name && (pvcs.is_empty() || fate.pvcs == *pvcs) && may_delete
+        }),
         (DatabaseTask::RestartPod { uid }, None) => {
             recovery.restarted.get(node) == Some(uid)
                 && led

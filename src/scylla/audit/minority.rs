@@ -40,12 +40,12 @@ pub(super) fn is_harmless(
             key == REPLACE_KEY && replaced_here.any(|(host, _)| host.to_string() == *value)
         }
 
-        DatabaseTask::Replace { host, claims } => {
+        DatabaseTask::Replace { host, pvcs } => {
             let fate = replaced_here.find(|(lost, _)| *lost == host);
             let is_approved = fate.is_some_and(|(_, fate)| {
-                claims.is_empty()
-                    || (fate.claims == *claims
-                        && spec.recovery.powers(&recovery.plan_hash).deletes_claims)
+                pvcs.is_empty()
+                    || (fate.pvcs == *pvcs
+                        && spec.recovery.powers(&recovery.plan_hash).deletes_pvcs)
             });
             is_approved && !answers
         }

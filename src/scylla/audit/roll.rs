@@ -15,7 +15,7 @@ pub(in crate::scylla) struct Limits<'a> {
     pub ignored: &'a [String],
     pub is_parallel: bool,
     /// The failed nodes that may restart although they are down.
-    pub stranded: &'a BTreeSet<Uuid>,
+    pub restarts_first: &'a BTreeSet<Uuid>,
 }
 
 /// Returns the rule that a stop of these hosts would break.
@@ -33,8 +33,8 @@ pub(in crate::scylla) fn stop(
         .filter(|it| !hosts.contains(it) && !away.contains(it))
         .collect();
     let is_open = |host: &Uuid| {
-        let process = view.survey.vitals.get(host).and_then(|it| it.started);
-        (process.is_some() || limits.stranded.contains(host))
+        let process = view.cluster_facts.vitals.get(host).and_then(|it| it.started);
+        (process.is_some() || limits.restarts_first.contains(host))
             && !done.contains(host)
             && roll.turns.iter().any(|it| it.host == *host && it.process.or(process) == process)
     };
@@ -113,17 +113,18 @@ mod tests {
     fn the_audit_refuses_without_the_gate() {
         let file: serde_json::Value =
             serde_json::from_str(include_str!("../../../examples/dead-node.json")).unwrap();
-        let survey =
-            crate::scylla::facts::cluster::Survey::deserialize(&file["clusters"][0]["survey"])
-                .unwrap();
+        let cluster_facts = crate::scylla::facts::cluster::ClusterFacts::deserialize(
+            &file["clusters"][0]["survey"],
+        )
+        .unwrap();
         let placement =
             serde_json::from_value(file["clusters"][0]["placement"]["Ok"].clone()).unwrap();
-        let view = View { placement: Ok(&placement), ..View::of(&survey).unwrap() };
+        let view = View { placement: Ok(&placement), ..View::of(&cluster_facts).unwrap() };
         let limits = Limits {
             levels: &Consistency::USUAL,
             ignored: &[],
             is_parallel: false,
-            stranded: &BTreeSet::new(),
+            restarts_first: &BTreeSet::new(),
         };
         for (node, words) in
             [("10.0.0.3", "is down"), ("10.0.0.2", "majority"), ("10.0.0.4", "replicas")]

@@ -29,9 +29,9 @@ pub(super) fn permits(
 ) -> bool {
     let is_approved = spec.approved_run_id.as_ref() == Some(&before.run_id);
     let is_same_change = before.rolls_out()
-        && before.rollout.as_ref().map(|it| &it.ledger.wanted)
-            == plan.journal.rollout.as_ref().map(|it| &it.ledger.wanted);
-    let is_reported = before.rollout.as_ref().is_some_and(|it| it.ledger.reported.is_some());
+        && before.rollout.as_ref().map(|it| &it.history.wanted)
+            == plan.journal.rollout.as_ref().map(|it| &it.history.wanted);
+    let is_reported = before.rollout.as_ref().is_some_and(|it| it.history.reported.is_some());
     let owes_repair = |it: &Journal| it.logins.as_ref().is_some_and(|it| it.owes_repair);
     match &plan.actions[..] {
         [Action::Maintain { task: Task::Admit { .. }, .. }] => true,

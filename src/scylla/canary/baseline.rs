@@ -5,7 +5,7 @@ use super::{
     sample::{Count, Pace, Role, Sum},
     share::{real, to_millionths},
 };
-use crate::stored::journal::canary::{Harm, Tally, Trial, Verdict, Watch};
+use crate::stored::journal::canary::{BakeTime, Canary, Harm, Tally, Verdict};
 
 /// The requests of a baseline without errors, and of one with some.
 const REQUESTS: [u64; 2] = [300, 2_000];
@@ -15,20 +15,20 @@ const USUAL_ERRORS: f64 = 0.01;
 
 /// Adds one count to the baseline. It passes once it is large enough.
 pub(super) fn add(
-    watch: &mut Watch,
-    trial: &mut Trial,
+    canary: &mut Canary,
+    bake_time: &mut BakeTime,
     (nodes, count): (&[Count<'_>], &Tally),
     pace: Pace,
 ) -> Verdict {
-    let [sum, last] = [&trial.tally, count].map(|it| Sum::of(it.values()).failed(any));
+    let [sum, last] = [&bake_time.tally, count].map(|it| Sum::of(it.values()).failed(any));
     if sum.evidence_above(last) >= CLEAR && sum.ratio() > last.ratio() + USUAL_ERRORS {
-        trial.tally.clone_from(count);
+        bake_time.tally.clone_from(count);
     }
-    (watch.before, watch.before_at) =
-        (without_early_errors(&trial.tally, nodes), Some(trial.counted_at));
+    (canary.before, canary.before_at) =
+        (without_early_errors(&bake_time.tally, nodes), Some(bake_time.counted_at));
     let needed =
         REQUESTS[usize::from(sum.part > 0.0)].max(REQUESTS_OF_EACH_NODE * nodes.len() as u64);
-    let of_servers = Sum::of(trial.tally.values()).failed(|it| !is_of_statement(it));
+    let of_servers = Sum::of(bake_time.tally.values()).failed(|it| !is_of_statement(it));
     let time = if of_servers.whole < real(needed) {
         pace.unit() * 24
     } else if of_servers.ratio() > USUAL_ERRORS {
@@ -43,31 +43,32 @@ pub(super) fn add(
         count.get(&node.host).is_none_or(|own| own.requests < REQUESTS_OF_EACH_NODE)
     };
     let lacks_requests = nodes.iter().any(|node| node.role == Role::Changed && is_small(node));
-    let early_harm = early_harm(watch, if lacks_requests { &trial.tally } else { count }, nodes);
+    let early_harm =
+        early_harm(canary, if lacks_requests { &bake_time.tally } else { count }, nodes);
     let time = if early_harm.is_some() { time.max(pace.unit() * 4) } else { time };
-    if trial.counted_at.duration_since(trial.began_at) < time {
+    if bake_time.counted_at.duration_since(bake_time.began_at) < time {
         return Verdict::Wait("their requests are counted before the next change".into());
     }
 
     let Some((text, harm)) = early_harm else {
         // Only requests show that a harm has gone.
-        if watch.seen.is_some() && last.whole == 0.0 {
+        if canary.seen.is_some() && last.whole == 0.0 {
             return Verdict::Fail(
                 "the clients have got errors on a changed node, and have left".into(),
             );
         }
         return Verdict::Pass;
     };
-    watch.seen = Some(harm);
+    canary.seen = Some(harm);
     Verdict::Fail(text)
 }
 
 /// Finds a node that has the change already, and clearly more errors than the untouched ones.
-fn early_harm(watch: &Watch, count: &Tally, nodes: &[Count<'_>]) -> Option<(String, Harm)> {
+fn early_harm(canary: &Canary, count: &Tally, nodes: &[Count<'_>]) -> Option<(String, Harm)> {
     let with_role = |role: Role| nodes.iter().filter(move |node| node.role == role);
     let untouched = Sum::of(with_role(Role::Untouched).filter_map(|node| count.get(&node.host)));
     let usual = untouched.failed(any);
-    if usual.whole == 0.0 || !watch.accepted.errors.is_empty() {
+    if usual.whole == 0.0 || !canary.accepted.errors.is_empty() {
         return None;
     }
 

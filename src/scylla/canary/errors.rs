@@ -82,8 +82,8 @@ impl Sample<'_> {
         // The baseline had errors on all nodes, which have gone from the untouched ones. If they have gone
         // from the changed ones alone, the change is their cure, and the others must wait for it.
         let (now, before) = (control.now.failed(any), self.former(place, control, any));
-        if matches!(subject.role, Role::OnTrial | Role::Changed)
-            && self.watch.accepted.errors.is_empty()
+        if matches!(subject.role, Role::Baking | Role::Changed)
+            && self.canary.accepted.errors.is_empty()
             && before.evidence_above(now) >= CLEAR
             && (ratio - before.ratio()).abs() < ratio / 3.0
         {
@@ -91,13 +91,13 @@ impl Sample<'_> {
         }
         // An application may have begun to send wrong statements to nodes with and without the change.
         let elsewhere =
-            || self.untouched.drift().unwrap_or_default().max(of_millionths(self.watch.drift));
+            || self.untouched.drift().unwrap_or_default().max(of_millionths(self.canary.drift));
         let drift = if subject.role == Role::Untouched && control.now.nodes == 0 {
             1.0
         } else {
             control.drift().unwrap_or_else(elsewhere)
         };
-        let accepted = self.watch.accepted.errors.iter().map(|(kind, rise)| {
+        let accepted = self.canary.accepted.errors.iter().map(|(kind, rise)| {
             self.rise(subject, |it| it == kind).min(LEEWAY * of_millionths(*rise))
         });
         let excused = drift.min(own.now.failed(is_of_statement).ratio()) + accepted.sum::<f64>();
@@ -109,7 +109,7 @@ impl Sample<'_> {
     fn rise_of_peers(&self, Subject { group, place, own, role, .. }: &Subject<'_>) -> f64 {
         let side = match (group, role) {
             (Group::Node(_), Role::Untouched) => &place.untouched,
-            (Group::Node(_), Role::OnTrial | Role::Changed) => &place.changed,
+            (Group::Node(_), Role::Baking | Role::Changed) => &place.changed,
             _ => return 0.0,
         };
 
@@ -128,7 +128,7 @@ impl Sample<'_> {
             return Reading::Thin;
         }
         let expected = self.expected(subject);
-        let is_fresh = self.watch.proven.is_empty() || self.is_recent(self.watch.before_at);
+        let is_fresh = self.canary.proven.is_empty() || self.is_recent(self.canary.before_at);
         let margin = (expected.ratio() / 2.0).clamp(MARGIN[usize::from(!is_fresh)], MARGIN[1]);
         let (rise, evidence) = (now.ratio() - expected.ratio(), now.evidence_above(expected));
         if rise >= margin && evidence >= CLEAR && now.part >= ERRORS_MIN {

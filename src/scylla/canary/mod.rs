@@ -16,7 +16,7 @@ mod verdict;
 
 use crate::{
     observation::Traffic,
-    stored::journal::canary::{Tally, Trial, Verdict, Watch},
+    stored::journal::canary::{BakeTime, Canary, Tally, Verdict},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use sample::{Sample, Sum};
@@ -35,10 +35,10 @@ const COUNT_FOR: [SignedDuration; 2] =
 /// From this share of failed requests on, a wait for the clients may cost more than it saves.
 const DISTRESS: f64 = 0.1;
 
-impl Watch {
+impl Canary {
     /// Returns the watch of a roll that corrects this one. It keeps the baseline, and must be proven anew.
     pub fn inherited(&self) -> Self {
-        Self { proven: [].into(), trial: None, ..self.clone() }
+        Self { proven: [].into(), bake_time: None, ..self.clone() }
     }
 
     pub fn has_baseline(&self) -> bool {
@@ -47,7 +47,8 @@ impl Watch {
 
     /// Whether the count of the baseline has ended without any request.
     pub fn has_empty_baseline(&self) -> bool {
-        let has_passed = self.trial.as_ref().is_some_and(|trial| trial.verdict == Verdict::Pass);
+        let has_passed =
+            self.bake_time.as_ref().is_some_and(|bake_time| bake_time.verdict == Verdict::Pass);
         has_passed && !self.has_baseline()
     }
 
@@ -67,10 +68,10 @@ impl Watch {
         self.accepted.include(self.seen.take().unwrap_or_default());
     }
 
-    fn present(&self, nodes: &[Count<'_>], now: Timestamp) -> Option<&Trial> {
-        self.trial.as_ref().filter(|trial| {
-            now.duration_since(trial.counted_at) < BREAK
-                && nodes.iter().all(|it| trial.processes.get(&it.host) == Some(&it.process))
+    fn present(&self, nodes: &[Count<'_>], now: Timestamp) -> Option<&BakeTime> {
+        self.bake_time.as_ref().filter(|bake_time| {
+            now.duration_since(bake_time.counted_at) < BREAK
+                && nodes.iter().all(|it| bake_time.processes.get(&it.host) == Some(&it.process))
         })
     }
 
@@ -85,13 +86,13 @@ impl Watch {
     }
 
     /// Returns the trial with this count added, and the count alone.
-    fn counted(&mut self, nodes: &[Count<'_>], now: Timestamp) -> (Trial, Tally) {
+    fn counted(&mut self, nodes: &[Count<'_>], now: Timestamp) -> (BakeTime, Tally) {
         let goes_on = self.present(nodes, now).is_some();
-        let mut trial = self.trial.take().filter(|_| goes_on).unwrap_or_else(|| {
+        let mut bake_time = self.bake_time.take().filter(|_| goes_on).unwrap_or_else(|| {
             let counted =
                 nodes.iter().filter_map(|it| it.traffic).map(|it| it.millis).fold(1, u64::max);
             let began_at = now - SignedDuration::from_millis(counted.cast_signed());
-            Trial {
+            BakeTime {
                 began_at,
                 counted_at: now,
                 tallied_from: began_at,
@@ -107,10 +108,10 @@ impl Watch {
             it.requests =
                 it.statements.take().filter(|_| self.counts_statements).unwrap_or(it.requests);
             it.errors.retain(|kind, _| !errors::OF_ANY_RESTART.contains(&kind.as_str()));
-            trial.tally.entry(*host).or_default().add(it);
+            bake_time.tally.entry(*host).or_default().add(it);
         }
-        trial.counted_at = now;
-        (trial, count)
+        bake_time.counted_at = now;
+        (bake_time, count)
     }
 
     /// Adds one count from before the first stop.
@@ -119,49 +120,49 @@ impl Watch {
             self.counts_statements =
                 nodes.iter().filter_map(|it| it.traffic).all(|it| it.statements.is_some());
         }
-        let (mut trial, count) = self.counted(nodes, now);
-        trial.verdict = baseline::add(self, &mut trial, (nodes, &count), pace);
-        self.note_rates(nodes, &trial);
-        self.trial = Some(trial);
+        let (mut bake_time, count) = self.counted(nodes, now);
+        bake_time.verdict = baseline::add(self, &mut bake_time, (nodes, &count), pace);
+        self.note_rates(nodes, &bake_time);
+        self.bake_time = Some(bake_time);
     }
 
     /// Adds one later count. No node may be away during it, because that causes errors on the others.
     pub fn add(&mut self, nodes: &[Count<'_>], pace: Pace, now: Timestamp) {
-        let (mut trial, _) = self.counted(nodes, now);
-        let tally = std::mem::take(&mut trial.tally);
+        let (mut bake_time, _) = self.counted(nodes, now);
+        let tally = std::mem::take(&mut bake_time.tally);
         let sample = Sample::new(self, &tally, nodes, (pace, now));
-        let (ruling, drift) = (Ruling::of(&sample, &mut trial), sample.untouched.drift());
-        trial.verdict = ruling.verdict();
+        let (ruling, drift) = (Ruling::of(&sample, &mut bake_time), sample.untouched.drift());
+        bake_time.verdict = ruling.verdict();
         if ruling.shows_harm() {
-            trial.tallied_from = now;
+            bake_time.tallied_from = now;
         } else {
-            trial.tally = tally;
+            bake_time.tally = tally;
         }
-        match trial.verdict {
+        match bake_time.verdict {
             Verdict::Pass => {
                 (self.seen, self.drift) = (None, drift.map_or(self.drift, share::to_millionths));
                 self.proven.extend(ruling.tried);
-                self.note_rates(nodes, &trial);
+                self.note_rates(nodes, &bake_time);
             }
             Verdict::Fail(_) => self.seen = Some(ruling.harm),
             Verdict::Wait(_) => {}
         }
-        self.trial = Some(trial);
+        self.bake_time = Some(bake_time);
     }
 
-    fn note_rates(&mut self, nodes: &[Count<'_>], trial: &Trial) {
+    fn note_rates(&mut self, nodes: &[Count<'_>], bake_time: &BakeTime) {
         for (place, nodes) in sample::by_place(nodes) {
             let rate = share::whole(
-                Sum::of(nodes.iter().filter_map(|it| trial.tally.get(&it.host))).per_minute,
+                Sum::of(nodes.iter().filter_map(|it| bake_time.tally.get(&it.host))).per_minute,
             );
             self.quietest.entry(place.into()).and_modify(|it| *it = rate.min(*it)).or_insert(rate);
         }
-        self.passed_at = Some(trial.counted_at);
+        self.passed_at = Some(bake_time.counted_at);
     }
 
     /// Describes the clients of a node that has passed.
     pub fn figures(&self, host: Uuid) -> Option<String> {
-        let tally = &self.trial.as_ref()?.tally;
+        let tally = &self.bake_time.as_ref()?.tally;
         let Some(now) = tally.get(&host).filter(|it| it.requests > 0) else {
             return Some(
                 "no request was counted on it, so it does not show how clients take the change"

@@ -3,7 +3,7 @@
 use super::share::{Share, real};
 use crate::{
     observation::Traffic,
-    stored::journal::canary::{Group, Harm, Tally, Watch},
+    stored::journal::canary::{Canary, Group, Harm, Tally},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
@@ -29,7 +29,7 @@ pub(crate) struct Count<'a> {
 pub(crate) enum Role {
     Untouched,
     /// It has just returned with the change.
-    OnTrial,
+    Baking,
     Changed,
     /// It has an earlier change that may be bad, and its turn is still to come. So it is not judged.
     Stale,
@@ -38,7 +38,7 @@ pub(crate) enum Role {
 #[derive(Clone, Copy)]
 pub(crate) struct Pace {
     /// The time without harm that the first node of a data centre needs, and any node after harm.
-    pub watch: SignedDuration,
+    pub canary: SignedDuration,
     /// For how long the node on trial was away.
     pub outage: SignedDuration,
 }
@@ -46,7 +46,7 @@ pub(crate) struct Pace {
 impl Pace {
     /// The other times of the watch are multiples of this one.
     pub(super) fn unit(self) -> SignedDuration {
-        self.watch.clamp(SignedDuration::from_secs(2), SignedDuration::from_mins(2))
+        self.canary.clamp(SignedDuration::from_secs(2), SignedDuration::from_mins(2))
     }
 }
 
@@ -122,7 +122,7 @@ pub(super) struct Place<'a> {
 }
 
 pub(super) struct Sample<'a> {
-    pub watch: &'a Watch,
+    pub canary: &'a Canary,
     tally: &'a Tally,
     pub pace: Pace,
     pub now: Timestamp,
@@ -173,12 +173,12 @@ impl<'a> Pair<'a> {
 
 impl<'a> Sample<'a> {
     pub fn new(
-        watch: &'a Watch,
+        canary: &'a Canary,
         tally: &'a Tally,
         nodes: &'a [Count<'a>],
         (pace, now): (Pace, Timestamp),
     ) -> Self {
-        let both = [tally, &watch.before];
+        let both = [tally, &canary.before];
         let untouched = |nodes: &[&Count<'_>]| Pair::of(both, nodes, |it| it == Role::Untouched);
         let summed = |(name, nodes): (_, Vec<_>)| Place {
             whole: Pair::of(both, &nodes, |_| true),
@@ -189,10 +189,10 @@ impl<'a> Sample<'a> {
         };
         Self {
             lengths: both.map(length),
-            baseline: Sum::of(watch.before.values()),
+            baseline: Sum::of(canary.before.values()),
             untouched: untouched(&Vec::from_iter(nodes)),
             places: by_place(nodes).into_iter().map(summed).collect(),
-            watch,
+            canary,
             tally,
             pace,
             now,
@@ -201,7 +201,7 @@ impl<'a> Sample<'a> {
 
     /// Whether this time is too recent for the course of a day to explain a difference. No halt expires so.
     pub fn is_recent(&self, at: Option<Timestamp>) -> bool {
-        self.watch.seen.is_some()
+        self.canary.seen.is_some()
             || at.is_some_and(|at| self.now.duration_since(at) < SignedDuration::from_hours(1))
     }
 
@@ -234,23 +234,23 @@ impl<'a> Sample<'a> {
                 add(
                     Group::Node(node.host),
                     node.name.into(),
-                    Pair::of([self.tally, &self.watch.before], &[node], |_| true),
+                    Pair::of([self.tally, &self.canary.before], &[node], |_| true),
                     node.role,
                 );
             }
         }
-        all.sort_by_key(|it| !it.is_on_trial());
+        all.sort_by_key(|it| !it.is_baking());
         all
     }
 }
 
 impl Subject<'_> {
-    pub fn is_on_trial(&self) -> bool {
-        self.role == Role::OnTrial
+    pub fn is_baking(&self) -> bool {
+        self.role == Role::Baking
     }
 
     pub fn clients(&self) -> String {
-        if self.is_on_trial() {
+        if self.is_baking() {
             "its clients".into()
         } else {
             format!("the clients of {}", self.name)

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     observation::Traffic,
-    stored::journal::canary::{Verdict, Watch},
+    stored::journal::canary::{Canary, Verdict},
 };
 use group0_testkit::dice::Dice;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -24,7 +24,7 @@ pub(super) struct Moment {
 pub(super) type Load = (f64, f64, f64);
 
 pub(super) struct Roll {
-    watch: Watch,
+    canary: Canary,
     dice: Dice,
     places: Vec<&'static str>,
     outage: f64,
@@ -50,7 +50,7 @@ fn poisson(dice: &mut Dice, mean: f64) -> u64 {
 impl Roll {
     pub fn new(seed: u64, places: Vec<&'static str>, outage: f64) -> Self {
         Self {
-            watch: Watch::default(),
+            canary: Canary::default(),
             dice: Dice::of(seed, 0),
             places,
             outage,
@@ -61,7 +61,7 @@ impl Roll {
     /// Counts until the verdict is no wait.
     fn settle(&mut self, load: &impl Fn(usize, Moment) -> Load) -> Verdict {
         let pace = Pace {
-            watch: SignedDuration::from_secs(15),
+            canary: SignedDuration::from_secs(15),
             outage: SignedDuration::from_secs_f64(self.outage),
         };
         let clock = |at: Moment| Timestamp::UNIX_EPOCH + SignedDuration::from_secs_f64(at.time);
@@ -72,13 +72,12 @@ impl Roll {
             data_center: places[of],
             traffic: None,
             process: (of < changed).then_some(Timestamp::MAX),
-            role: [Role::Untouched, Role::OnTrial, Role::Changed]
-                [changed.saturating_sub(of).min(2)],
+            role: [Role::Untouched, Role::Baking, Role::Changed][changed.saturating_sub(of).min(2)],
         };
         loop {
             let mut nodes: Vec<_> = (0..places.len()).map(node).collect();
             let seconds =
-                self.watch.next_count(&nodes, pace, clock(self.at)).unsigned_abs().as_secs();
+                self.canary.next_count(&nodes, pace, clock(self.at)).unsigned_abs().as_secs();
             let count = |of| {
                 let (rate, invalid, late) = load(of, self.at);
                 let [good, invalid, late] = [1.0 - invalid - late, invalid, late]
@@ -102,9 +101,9 @@ impl Roll {
             nodes.iter_mut().zip(&traffic).for_each(|(node, it)| node.traffic = Some(it));
             self.at.time += real(seconds);
             self.at.since_return += real(seconds);
-            let add = if changed == 0 { Watch::add_baseline } else { Watch::add };
-            add(&mut self.watch, &nodes, pace, clock(self.at));
-            match self.watch.verdict(&nodes, clock(self.at)).unwrap() {
+            let add = if changed == 0 { Canary::add_baseline } else { Canary::add };
+            add(&mut self.canary, &nodes, pace, clock(self.at));
+            match self.canary.verdict(&nodes, clock(self.at)).unwrap() {
                 Verdict::Wait(_) => {}
                 verdict => return verdict.clone(),
             }
@@ -113,7 +112,7 @@ impl Roll {
 
     /// Goes on until so many nodes have passed. Returns the reason of a halt.
     pub fn run(&mut self, until: usize, load: impl Fn(usize, Moment) -> Load) -> Option<String> {
-        self.watch.trial = None;
+        self.canary.bake_time = None;
         loop {
             if let Verdict::Fail(why) = self.settle(&load) {
                 return Some(why);
@@ -211,7 +210,7 @@ fn a_new_run_measures_again_and_an_acceptance_covers_what_was_seen() {
         |of, at: Moment| (500.0, when(of < at.changed, if of == 3 { 0.3 } else { 0.1 }), 0.0);
     let mut roll = six_nodes(0);
     assert!(roll.run(6, load).is_some() && roll.run(6, load).is_some() && roll.at.changed == 1);
-    roll.watch.accept();
+    roll.canary.accept();
     assert!(roll.run(6, load).is_some() && roll.at.changed == 4);
     assert_eq!(roll.run(6, |_, _| (500.0, 0.0, 0.0)), None);
 }

@@ -37,7 +37,7 @@ struct Kept {
 impl Pair<'_> {
     /// Whether many requests failed before, and no fewer succeed now. Clients repeat failed requests, so a cured node
     /// gets fewer than its peers.
-    fn is_cured(&self) -> bool {
+    fn is_fixed(&self) -> bool {
         let successes = |sum: &Sum<'_>| sum.per_minute * (1.0 - sum.failed(any).ratio());
         self.before.failed(any).ratio() >= AILING && successes(&self.now) >= successes(&self.before)
     }
@@ -50,10 +50,10 @@ impl Sample<'_> {
             [0, 1].map(|it| Share::new(own[it] * minutes[it], all[it] * minutes[it]));
         let part = now.ratio() / before.ratio().max(f64::MIN_POSITIVE);
         let (part, least) = match subject.group {
-            Group::Node(_) if subject.is_on_trial() => (part, OF_NEW_NODE),
+            Group::Node(_) if subject.is_baking() => (part, OF_NEW_NODE),
             Group::Node(_) => (part, OF_FINISHED_NODE),
             // An accepted absence crowds the untouched nodes more with each restart.
-            _ if part >= 1.0 || self.watch.accepted.kept.contains_key(subject.place.name) => {
+            _ if part >= 1.0 || self.canary.accepted.kept.contains_key(subject.place.name) => {
                 (part, 0.0)
             }
             _ => (part * (1.0 - before.ratio()) / (1.0 - now.ratio()), OF_CHANGED_NODES),
@@ -62,9 +62,9 @@ impl Sample<'_> {
     }
 
     fn rate_kept(&self, Place { name, nodes, whole, .. }: &Place<'_>) -> Kept {
-        let is_comparable = whole.now.nodes == nodes.len() && self.is_recent(self.watch.passed_at);
+        let is_comparable = whole.now.nodes == nodes.len() && self.is_recent(self.canary.passed_at);
         let former =
-            self.watch.quietest.get(*name).filter(|_| is_comparable).map_or(0.0, |it| real(*it));
+            self.canary.quietest.get(*name).filter(|_| is_comparable).map_or(0.0, |it| real(*it));
         // At a fifth of the rate, each expected request gives about one unit of evidence.
         let evidence = former * self.lengths[0].as_secs_f64() / 60.0;
         Kept {
@@ -76,14 +76,13 @@ impl Sample<'_> {
     }
 
     pub fn traffic(&self, subject: &Subject<'_>) -> Reading {
-        let (place, accepted) = (subject.place.name, &self.watch.accepted);
+        let (place, accepted) = (subject.place.name, &self.canary.accepted);
         let is_whole = matches!(subject.group, Group::Whole(_));
         if subject.role == Role::Untouched || !subject.has_clients {
             return Reading::Sound;
         }
         let Some((own, all)) = subject.own.rates.zip(subject.place.whole.rates) else {
-            let is_needed =
-                (subject.is_on_trial() || is_whole) && !accepted.unjudged.contains(place);
+            let is_needed = (subject.is_baking() || is_whole) && !accepted.unjudged.contains(place);
             return if is_needed { Reading::Bad(self.unread(subject)) } else { Reading::Thin };
         };
         let Kept { part, least, evidence, shares } = if is_whole {
@@ -94,7 +93,7 @@ impl Sample<'_> {
         let least =
             accepted.kept.get(place).map_or(least, |it| least.min(of_millionths(*it) / 2.0));
         let count = subject.own.now.requests;
-        if part >= least || evidence < CLEAR || subject.own.is_cured() {
+        if part >= least || evidence < CLEAR || subject.own.is_fixed() {
             // A low share without enough evidence may be the noise of a small baseline.
             let needed = REQUESTS_MIN * if part < least { 5.0 } else { 1.0 };
             return if count >= needed { Reading::Sound } else { Reading::Thin };

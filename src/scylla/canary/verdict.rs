@@ -4,7 +4,7 @@ use super::{
     sample::{PER_MINUTE_MIN, Reading, Sample, Sign, Subject},
     share::{real, to_millionths},
 };
-use crate::stored::journal::canary::{Aspect, Group, Harm, Suspicion, Trial, Verdict};
+use crate::stored::journal::canary::{Aspect, BakeTime, Group, Harm, Suspicion, Verdict};
 use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;
 
@@ -26,21 +26,21 @@ pub(super) struct Ruling {
 }
 
 impl Ruling {
-    pub fn of(sample: &Sample<'_>, trial: &mut Trial) -> Self {
+    pub fn of(sample: &Sample<'_>, bake_time: &mut BakeTime) -> Self {
         let mut ruling = Self::default();
         for subject in &sample.subjects() {
             // The errors of a whole data centre are those of its two sides.
             if !matches!(subject.group, Group::Whole(_)) {
-                ruling.judge(sample, trial, subject, Aspect::Errors);
+                ruling.judge(sample, bake_time, subject, Aspect::Errors);
             }
-            ruling.judge(sample, trial, subject, Aspect::Traffic);
+            ruling.judge(sample, bake_time, subject, Aspect::Traffic);
             ruling.tried.extend(
-                (subject.is_on_trial() && subject.has_clients).then(|| subject.place.name.into()),
+                (subject.is_baking() && subject.has_clients).then(|| subject.place.name.into()),
             );
         }
-        let is_first = !ruling.tried.is_subset(&sample.watch.proven);
-        let had_harm = trial.tallied_from > trial.began_at || sample.watch.seen.is_some();
-        if (is_first || had_harm) && sample.lengths[0] < sample.pace.watch {
+        let is_first = !ruling.tried.is_subset(&sample.canary.proven);
+        let had_harm = bake_time.tallied_from > bake_time.began_at || sample.canary.seen.is_some();
+        if (is_first || had_harm) && sample.lengths[0] < sample.pace.canary {
             ruling.lacking = Some("the requests of clients are counted".into());
         }
         ruling
@@ -49,61 +49,61 @@ impl Ruling {
     fn judge(
         &mut self,
         sample: &Sample<'_>,
-        trial: &mut Trial,
+        bake_time: &mut BakeTime,
         subject: &Subject<'_>,
         aspect: Aspect,
     ) {
-        let (watch, place, key) =
-            (sample.watch, subject.place.name, (subject.group.clone(), aspect));
-        let needs_proof = trial.suspicions.contains_key(&key)
-            || (subject.is_on_trial()
-                && (aspect == Aspect::Traffic || !watch.proven.contains(place)))
-            || (watch.seen.is_some()
-                && (subject.is_on_trial() || !matches!(subject.group, Group::Node(_))));
-        let can_wait = subject.has_clients && !watch.accepted.unjudged.contains(place);
+        let (canary, place, key) =
+            (sample.canary, subject.place.name, (subject.group.clone(), aspect));
+        let needs_proof = bake_time.suspicions.contains_key(&key)
+            || (subject.is_baking()
+                && (aspect == Aspect::Traffic || !canary.proven.contains(place)))
+            || (canary.seen.is_some()
+                && (subject.is_baking() || !matches!(subject.group, Group::Node(_))));
+        let can_wait = subject.has_clients && !canary.accepted.unjudged.contains(place);
         let reading = match aspect {
             Aspect::Errors => sample.errors(subject),
             Aspect::Traffic => sample.traffic(subject),
         };
         match reading {
-            Reading::Bad(sign) => self.suspect(sample, trial, key, sign),
-            Reading::Doubtful if can_wait => self.lack(sample, trial, subject),
-            Reading::Thin if can_wait && needs_proof => self.lack(sample, trial, subject),
-            _ => drop(trial.suspicions.remove(&key)),
+            Reading::Bad(sign) => self.suspect(sample, bake_time, key, sign),
+            Reading::Doubtful if can_wait => self.lack(sample, bake_time, subject),
+            Reading::Thin if can_wait && needs_proof => self.lack(sample, bake_time, subject),
+            _ => drop(bake_time.suspicions.remove(&key)),
         }
     }
 
     fn suspect(
         &mut self,
         sample: &Sample<'_>,
-        trial: &mut Trial,
+        bake_time: &mut BakeTime,
         key: (Group, Aspect),
         sign: Sign,
     ) {
         let size = to_millionths(sign.size);
         let new = Suspicion { size, sightings: 1, sighted_at: sample.now, text: sign.text.clone() };
-        let known = trial.suspicions.entry(key).or_insert_with(|| new.clone());
+        let known = bake_time.suspicions.entry(key).or_insert_with(|| new.clone());
         // Harm that fades, as that of a cold cache does, gets its time anew.
         if size < known.size / 4 * 3 {
             *known = new;
         }
-        if trial.tallied_from.duration_since(known.sighted_at)
+        if bake_time.tallied_from.duration_since(known.sighted_at)
             >= sign.patience / (SIGHTINGS - 1).cast_signed()
         {
             (known.sightings, known.sighted_at) = (known.sightings + 1, sample.now);
         }
         let has_lasted = known.sightings >= SIGHTINGS;
         self.passing.get_or_insert_with(|| format!("{}. No node stops meanwhile", known.text));
-        if has_lasted || is_overdue(sample, trial) {
+        if has_lasted || is_overdue(sample, bake_time) {
             self.lasting.get_or_insert(sign.text);
         }
         self.harm.include(sign.harm);
     }
 
-    fn lack(&mut self, sample: &Sample<'_>, trial: &Trial, subject: &Subject<'_>) {
+    fn lack(&mut self, sample: &Sample<'_>, bake_time: &BakeTime, subject: &Subject<'_>) {
         let text = format!("{} have sent too few requests for a verdict", subject.clients());
         let is_deserted = subject.place.whole.now.per_minute < real(PER_MINUTE_MIN / 3);
-        if is_overdue(sample, trial)
+        if is_overdue(sample, bake_time)
             || (is_deserted && sample.lengths[0] >= sample.pace.unit() * 12)
         {
             self.harm.unjudged.insert(subject.place.name.into());
@@ -126,8 +126,8 @@ impl Ruling {
     }
 }
 
-fn is_overdue(sample: &Sample<'_>, trial: &Trial) -> bool {
-    sample.now.duration_since(trial.began_at) >= WAIT_MAX + sample.pace.watch
+fn is_overdue(sample: &Sample<'_>, bake_time: &BakeTime) -> bool {
+    sample.now.duration_since(bake_time.began_at) >= WAIT_MAX + sample.pace.canary
 }
 
 impl Harm {

@@ -43,7 +43,7 @@ impl View<'_> {
     /// Returns the shortest hint window of the other nodes. Each coordinator stores its own hints.
     pub fn hint_window(&self, host: Uuid) -> SignedDuration {
         let data_center = self.member(host).map_or("", |member| &member.data_center);
-        let peers = self.survey.vitals.iter().filter(|(peer, _)| **peer != host);
+        let peers = self.cluster_facts.vitals.iter().filter(|(peer, _)| **peer != host);
 
         let options = peers.filter_map(|(_, vitals)| vitals.options.as_ref());
         options.map(|options| hint_window(options, data_center)).min().unwrap_or(HINT_WINDOW)
@@ -55,7 +55,7 @@ impl View<'_> {
         let host = member.host_id;
         let cannot_return = member.state == State::Excluded
             || self.is_removed(host)
-            || self.survey.activity.iter().any(|activity| activity.replaced.contains(&host));
+            || self.cluster_facts.activity.iter().any(|activity| activity.replaced.contains(&host));
         if cannot_return || self.reference.is_group0_node() || self.is_arbiter(host) {
             return None;
         }
@@ -70,22 +70,22 @@ impl View<'_> {
 
     /// Counts only the time in which another node ran: a cluster that is off takes no writes.
     fn last_downtime(&self, member: &Member) -> Option<SignedDuration> {
-        let vitals = &self.survey.vitals;
+        let vitals = &self.cluster_facts.vitals;
         let started = self.vitals(member)?.started?;
         let peers = vitals.iter().filter(|(peer, _)| **peer != member.host_id);
         let first_peer = peers.filter_map(|(_, vitals)| vitals.started).min()?;
 
         // A node that was cut off has missed all others, although these have kept running.
         let all = vitals.values().filter_map(|vitals| vitals.downtimes.get(&member.host_id));
-        all.filter(|downtime| downtime.from <= started && downtime.is_recent(self.survey.at))
+        all.filter(|downtime| downtime.from <= started && downtime.is_recent(self.cluster_facts.at))
             .map(|downtime| downtime.until.duration_since(downtime.from.max(first_peer)))
             .max()
     }
 
     /// Whether no peer knows when this member has stopped, because each has restarted since.
     pub fn is_stop_forgotten(&self, member: &Member) -> bool {
-        let Some(pulse) = self.survey.pulses.get(&member.host_id) else { return false };
-        let starts = self.survey.vitals.values().filter_map(|vitals| vitals.started);
+        let Some(pulse) = self.cluster_facts.pulses.get(&member.host_id) else { return false };
+        let starts = self.cluster_facts.vitals.values().filter_map(|vitals| vitals.started);
 
         // A peer dates its news of a dead member at its own start.
         starts.min().zip(member.heard).is_some_and(|(first_peer, heard)| {
@@ -100,7 +100,8 @@ impl View<'_> {
     /// Returns the tables whose tombstones may have been purged before this member got them, each with its
     /// grace period. If the tables were not read, whole keyspaces stand for them.
     pub fn purged_tables(&self, member: &Member) -> Vec<(&str, SignedDuration)> {
-        let Some((away, activity)) = self.time_away(member).zip(self.survey.activity.as_ref())
+        let Some((away, activity)) =
+            self.time_away(member).zip(self.cluster_facts.activity.as_ref())
         else {
             return Vec::new();
         };
@@ -155,7 +156,8 @@ impl View<'_> {
 
     /// Returns the arguments of `nodetool` that repair a node. The second one repairs the tablets of all nodes.
     pub fn repairs_of_node(&self) -> &'static [&'static str] {
-        let has_tablets = self.survey.activity.as_ref().is_none_or(|activity| activity.has_tablets);
+        let has_tablets =
+            self.cluster_facts.activity.as_ref().is_none_or(|activity| activity.has_tablets);
 
         if has_tablets && self.reference.has(Behavior::ClusterRepair) {
             &["repair", "cluster repair"]

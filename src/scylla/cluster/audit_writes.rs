@@ -33,7 +33,8 @@ impl View<'_> {
     /// Returns the time by which the writes of these members have timed out, if a failure in the last hour is known.
     pub fn audit_writes_end(&self, members: &[&Member]) -> Option<Timestamp> {
         let own = || members.iter().filter_map(|member| self.vitals(member));
-        let of_losses = own().filter_map(|vitals| vitals.audit_writes_end(self.survey.at)).max();
+        let of_losses =
+            own().filter_map(|vitals| vitals.audit_writes_end(self.cluster_facts.at)).max();
 
         // A write to a peer that has restarted since is as old as that restart at most.
         let oldest = own().filter_map(|vitals| vitals.started).min();
@@ -41,7 +42,7 @@ impl View<'_> {
         let newest = starts.filter(|started| Some(*started) > oldest).max();
         let of_restarts = newest.and_then(|started| started.checked_add(PENDING_MAX).ok());
 
-        of_losses.max(of_restarts.filter(|end| *end > self.survey.at))
+        of_losses.max(of_restarts.filter(|end| *end > self.cluster_facts.at))
     }
 }
 

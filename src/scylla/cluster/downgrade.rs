@@ -37,7 +37,8 @@ impl Downgrade {
             return Some(Self::OtherSeries);
         }
 
-        let features = view.survey.vitals.values().filter_map(|vitals| vitals.features).max();
+        let features =
+            view.cluster_facts.vitals.values().filter_map(|vitals| vitals.features).max();
         Some(match (former_features, features) {
             (Some(former), Some(present)) if present > former => {
                 Self::NewFeatures(present - former)
@@ -84,7 +85,8 @@ pub(crate) fn features_of_oldest(view: &View<'_>) -> Option<(Release, usize)> {
     let oldest = view.facts().filter_map(|facts| release(&facts.version)).min()?;
 
     let nodes = view.facts().filter(|facts| release(&facts.version) == Some(oldest));
-    let count = nodes.filter_map(|facts| view.survey.vitals.get(&facts.host_id)?.features).max()?;
+    let count =
+        nodes.filter_map(|facts| view.cluster_facts.vitals.get(&facts.host_id)?.features).max()?;
 
     Some((oldest, count))
 }

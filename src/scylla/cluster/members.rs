@@ -3,7 +3,7 @@
 use super::liveness::{Liveness, Views};
 use crate::scylla::facts::{
     answer::{Node, ReadFailure},
-    cluster::{Barrier, Probe, Survey, Vitals},
+    cluster::{Barrier, ClusterFacts, Probe, Vitals},
     disks::Disk,
     node::{Facts, Member as Listed, Migration},
     placement::Location,
@@ -120,8 +120,8 @@ impl Member {
 }
 
 /// Returns all members, in the order of their places and names.
-pub(super) fn of(survey: &Survey, reference: &Facts, views: &Views) -> Vec<Member> {
-    let judge = Judge::new(survey, reference, views);
+pub(super) fn of(cluster_facts: &ClusterFacts, reference: &Facts, views: &Views) -> Vec<Member> {
+    let judge = Judge::new(cluster_facts, reference, views);
     let listed = reference.members.iter().filter_map(|it| Some((it.host_id?, it)));
     let listed: BTreeMap<_, _> = listed.collect();
     let mut members: Vec<_> = listed.into_iter().map(|(host, it)| judge.member(host, it)).collect();
@@ -133,7 +133,7 @@ pub(super) fn of(survey: &Survey, reference: &Facts, views: &Views) -> Vec<Membe
 }
 
 struct Judge<'a> {
-    survey: &'a Survey,
+    cluster_facts: &'a ClusterFacts,
     reference: &'a Facts,
     nodes: BTreeMap<Uuid, &'a Node>,
     /// The pods that do not answer, and whose hosts are not known.
@@ -149,17 +149,18 @@ struct Judge<'a> {
 }
 
 impl<'a> Judge<'a> {
-    fn new(survey: &'a Survey, reference: &'a Facts, views: &'a Views) -> Self {
+    fn new(cluster_facts: &'a ClusterFacts, reference: &'a Facts, views: &'a Views) -> Self {
         let nodes: BTreeMap<_, _> =
-            survey.nodes.iter().filter_map(|node| Some((node.host_id?, node))).collect();
+            cluster_facts.nodes.iter().filter_map(|node| Some((node.host_id?, node))).collect();
 
         let peers = reference.peers.iter().filter_map(|it| {
             Some((it.host_id?, (Some(it.data_center.as_deref()?), it.rack.as_deref())))
         });
-        let joining = survey.activity.iter().flat_map(|it| &it.joining);
+        let joining = cluster_facts.activity.iter().flat_map(|it| &it.joining);
         let joining = joining.map(|(host, (dc, rack))| (*host, (Some(&**dc), Some(&**rack))));
-        let own =
-            survey.facts().map(|it| (it.host_id, (Some(&*it.data_center), it.rack.as_deref())));
+        let own = cluster_facts
+            .facts()
+            .map(|it| (it.host_id, (Some(&*it.data_center), it.rack.as_deref())));
         let in_group =
             |all: &'a BTreeMap<Uuid, Vitals>| all.values().filter(|it| it.group == reference.group);
         let is_silent = |node: &&Node| {
@@ -168,19 +169,19 @@ impl<'a> Judge<'a> {
             node.host_id.is_none() && !is_foreign
         };
         let of_reference = nodes.get(&reference.host_id).and_then(|node| node.api.leader);
-        let told = survey.nodes.iter().filter_map(|node| node.api.leader);
-        let anonymous: Vec<_> = survey.nodes.iter().filter(is_silent).collect();
+        let told = cluster_facts.nodes.iter().filter_map(|node| node.api.leader);
+        let anonymous: Vec<_> = cluster_facts.nodes.iter().filter(is_silent).collect();
         let unmatched = reference.member_ids().filter(|it| !nodes.contains_key(it)).count();
         Self {
             has_one_pair: anonymous.len() == 1
                 && unmatched == 1
-                && !survey.may_hide_living_member(),
+                && !cluster_facts.may_hide_living_member(),
             anonymous,
             places: joining.chain(peers).chain(own).collect(),
             leader: of_reference.filter(|it| !it.is_nil()).or_else(|| told.max()),
-            applied_before: in_group(&survey.earlier).filter_map(Vitals::changed).max(),
-            committed: in_group(&survey.vitals).filter_map(|it| it.commit_index).max(),
-            survey,
+            applied_before: in_group(&cluster_facts.earlier).filter_map(Vitals::changed).max(),
+            committed: in_group(&cluster_facts.vitals).filter_map(|it| it.commit_index).max(),
+            cluster_facts,
             reference,
             nodes,
             views,
@@ -194,17 +195,18 @@ impl<'a> Judge<'a> {
         let named = if is_name_guessed { node } else { self.nodes.get(&host).copied() };
         let address = (!listed.peer.is_unspecified()).then(|| listed.peer.to_string());
         let (data_center, rack) = self.places.get(&host).copied().unwrap_or_default();
-        let probed = match named.and_then(|it| self.survey.probes.get(&it.name)) {
+        let probed = match named.and_then(|it| self.cluster_facts.probes.get(&it.name)) {
             Some(Probe::Runs { mode, .. }) => Some(Mode::read(mode)),
             _ => None,
         };
         let news = self
-            .survey
+            .cluster_facts
             .vitals
             .values()
             .filter_map(|it| it.stopped.get(&host).or(it.heard.get(&host)));
-        let vitals = self.survey.vitals.get(&host).filter(|it| it.group == self.reference.group);
-        let beats = self.survey.pulses.get(&host).is_some_and(|pulse| pulse.is_alive);
+        let vitals =
+            self.cluster_facts.vitals.get(&host).filter(|it| it.group == self.reference.group);
+        let beats = self.cluster_facts.pulses.get(&host).is_some_and(|pulse| pulse.is_alive);
         let mut member = Member {
             host_id: host,
             node: named.map(|it| it.name.clone()).or(address).unwrap_or_else(|| host.to_string()),
@@ -222,7 +224,7 @@ impl<'a> Judge<'a> {
             has_failed_to_join: false,
             // A peer that has restarted since reports its own start.
             heard: news.min().copied(),
-            disk: self.survey.disks.known().and_then(|all| all.get(&host).copied()),
+            disk: self.cluster_facts.disks.known().and_then(|all| all.get(&host).copied()),
             failure: node.map_or_else(
                 || Some(ReadFailure::Other("it was not asked".into())),
                 |node| node.answer.as_ref().err().cloned(),
@@ -240,7 +242,8 @@ impl<'a> Judge<'a> {
     }
 
     fn has_failed(&self, joiner: &Member) -> bool {
-        let mut requests = self.survey.activity.iter().flat_map(|activity| &activity.requests);
+        let mut requests =
+            self.cluster_facts.activity.iter().flat_map(|activity| &activity.requests);
         let is_rolled_back =
             requests.any(|it| it.host == Some(joiner.host_id) && it.error.is_some());
         let is_down = joiner.liveness == Liveness::Dead
@@ -252,7 +255,7 @@ impl<'a> Judge<'a> {
     }
 
     fn standing(&self, listed: &Listed, mode: Option<Mode>) -> Standing {
-        let lists = || self.survey.vitals.values().filter_map(|it| it.changing.known());
+        let lists = || self.cluster_facts.vitals.values().filter_map(|it| it.changing.known());
         if mode == Some(Mode::Leaving) || lists().any(|[_, leaving]| leaving.contains(&listed.peer))
         {
             Standing::Leaving
@@ -264,8 +267,8 @@ impl<'a> Judge<'a> {
     }
 
     fn of_answering(&self, facts: &Facts, standing: Standing) -> State {
-        let now = self.survey.vitals.get(&facts.host_id);
-        let before = self.survey.earlier.get(&facts.host_id);
+        let now = self.cluster_facts.vitals.get(&facts.host_id);
+        let before = self.cluster_facts.earlier.get(&facts.host_id);
         let is_behind = now.zip(before).is_some_and(|(now, before)| {
             now.history == before.history
                 && now.changed().is_some_and(|changed| Some(changed) < self.applied_before)
@@ -286,7 +289,7 @@ impl<'a> Judge<'a> {
     }
 
     fn is_within(&self, at: Option<Timestamp>, limit: SignedDuration) -> bool {
-        at.is_some_and(|at| self.survey.at.duration_since(at) < limit)
+        at.is_some_and(|at| self.cluster_facts.at.duration_since(at) < limit)
     }
 
     fn of_silent(&self, member: &Member, why: &ReadFailure, standing: Standing) -> State {
@@ -307,19 +310,20 @@ impl<'a> Judge<'a> {
     }
 
     fn of_unreachable(&self, member: &Member, liveness: Liveness, standing: Standing) -> State {
-        let (survey, host) = (self.survey, member.host_id);
-        let probe = survey.probes.get(&member.node);
+        let (cluster_facts, host) = (self.cluster_facts, member.host_id);
+        let probe = cluster_facts.probes.get(&member.node);
         let (since, serves_cql) = match probe {
             Some(Probe::Runs { since, serves_cql, .. }) => (*since, *serves_cql),
             _ => (None, None),
         };
-        let stopped = survey.vitals.values().filter_map(|it| it.stopped.get(&host)).min().copied();
-        let was_up = survey
+        let stopped =
+            cluster_facts.vitals.values().filter_map(|it| it.stopped.get(&host)).min().copied();
+        let was_up = cluster_facts
             .earlier
             .values()
             .any(|it| it.down.as_ref().is_some_and(|down| !down.contains(&host)));
         // The process of a node that crashes in each start is always young, so the absence counts.
-        let began = since.unwrap_or(survey.at);
+        let began = since.unwrap_or(cluster_facts.at);
         let is_prompt = liveness == Liveness::Alive
             || member.heard.is_none_or(|at| began.duration_since(at) < RESTART_MAX);
         // The cause of a crash, such as a full disk, often holds the next start up, too.
@@ -330,13 +334,15 @@ impl<'a> Judge<'a> {
         let start_max = if has_crashed { RESTART_MAX } else { START_MAX };
         // A node that still joins has not opened its CQL port yet, and sends heartbeats.
         let has_fallen_silent = probe == Some(&Probe::Silent)
-            || survey.earlier.contains_key(&host)
-            || (probe.is_none() && survey.pulses.get(&host).is_some_and(|it| !it.is_alive));
+            || cluster_facts.earlier.contains_key(&host)
+            || (probe.is_none() && cluster_facts.pulses.get(&host).is_some_and(|it| !it.is_alive));
         match (member.mode, liveness) {
             (Some(Mode::Bootstrapping), _) => State::Joining,
             (Some(Mode::Maintenance), _) => State::Down,
-            (_, Liveness::Dead) if survey.crash(&member.node).is_some() => State::Down,
-            (_, Liveness::Dead) if !survey.emptied_pods(&member.node, member.heard).is_empty() => {
+            (_, Liveness::Dead) if cluster_facts.crash(&member.node).is_some() => State::Down,
+            (_, Liveness::Dead)
+                if !cluster_facts.emptied_pods(&member.node, member.heard).is_empty() =>
+            {
                 State::Down
             }
             (Some(Mode::Starting), _) if is_prompt && self.is_within(Some(began), start_max) => {
@@ -356,7 +362,7 @@ impl<'a> Judge<'a> {
             (_, Liveness::Dead) => State::Down,
             (_, Liveness::Unknown) => State::Unknown,
             // It may have died seconds ago, which its peers notice later.
-            (None, _) if survey.pulses.get(&host).is_some_and(|it| !it.is_alive) => {
+            (None, _) if cluster_facts.pulses.get(&host).is_some_and(|it| !it.is_alive) => {
                 State::Unreadable
             }
             _ if probe != Some(&Probe::Silent) && self.has_restarted(host) => State::Restarting,
@@ -377,7 +383,7 @@ impl<'a> Judge<'a> {
 
     /// Whether this host has just become a member, or still receives its first tablets.
     fn is_new(&self, host: Uuid, liveness: Liveness) -> bool {
-        let Some(activity) = &self.survey.activity else { return false };
+        let Some(activity) = &self.cluster_facts.activity else { return false };
         let Some(request) = activity.requests.iter().find(|it| it.host == Some(host)) else {
             return false;
         };
@@ -395,16 +401,16 @@ impl<'a> Judge<'a> {
 
     /// Whether a host that lives has just started, or has just closed its CQL port.
     fn has_restarted(&self, host: Uuid) -> bool {
-        let survey = self.survey;
-        let started = survey.pulses.get(&host).and_then(|pulse| pulse.started);
+        let cluster_facts = self.cluster_facts;
+        let started = cluster_facts.pulses.get(&host).and_then(|pulse| pulse.started);
         let is_down = |it: &Vitals| Some(it.down.as_ref()?.contains(&host));
         // Peers that merely disagree show no start.
         let is_back = |(peer, before)| {
             is_down(before) == Some(true)
-                && survey.vitals.get(peer).and_then(is_down) == Some(false)
+                && cluster_facts.vitals.get(peer).and_then(is_down) == Some(false)
         };
-        survey.earlier.contains_key(&host)
-            || survey.earlier.iter().any(is_back)
+        cluster_facts.earlier.contains_key(&host)
+            || cluster_facts.earlier.iter().any(is_back)
             || self.is_within(started, RESTART_MAX)
     }
 }

@@ -39,11 +39,11 @@ const TABLETS: &str = "tablets";
 
 impl View<'_> {
     pub fn requests(&self) -> impl Iterator<Item = &TopologyRequest> {
-        self.survey.activity.iter().flat_map(|activity| &activity.requests)
+        self.cluster_facts.activity.iter().flat_map(|activity| &activity.requests)
     }
 
     pub fn moves(&self) -> &[TabletMove] {
-        self.survey.activity.as_ref().map_or(&[], |Activity { moves, .. }| moves)
+        self.cluster_facts.activity.as_ref().map_or(&[], |Activity { moves, .. }| moves)
     }
 
     pub fn operations(&self) -> Vec<Operation> {
@@ -127,7 +127,7 @@ impl View<'_> {
     /// Returns the addresses that join or leave a topology on gossip, but that no member has.
     pub fn unlisted_changes(&self) -> Vec<String> {
         let mut all: BTreeSet<_> = self
-            .survey
+            .cluster_facts
             .vitals
             .values()
             .filter_map(|it| it.changing.known())
@@ -144,6 +144,6 @@ impl View<'_> {
     pub fn hides_operations(&self) -> bool {
         self.reference.is_on_gossip()
             && !self.reference.is_group0_node()
-            && self.survey.vitals.values().all(|it| it.changing.known().is_none())
+            && self.cluster_facts.vitals.values().all(|it| it.changing.known().is_none())
     }
 }

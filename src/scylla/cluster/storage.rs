@@ -1,8 +1,8 @@
 //! Says whether the successor of a pod finds the data of its node.
 
 use crate::{
-    observation::{Backing, ClaimState, Mount, Server, Storage},
-    scylla::facts::cluster::Survey,
+    observation::{Backing, Mount, PvcState, Server, Storage},
+    scylla::facts::cluster::ClusterFacts,
 };
 use std::path::{Path, PathBuf};
 
@@ -23,17 +23,19 @@ pub(crate) struct Fault {
 
 /// Returns each pod whose node answers, and would lose its data in a stop. The pod of a dead node
 /// is left out, because a replacement deletes its claims on purpose.
-pub(crate) fn faults(survey: &Survey) -> Vec<(&String, Fault)> {
+pub(crate) fn faults(cluster_facts: &ClusterFacts) -> Vec<(&String, Fault)> {
     let mut faults = Vec::new();
 
-    for node in &survey.nodes {
-        let (Ok(facts), Some(pod)) = (&node.answer, survey.pods.get(&node.name)) else { continue };
+    for node in &cluster_facts.nodes {
+        let (Ok(facts), Some(pod)) = (&node.answer, cluster_facts.pods.get(&node.name)) else {
+            continue;
+        };
         let Some(layout) = pod.layout.as_ref().filter(|_| !facts.is_group0_node()) else {
             continue;
         };
         let (Ok(present), Some(storage)) = (&layout.present, &layout.storage) else { continue };
 
-        let options = survey.vitals.get(&facts.host_id).and_then(|it| it.options.as_ref());
+        let options = cluster_facts.vitals.get(&facts.host_id).and_then(|it| it.options.as_ref());
         let folder = options.and_then(|options| options.data_folder());
         let pod = Pod { present, next: layout.next.as_ref().ok(), storage };
         faults.extend(pod.fault(folder).map(|fault| (&node.name, fault)));
@@ -43,15 +45,19 @@ pub(crate) fn faults(survey: &Survey) -> Vec<(&String, Fault)> {
 }
 
 /// Returns the PVC with the data of the host in this pod.
-pub(crate) fn data_pvc<'a>(survey: &'a Survey, pod: &str, host: uuid::Uuid) -> Option<&'a str> {
-    let layout = survey.pods.get(pod)?.layout.as_ref()?;
+pub(crate) fn data_pvc<'a>(
+    cluster_facts: &'a ClusterFacts,
+    pod: &str,
+    host: uuid::Uuid,
+) -> Option<&'a str> {
+    let layout = cluster_facts.pods.get(pod)?.layout.as_ref()?;
     let present = layout.present.as_ref().ok()?;
     let pod = Pod { present, next: None, storage: layout.storage.as_ref()? };
 
-    let options = survey.vitals.get(&host).and_then(|vitals| vitals.options.as_ref());
+    let options = cluster_facts.vitals.get(&host).and_then(|vitals| vitals.options.as_ref());
     let told = options.and_then(|options| options.data_folder());
     match &place(present, told.unwrap_or_else(|| pod.likely_folder()))?.0.backing {
-        Backing::Claim(name) => Some(name),
+        Backing::Pvc(name) => Some(name),
         _ => None,
     }
 }
@@ -141,7 +147,7 @@ impl Pod<'_> {
 
     fn of_objects(&self, mount: &Mount) -> Option<Fault> {
         match &mount.backing {
-            Backing::Claim(claim) => claim_fault(self.storage, claim),
+            Backing::Pvc(pvc) => pvc_fault(self.storage, pvc),
             Backing::HostPath { .. } => going_fault(self.storage, &mount.volume),
             Backing::Network | Backing::Scratch(_) => None,
         }
@@ -149,18 +155,18 @@ impl Pod<'_> {
 }
 
 /// Returns why this PVC would not outlast its pod.
-pub(crate) fn claim_fault(storage: &Storage, claim: &str) -> Option<Fault> {
+pub(crate) fn pvc_fault(storage: &Storage, pvc: &str) -> Option<Fault> {
     // The gate names claims that cannot be read.
-    let cause = match storage.claims.as_ref().ok()?.get(claim) {
-        Some(ClaimState::Lasting) => return None,
-        Some(ClaimState::OnGoingMachine) => return going_fault(storage, claim),
-        Some(ClaimState::Deleted) => "is being deleted, and lasts only as long as the pod",
-        Some(ClaimState::OwnedByPod) => "belongs to the pod, and is deleted with it",
+    let cause = match storage.pvcs.as_ref().ok()?.get(pvc) {
+        Some(PvcState::Lasting) => return None,
+        Some(PvcState::OnGoingMachine) => return going_fault(storage, pvc),
+        Some(PvcState::Deleted) => "is being deleted, and lasts only as long as the pod",
+        Some(PvcState::OwnedByPod) => "belongs to the pod, and is deleted with it",
         None => "does not exist any more",
     };
 
     Some(Fault {
-        cause: format!("The volume claim {claim} {cause}."),
+        cause: format!("The volume claim {pvc} {cause}."),
         remedy: "Keep the pod running, and set persistentVolumeReclaimPolicy of its volume to \
                  Retain. `group0-operator explain scylladb/layouts` has the next steps."
             .into(),

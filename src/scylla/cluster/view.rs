@@ -8,7 +8,7 @@ use super::{
 use crate::{
     scylla::{
         facts::{
-            cluster::{Activity, Survey, Vitals},
+            cluster::{Activity, ClusterFacts, Vitals},
             node::{Facts, Member as Listed, Migration},
             placement::{Location, Placement},
             quorum::Gossip,
@@ -23,7 +23,7 @@ use uuid::Uuid;
 
 /// A cluster of which at least one node answers.
 pub(crate) struct View<'a> {
-    pub survey: &'a Survey,
+    pub cluster_facts: &'a ClusterFacts,
     /// The node whose lists of hosts and voters count: the furthest that has returned them.
     pub reference: &'a Facts,
     /// The members in these lists.
@@ -42,16 +42,16 @@ pub(crate) struct View<'a> {
 
 impl<'a> View<'a> {
     /// Returns `None` if no node answers.
-    pub fn of(survey: &'a Survey) -> Option<Self> {
+    pub fn of(cluster_facts: &'a ClusterFacts) -> Option<Self> {
         static UNREAD: LazyLock<Vitals> = LazyLock::new(Vitals::default);
-        let mut ranked: Vec<_> = survey.facts().collect();
+        let mut ranked: Vec<_> = cluster_facts.facts().collect();
         // A node that was asked only about itself has no commit index.
         ranked.sort_by_cached_key(|it| {
-            (!it.voters.is_empty(), it.commit_index.is_some(), survey.rank(it))
+            (!it.voters.is_empty(), it.commit_index.is_some(), cluster_facts.rank(it))
         });
         let reference = *ranked.last()?;
-        let mut views = Views::of(survey.facts());
-        for (host, vitals) in &survey.vitals {
+        let mut views = Views::of(cluster_facts.facts());
+        for (host, vitals) in &cluster_facts.vitals {
             let Some(down) = &vitals.unreachable else { continue };
             let up = reference
                 .members
@@ -61,13 +61,13 @@ impl<'a> View<'a> {
         }
         let mut listed = BTreeMap::new();
         listed.extend(ranked.iter().flat_map(|it| &it.members).map(|it| (it.host_id, it)));
-        let (host, now) = survey.furthest().unwrap_or((reference.host_id, &UNREAD));
+        let (host, now) = cluster_facts.furthest().unwrap_or((reference.host_id, &UNREAD));
         Some(Self {
-            members: members::of(survey, reference, &views),
-            gossip: Gossip::of(survey.facts()),
-            before: survey.earlier.get(&host),
+            members: members::of(cluster_facts, reference, &views),
+            gossip: Gossip::of(cluster_facts.facts()),
+            before: cluster_facts.earlier.get(&host),
             placement: Err("they were not read"),
-            survey,
+            cluster_facts,
             reference,
             listed,
             views,
@@ -76,7 +76,7 @@ impl<'a> View<'a> {
     }
 
     pub fn facts(&self) -> impl Iterator<Item = &'a Facts> {
-        self.survey.facts()
+        self.cluster_facts.facts()
     }
 
     pub fn is_schema_moving(&self) -> bool {
@@ -102,7 +102,7 @@ impl<'a> View<'a> {
     }
 
     pub fn vitals(&self, member: &Member) -> Option<&'a Vitals> {
-        self.survey.vitals.get(&member.host_id)
+        self.cluster_facts.vitals.get(&member.host_id)
     }
 
     /// Whether another node has removed this host from the cluster.
@@ -112,14 +112,14 @@ impl<'a> View<'a> {
 
     /// Returns the operations, if these include a migration from vnodes to tablets.
     pub fn migration(&self) -> Option<&'a Activity> {
-        let activity = self.survey.activity.as_ref()?;
+        let activity = self.cluster_facts.activity.as_ref()?;
         let is_possible = self.reference.has(Behavior::MigrationToTablets);
 
         (is_possible && !activity.migrating.is_empty()).then_some(activity)
     }
 
     pub fn is_arbiter(&self, host: Uuid) -> bool {
-        self.survey.activity.iter().any(|activity| activity.arbiters.contains(&host))
+        self.cluster_facts.activity.iter().any(|activity| activity.arbiters.contains(&host))
     }
 
     pub fn locations(&self) -> BTreeMap<Uuid, Location> {
@@ -128,8 +128,9 @@ impl<'a> View<'a> {
 
     /// Returns the name of a host's node, or else its address, or else its id.
     pub fn name(&self, host: Uuid) -> String {
-        let node =
-            || self.survey.nodes.iter().find(|it| it.host_id == Some(host)).map(|it| &it.name);
+        let node = || {
+            self.cluster_facts.nodes.iter().find(|it| it.host_id == Some(host)).map(|it| &it.name)
+        };
         let address =
             self.listed.get(&Some(host)).map(|it| it.peer).filter(|it| !it.is_unspecified());
         let name = self.member(host).map(|it| &it.node).or_else(node).cloned();
@@ -137,11 +138,11 @@ impl<'a> View<'a> {
     }
 
     pub fn age(&self, since: Timestamp) -> SignedDuration {
-        self.survey.at.duration_since(since)
+        self.cluster_facts.at.duration_since(since)
     }
 
     /// Returns the time since then, for people.
     pub fn ago(&self, since: Timestamp) -> String {
-        span(since, self.survey.at)
+        span(since, self.cluster_facts.at)
     }
 }

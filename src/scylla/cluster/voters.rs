@@ -135,7 +135,8 @@ impl View<'_> {
 
     /// Whether nodes were asked for the leader, and none knows one.
     pub fn is_leaderless(&self) -> bool {
-        let mut told = self.survey.nodes.iter().filter_map(|node| node.api.leader).peekable();
+        let mut told =
+            self.cluster_facts.nodes.iter().filter_map(|node| node.api.leader).peekable();
         told.peek().is_some() && told.all(|leader| leader.is_nil())
     }
 }

@@ -56,10 +56,10 @@ impl View<'_> {
             Way::NewCluster => return way,
         };
 
-        let is_stranded = self.starts().any(|(_, start)| {
+        let must_restart_first = self.starts().any(|(_, start)| {
             start.with_release(target).violations().iter().any(|found| found.needs_majority)
         });
-        if is_stranded { Way::NewCluster } else { way }
+        if must_restart_first { Way::NewCluster } else { way }
     }
 }
 

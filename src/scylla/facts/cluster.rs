@@ -22,7 +22,7 @@ use uuid::Uuid;
 /// One or two samples of a cluster.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Survey {
+pub(crate) struct ClusterFacts {
     /// The end of the last sample. All ages count up to this time.
     pub at: Timestamp,
     /// The last answer of each node.
@@ -326,7 +326,7 @@ pub(crate) struct Signs {
     pub placement_failure: Option<String>,
 }
 
-impl Survey {
+impl ClusterFacts {
     pub(crate) fn crash(&self, pod: &str) -> Option<&String> {
         self.pods.get(pod)?.crash.as_ref()
     }

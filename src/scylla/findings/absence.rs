@@ -2,7 +2,7 @@
 
 use super::{
     Cluster, about, each,
-    finding::{Cure, ExplainedFinding, Grade, Remedy},
+    finding::{ExplainedFinding, Fix, Grade, Remedy},
 };
 use crate::{
     plan::finding::Code,
@@ -71,7 +71,7 @@ impl Cluster<'_> {
              treat it as lost, and {}",
             self.if_lost(&members, self.is_recovering())
         );
-        Some(finding.remedy(remedy).cured_by(Cure::Stop))
+        Some(finding.remedy(remedy).fixed_by(Fix::Stop))
     }
 
     fn late_return(&self) -> Option<ExplainedFinding> {
@@ -94,7 +94,7 @@ impl Cluster<'_> {
              purged tombstones that it never got.",
             listed(&Vec::from_iter(names))
         );
-        let grace = match self.survey.activity.as_ref()?.grace_periods.known() {
+        let grace = match self.cluster_facts.activity.as_ref()?.grace_periods.known() {
             Some(_) => "the shortest grace period is",
             None => "the tables were not read, and the default grace period is",
         };
@@ -132,34 +132,34 @@ mod tests {
     use crate::{
         plan::finding::Code,
         scylla::{
-            facts::cluster::{Downtime, Pulse, Survey},
+            facts::cluster::{ClusterFacts, Downtime, Pulse},
             findings::STUCK_AFTER,
             health::assess,
         },
     };
     use k8s_openapi::jiff::SignedDuration;
 
-    fn with_dead_node() -> Survey {
+    fn with_dead_node() -> ClusterFacts {
         let text = include_str!("../../../examples/dead-node.json");
         let mut file: serde_json::Value = serde_json::from_str(text).unwrap();
 
-        let mut survey = file["clusters"][0]["survey"].take();
-        survey["activity"]["keyspaces"] = serde_json::json!({"shop": [{"dc1": 3}, {}]});
-        serde_json::from_value(survey).unwrap()
+        let mut cluster_facts = file["clusters"][0]["survey"].take();
+        cluster_facts["activity"]["keyspaces"] = serde_json::json!({"shop": [{"dc1": 3}, {}]});
+        serde_json::from_value(cluster_facts).unwrap()
     }
 
     /// The peers have missed the first node for twenty days, until an hour ago. All have run for so many hours.
     fn codes_after_return(node_hours: i64, peer_hours: i64) -> Vec<Code> {
-        let mut survey = with_dead_node();
-        let (host, now) = (survey.nodes[0].host_id.unwrap(), survey.at);
+        let mut cluster_facts = with_dead_node();
+        let (host, now) = (cluster_facts.nodes[0].host_id.unwrap(), cluster_facts.at);
         let ago = |hours| now - SignedDuration::from_hours(hours);
 
-        for (own, vitals) in &mut survey.vitals {
+        for (own, vitals) in &mut cluster_facts.vitals {
             vitals.started = Some(ago(if *own == host { node_hours } else { peer_hours }));
             vitals.downtimes.insert(host, Downtime { from: ago(480), until: ago(1) });
         }
 
-        let findings = assess(&survey, None, STUCK_AFTER).findings.into_iter();
+        let findings = assess(&cluster_facts, None, STUCK_AFTER).findings.into_iter();
         findings.filter(|finding| finding.hosts == [host]).map(|finding| finding.code).collect()
     }
 
@@ -173,17 +173,18 @@ mod tests {
 
     #[test]
     fn peers_that_have_all_restarted_do_not_know_the_time_of_the_stop() {
-        let mut survey = with_dead_node();
-        let host = survey.nodes.iter().find_map(|it| it.host_id.filter(|_| it.answer.is_err()));
-        let (host, restart) = (host.unwrap(), survey.at - SignedDuration::from_mins(10));
+        let mut cluster_facts = with_dead_node();
+        let host =
+            cluster_facts.nodes.iter().find_map(|it| it.host_id.filter(|_| it.answer.is_err()));
+        let (host, restart) = (host.unwrap(), cluster_facts.at - SignedDuration::from_mins(10));
 
-        survey.pulses.insert(host, Pulse::default());
-        for vitals in survey.vitals.values_mut() {
+        cluster_facts.pulses.insert(host, Pulse::default());
+        for vitals in cluster_facts.vitals.values_mut() {
             vitals.started = Some(restart);
             vitals.heard.insert(host, restart);
         }
 
-        let remedy = &assess(&survey, None, STUCK_AFTER).findings[0].remedy;
+        let remedy = &assess(&cluster_facts, None, STUCK_AFTER).findings[0].remedy;
         assert!(remedy.contains("find out when it has stopped"), "{remedy}");
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster, doubt,
-    finding::{Cure, ExplainedFinding, Grade, Remedy},
+    finding::{ExplainedFinding, Fix, Grade, Remedy},
     if_named, named,
 };
 use crate::{
@@ -11,7 +11,7 @@ use crate::{
         cluster::{liveness::Liveness, view::View},
         facts::{
             answer::{Node, ReadFailure},
-            cluster::Survey,
+            cluster::ClusterFacts,
             node::Table,
         },
     },
@@ -21,11 +21,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns the findings about nodes and tables that did not answer. Nodes with the same message
 /// share a finding.
-pub(super) fn unanswered(survey: &Survey, view: Option<&View<'_>>) -> Vec<ExplainedFinding> {
-    let of_nodes = survey.nodes.iter().filter_map(|node| {
-        Some((node.name.as_str(), cause(survey, view, node, node.answer.as_ref().err()?)?))
+pub(super) fn unanswered(
+    cluster_facts: &ClusterFacts,
+    view: Option<&View<'_>>,
+) -> Vec<ExplainedFinding> {
+    let of_nodes = cluster_facts.nodes.iter().filter_map(|node| {
+        Some((node.name.as_str(), cause(cluster_facts, view, node, node.answer.as_ref().err()?)?))
     });
-    let of_tables = survey.nodes.iter().flat_map(|node| {
+    let of_tables = cluster_facts.nodes.iter().flat_map(|node| {
         node.answer.iter().flat_map(|facts| facts.unread.values()).map(|why| {
             let message = format!(
                 "The node answers, but {why}. The rules that need this table were left out. \
@@ -42,13 +45,13 @@ pub(super) fn unanswered(survey: &Survey, view: Option<&View<'_>>) -> Vec<Explai
         }
     }
     let stopped =
-        |it: ExplainedFinding| if it.cure == Cure::Stop { it.on_each(&Remedy::Stop) } else { it };
+        |it: ExplainedFinding| if it.fix == Fix::Stop { it.on_each(&Remedy::Stop) } else { it };
     by_message.into_values().map(stopped).collect()
 }
 
 /// Returns the finding about a node without facts. The caller adds the name of the node.
 fn cause(
-    survey: &Survey,
+    cluster_facts: &ClusterFacts,
     view: Option<&View<'_>>,
     node: &Node,
     why: &ReadFailure,
@@ -65,7 +68,7 @@ fn cause(
             named(Code::UnusedAddress, vec![], message)
         }
         (ReadFailure::Stranger { .. }, _) => {
-            let judged = survey.nodes.iter().filter(|it| it.answer.is_ok());
+            let judged = cluster_facts.nodes.iter().filter(|it| it.answer.is_ok());
             let judged: Vec<_> = judged.map(|it| &it.name).collect();
             let ours = if judged.is_empty() {
                 "No node of the known cluster answers".into()
@@ -88,7 +91,7 @@ fn cause(
                      own: keep clients away from it, and replace the member \
                      (replace_node_first_boot: {host}), which needs a majority of the voters."
             );
-            named(Code::OtherHost, vec![], message).cured_by(Cure::Stop)
+            named(Code::OtherHost, vec![], message).fixed_by(Fix::Stop)
         }
         (ReadFailure::OtherHost { .. }, _) => {
             let remedy = ". Give an address at which this member answers, with --hosts.";
@@ -109,7 +112,7 @@ fn cause(
         }
         (ReadFailure::Other(_), _) => {
             // Kubernetes starts a pod by itself.
-            let remedy = if survey.pods.contains_key(&node.name) {
+            let remedy = if cluster_facts.pods.contains_key(&node.name) {
                 ". If that lasts, read the events and the log of its pod."
             } else {
                 ". If the node is down, start it. If its ports are closed, open them."
@@ -123,7 +126,7 @@ impl Cluster<'_> {
     /// Names the requests that have failed on nodes which answer otherwise.
     pub fn not_covered(&self) -> Option<ExplainedFinding> {
         let mut gaps = BTreeMap::new();
-        for (host, vitals) in &self.survey.vitals {
+        for (host, vitals) in &self.cluster_facts.vitals {
             for (what, why) in [
                 ("whether Raft runs on each node", vitals.barrier.failure()),
                 ("repairs", vitals.repairs.failure()),
@@ -132,7 +135,7 @@ impl Cluster<'_> {
                 gaps.extend(why.map(|why| (what, format!("{}: {why}", self.name(*host)))));
             }
         }
-        gaps.extend(self.survey.disks.failure().map(|why| ("full disks", why.into())));
+        gaps.extend(self.cluster_facts.disks.failure().map(|why| ("full disks", why.into())));
         if gaps.is_empty() || self.reference.is_group0_node() {
             return None;
         }
@@ -149,7 +152,7 @@ impl Cluster<'_> {
     /// Returns a note about each row of `system.peers` that describes no present member.
     pub fn leftovers(&self) -> Vec<ExplainedFinding> {
         let mut stale = BTreeMap::<_, Vec<String>>::new();
-        for Node { name, answer, .. } in &self.survey.nodes {
+        for Node { name, answer, .. } in &self.cluster_facts.nodes {
             let Some(facts) = answer.as_ref().ok().filter(|it| it.unread.is_empty()) else {
                 continue;
             };

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster, about,
-    finding::{Cure, ExplainedFinding, Remedy},
+    finding::{ExplainedFinding, Fix, Remedy},
 };
 use crate::{
     plan::finding::Code,
@@ -35,11 +35,12 @@ impl Cluster<'_> {
         );
         let finding = about(&holders, Code::AuditWritesPending, &message)?;
         let remedy = "Wait, or restart each of these nodes, one after the other.";
-        Some(finding.remedy(remedy).on_each(&Remedy::Restart).cured_by(Cure::Interrupt))
+        Some(finding.remedy(remedy).on_each(&Remedy::Restart).fixed_by(Fix::Interrupt))
     }
 
     fn audit_risk(&self) -> Option<ExplainedFinding> {
-        let is_audited = self.survey.vitals.values().any(|vitals| vitals.login_audit.is_some());
+        let is_audited =
+            self.cluster_facts.vitals.values().any(|vitals| vitals.login_audit.is_some());
         let is_whole = self.members.iter().all(|member| !member.state.is_dead());
         if !is_audited
             || !is_whole
@@ -66,7 +67,7 @@ impl Cluster<'_> {
         let end = self.audit_writes_end(awaited);
         let has_lost_peer = |member: &Member| {
             self.vitals(member)
-                .is_some_and(|vitals| vitals.audit_writes_end(self.survey.at).is_some())
+                .is_some_and(|vitals| vitals.audit_writes_end(self.cluster_facts.at).is_some())
         };
         let runs_repair = |member: &Member| {
             self.vitals(member).is_some_and(|vitals| vitals.repairs.known() == Some(&true))
@@ -101,7 +102,7 @@ impl Cluster<'_> {
         } else {
             "Wait. To go on sooner, kill and start each of these nodes, one after the other."
         };
-        Some(finding.remedy(remedy).on_each(&Remedy::AnnouncedKill).cured_by(Cure::Interrupt))
+        Some(finding.remedy(remedy).on_each(&Remedy::AnnouncedKill).fixed_by(Fix::Interrupt))
     }
 
     /// Whether some data of the users is known to lack a quorum of its replicas.

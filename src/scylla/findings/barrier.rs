@@ -3,7 +3,7 @@
 
 use super::{
     Cluster, about,
-    finding::{Cure, ExplainedFinding, Grade, Remedy},
+    finding::{ExplainedFinding, Fix, Grade, Remedy},
 };
 use crate::{
     plan::finding::Code,
@@ -46,11 +46,15 @@ impl Cluster<'_> {
     }
 
     pub(super) fn last_step(&self) -> Option<Timestamp> {
-        self.survey.activity.as_ref().and_then(|activity| activity.stepped).or(self.now.changed())
+        self.cluster_facts
+            .activity
+            .as_ref()
+            .and_then(|activity| activity.stepped)
+            .or(self.now.changed())
     }
 
     pub(super) fn leaders_command(&self) -> Option<&String> {
-        self.survey.vitals.values().filter_map(|vitals| vitals.command.as_ref()).max()
+        self.cluster_facts.vitals.values().filter_map(|vitals| vitals.command.as_ref()).max()
     }
 
     fn of_awaited(
@@ -102,7 +106,7 @@ impl Cluster<'_> {
         let remedy = format!(
             "No repair runs. If its log shows no other long work, kill and start it. {cost}"
         );
-        Some(finding.remedy(remedy).on_each(&Remedy::Kill).cured_by(Cure::Interrupt))
+        Some(finding.remedy(remedy).on_each(&Remedy::Kill).fixed_by(Fix::Interrupt))
     }
 
     /// Returns the finding for a cluster whose leader has not said what it waits for.

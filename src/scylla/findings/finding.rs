@@ -33,7 +33,7 @@ pub(crate) struct ExplainedFinding {
     #[serde(skip)]
     pub grade: Grade,
     #[serde(skip)]
-    pub cure: Cure,
+    pub fix: Fix,
 }
 
 /// How sure a finding is. With the table, this gives its severity and what it forbids.
@@ -60,7 +60,7 @@ impl Grade {
 
 /// What the remedy of a finding needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Cure {
+pub(crate) enum Fix {
     Other,
     /// A stop of its nodes, which `--allow` permits.
     Stop,
@@ -110,7 +110,7 @@ impl ExplainedFinding {
             operations: Vec::new(),
             caused_by: None,
             grade: Grade::Certain,
-            cure: Cure::Other,
+            fix: Fix::Other,
         }
     }
 
@@ -127,8 +127,8 @@ impl ExplainedFinding {
         Self { severity, grade, ..self }
     }
 
-    pub(super) fn cured_by(self, cure: Cure) -> Self {
-        Self { cure, ..self }
+    pub(super) fn fixed_by(self, fix: Fix) -> Self {
+        Self { fix, ..self }
     }
 
     pub fn is_doubt(&self) -> bool {

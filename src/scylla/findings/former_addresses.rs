@@ -10,7 +10,7 @@ use std::{collections::BTreeSet, net::IpAddr};
 impl Cluster<'_> {
     pub(super) fn former_addresses(&self) -> Option<ExplainedFinding> {
         // The removal of a member's address would drop its tokens, so one node's word is too little.
-        let reported = self.survey.vitals.values().flat_map(|it| &it.former_addresses);
+        let reported = self.cluster_facts.vitals.values().flat_map(|it| &it.former_addresses);
         let addresses: BTreeSet<_> = reported.copied().filter(|it| !self.is_in_use(*it)).collect();
         if addresses.is_empty() {
             return None;
@@ -54,20 +54,20 @@ mod tests {
     use crate::scylla::{
         cluster::view::View,
         facts::{
-            cluster::{Survey, Vitals},
+            cluster::{ClusterFacts, Vitals},
             recorded::recorded,
         },
         findings::{STUCK_AFTER, of},
     };
 
     /// Returns the finding if the first node calls this address a former one.
-    fn finding(state: &str, address: impl Fn(&Survey) -> IpAddr) -> Option<ExplainedFinding> {
-        let mut survey = Survey::of(recorded(state));
-        let host = survey.facts().next().unwrap().host_id;
-        let former_addresses = BTreeSet::from([address(&survey)]);
-        survey.vitals.insert(host, Vitals { former_addresses, ..Vitals::default() });
+    fn finding(state: &str, address: impl Fn(&ClusterFacts) -> IpAddr) -> Option<ExplainedFinding> {
+        let mut cluster_facts = ClusterFacts::of(recorded(state));
+        let host = cluster_facts.facts().next().unwrap().host_id;
+        let former_addresses = BTreeSet::from([address(&cluster_facts)]);
+        cluster_facts.vitals.insert(host, Vitals { former_addresses, ..Vitals::default() });
 
-        let findings = of(&View::of(&survey).unwrap(), STUCK_AFTER);
+        let findings = of(&View::of(&cluster_facts).unwrap(), STUCK_AFTER);
         findings.into_iter().find(|it| it.code == Code::FormerAddress)
     }
 
@@ -83,7 +83,8 @@ mod tests {
 
     #[test]
     fn no_removal_is_advised_for_a_member_or_while_one_is_away() {
-        let member = |survey: &Survey| survey.facts().next().unwrap().members[0].peer;
+        let member =
+            |cluster_facts: &ClusterFacts| cluster_facts.facts().next().unwrap().members[0].peer;
         assert_eq!(finding("a-legacy-healthy", member), None);
 
         let incomplete = finding("b-legacy-one-down", |_| [10, 9, 9, 9].into()).unwrap();

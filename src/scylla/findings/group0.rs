@@ -2,7 +2,7 @@
 
 use super::{
     Cluster,
-    finding::{Cure, ExplainedFinding, Grade, Remedy},
+    finding::{ExplainedFinding, Fix, Grade, Remedy},
     named,
 };
 use crate::{
@@ -76,7 +76,7 @@ impl Cluster<'_> {
     }
 
     pub(super) fn has_open_recovery(&self) -> bool {
-        self.survey.runs.iter().any(|run| run.command == Some(RunCommand::Recover))
+        self.cluster_facts.runs.iter().any(|run| run.command == Some(RunCommand::Recover))
     }
 
     /// The message advises a recovery. While `recover` has an unfinished run, that would be a second one.
@@ -109,7 +109,7 @@ impl Cluster<'_> {
             .filter_map(|it| Some(format!("{} on {}", it.upgrade_state()?, self.name(it.host_id))))
             .collect();
         // A node that starts begins the move anew.
-        let newest = self.survey.vitals.values().filter_map(|it| it.started).max();
+        let newest = self.cluster_facts.vitals.values().filter_map(|it| it.started).max();
         let hangs = !dead.is_empty() || newest.is_some_and(|at| self.age(at) >= self.stuck_after);
         let finding = self.if_any(
             Code::SchemaMoving,
@@ -121,7 +121,7 @@ impl Cluster<'_> {
                 .shown_by(format!("group0_upgrade_state is {}", listed(&states)))
                 .remedy(remedy)
                 .graded(Grade::certain_if(hangs))
-                .cured_by(Cure::Stop),
+                .fixed_by(Fix::Stop),
         )
     }
 
@@ -143,7 +143,7 @@ impl Cluster<'_> {
                         0. Remove it from scylla.yaml. Then restart the node, or its pod, once \
                         `group0-operator ok-to-stop NODE --allow InRecovery` says yes.";
         let is_over = self.members.iter().all(|it| it.state == State::Up);
-        let (led, cure) = if is_over { (leftover, Cure::Stop) } else { (led, Cure::Other) };
+        let (led, fix) = if is_over { (leftover, Fix::Stop) } else { (led, Fix::Other) };
         let is_stored = |node: &Facts, is_fatal| {
             node.schema == Migration::Recovery && node.has(Behavior::StartConditions) == is_fatal
         };
@@ -156,7 +156,7 @@ impl Cluster<'_> {
                 self.unless_recovering(in_mode),
             ),
             self.if_any(Code::InRecovery, |node| node.recovery_leader.is_some(), led)
-                .map(|it| it.cured_by(cure)),
+                .map(|it| it.fixed_by(fix)),
         ];
         findings.into_iter().flatten()
     }
@@ -177,7 +177,7 @@ impl Cluster<'_> {
 
         let remedy = "Store the final state as a superuser, and restart the node. Then continue \
                       the recovery, if one is under way.";
-        let finding = finding.remedy(remedy).cured_by(Cure::Stop);
+        let finding = finding.remedy(remedy).fixed_by(Fix::Stop);
         Some(finding.on_each(&Remedy::Cql(FINISH_JOIN)).on_each(&Remedy::Restart))
     }
 
@@ -190,7 +190,7 @@ impl Cluster<'_> {
                        outdated: stop the node, and its replicas are gone. Otherwise, do not stop \
                        any node, and ask ScyllaDB's support why there are two groups.";
         self.if_any(Code::OtherGroup0, |it| it.group.is_some_and(|id| id != newest), message)
-            .map(|it| it.cured_by(Cure::Stop))
+            .map(|it| it.fixed_by(Fix::Stop))
     }
 
     /// Returns a finding about the nodes that run although other nodes have removed them.
@@ -199,7 +199,7 @@ impl Cluster<'_> {
             "The node was removed from the cluster, but it still runs, with old data. Stop it.";
         let finding = self
             .if_any(Code::Removed, |node| self.is_removed(node.host_id), message)?
-            .cured_by(Cure::Stop);
+            .fixed_by(Fix::Stop);
         // A node that is decommissioned serves clients for a moment after it has left.
         Some(if self.is_unchanged_for(LEAVES_GROUP_WITHIN) {
             finding.on_each(&Remedy::Stop)
@@ -216,7 +216,7 @@ impl Cluster<'_> {
         let Some(facts) = Some(self.reference).filter(is_whole) else { return Vec::new() };
         let is_ghost = |host: &&Uuid| {
             !self.listed.contains_key(&Some(**host))
-                && self.survey.nodes.iter().all(|it| it.host_id != Some(**host))
+                && self.cluster_facts.nodes.iter().all(|it| it.host_id != Some(**host))
                 && !facts.joiners.iter().any(|it| it.host_id == Some(**host) && it.up)
         };
         let finding = |host: &Uuid| {
@@ -245,7 +245,7 @@ impl Cluster<'_> {
             if facts.stored_topology == Migration::NotYet {
                 let on = self.in_state(State::Up).first().map(|it| it.node.clone());
                 finding.operations.extend(on.map(|on| (on, Remedy::Remove(*host))));
-                finding.cure = Cure::Change;
+                finding.fix = Fix::Change;
             }
             finding
         };

@@ -64,7 +64,7 @@ impl Cluster<'_> {
     }
 
     pub(super) fn would_be_joiners(&self) -> Option<ExplainedFinding> {
-        let survey = self.survey;
+        let cluster_facts = self.cluster_facts;
         let outsiders = self.outsiders().into_iter().filter(|(_, it)| !self.has_joined(it));
         let (up, down): (Vec<_>, Vec<_>) = outsiders.partition(|(_, it)| it.up);
         let unnamed = self.now.joiners.iter().copied().filter(Uuid::is_nil);
@@ -79,9 +79,9 @@ impl Cluster<'_> {
             );
         }
         let lacks_quorum =
-            survey.vitals.values().any(|it| it.barrier.known() == Some(&Barrier::NoQuorum));
+            cluster_facts.vitals.values().any(|it| it.barrier.known() == Some(&Barrier::NoQuorum));
         let is_overdue = hosts.iter().any(|host| {
-            let started = survey.pulses.get(host).and_then(|pulse| pulse.started);
+            let started = cluster_facts.pulses.get(host).and_then(|pulse| pulse.started);
             self.before.is_some_and(|before| before.joiners.contains(host))
                 && (lacks_quorum || started.is_none_or(|at| self.age(at) >= ASKS_TO_JOIN_WITHIN))
         });

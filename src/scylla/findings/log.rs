@@ -2,7 +2,7 @@
 
 use super::{
     Cluster, about, each,
-    finding::{Cure, ExplainedFinding, Grade, Remedy},
+    finding::{ExplainedFinding, Fix, Grade, Remedy},
 };
 use crate::{
     plan::finding::Code,
@@ -45,7 +45,7 @@ impl Cluster<'_> {
                 .shown_by(each(&halted, error))
                 .remedy(remedy)
                 .on_each(&Remedy::Restart)
-                .cured_by(Cure::Interrupt),
+                .fixed_by(Fix::Interrupt),
         )
     }
 
@@ -61,7 +61,7 @@ impl Cluster<'_> {
             format!("in both samples its newest change is {age} old{lag}")
         });
         let finding = about(&behind, Code::Group0Behind, message)?.shown_by(evidence);
-        let finding = finding.cured_by(Cure::Interrupt);
+        let finding = finding.fixed_by(Fix::Interrupt);
         Some(if self.is_quorum_lost() {
             finding.remedy("No node can catch up without a majority. Restore that first.")
         } else if behind.iter().any(|member| self.has_just_started(member)) {
@@ -91,7 +91,7 @@ impl Cluster<'_> {
     fn schemas(&self) -> Option<ExplainedFinding> {
         let mut by_version = BTreeMap::<_, Vec<&Member>>::new();
         for member in self.in_state(State::Up) {
-            let before = self.survey.earlier.get(&member.host_id);
+            let before = self.cluster_facts.earlier.get(&member.host_id);
             let Some((now, before)) = self.vitals(member).zip(before) else { continue };
             let is_at_rest = now.history == self.now.history
                 && (now.history, now.schema_version) == (before.history, before.schema_version);
@@ -112,13 +112,13 @@ impl Cluster<'_> {
                       schema is on Raft, a restart of the node makes it pull the schema again. On \
                       Raft the difference stays: ask ScyllaDB's support.";
         // Two releases may compute different versions for one schema.
-        let answers = self.survey.nodes.iter().flat_map(|node| &node.answer);
+        let answers = self.cluster_facts.nodes.iter().flat_map(|node| &node.answer);
         let is_mixed = answers.into_iter().any(|facts| facts.version != self.reference.version);
         let grade = if is_mixed { Grade::Suspected } else { Grade::Certain };
         Some(
             about(&others, Code::SchemaDiffers, message)?
                 .graded(grade)
-                .cured_by(Cure::Stop)
+                .fixed_by(Fix::Stop)
                 .shown_by(evidence)
                 .remedy(remedy),
         )

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster,
-    finding::{Cure, ExplainedFinding},
+    finding::{ExplainedFinding, Fix},
     named,
 };
 use crate::{plan::finding::Code, text::listed};
@@ -27,6 +27,6 @@ impl Cluster<'_> {
         }
 
         let nodes = marked.iter().map(|member| member.node.clone()).collect();
-        Some(named(Code::MigratingToTablets, nodes, message).remedy(remedy).cured_by(Cure::Stop))
+        Some(named(Code::MigratingToTablets, nodes, message).remedy(remedy).fixed_by(Fix::Stop))
     }
 }

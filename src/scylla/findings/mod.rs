@@ -26,7 +26,7 @@ mod voters;
 
 use super::{
     cluster::{members::Member, view::View},
-    facts::{answer::ReadFailure, cluster::Survey, node::Facts},
+    facts::{answer::ReadFailure, cluster::ClusterFacts, node::Facts},
 };
 use crate::plan::finding::Code;
 use finding::{ExplainedFinding, Grade};
@@ -57,14 +57,14 @@ impl<'a> Deref for Cluster<'a> {
 /// Returns all findings, in the order in which a user should deal with them.
 pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedFinding> {
     let cluster = Cluster { view, stuck_after };
-    let mut all = answers::unanswered(view.survey, Some(view));
-    all.extend(view.survey.runs.iter().map(runs::of));
+    let mut all = answers::unanswered(view.cluster_facts, Some(view));
+    all.extend(view.cluster_facts.runs.iter().map(runs::of));
     all.extend(cluster.of_nodes());
     all.extend(cluster.of_absences());
     all.extend(cluster.migration_to_tablets());
     all.extend(cluster.releases());
     all.extend(cluster.of_logs());
-    let rule = releases::rule(view.survey);
+    let rule = releases::rule(view.cluster_facts);
     all.extend(cluster.former_addresses());
     all.extend(rule.iter().flat_map(|_| cluster.group0()));
     all.extend(cluster.of_voters());
@@ -75,8 +75,8 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedF
     all.extend(cluster.fragile_logins());
     all.extend(cluster.of_operations());
     all.extend(cluster.audited_logins(&all));
-    all.extend(snapshots::unloaded(view.survey));
-    all.extend(snapshots::of(view.survey));
+    all.extend(snapshots::unloaded(view.cluster_facts));
+    all.extend(snapshots::of(view.cluster_facts));
     all.extend(rule.iter().flat_map(|rule| cluster.metadata(*rule)));
     all.extend(cluster.would_be_joiners());
     all.extend(cluster.leftovers());
@@ -84,7 +84,7 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedF
     for finding in all.iter_mut().filter(|it| it.hosts.is_empty()) {
         cluster.add_hosts(finding);
     }
-    if view.members.iter().any(|it| it.state.is_dead() && view.survey.is_held(it.host_id)) {
+    if view.members.iter().any(|it| it.state.is_dead() && view.cluster_facts.is_held(it.host_id)) {
         all.iter_mut().for_each(runs::defer);
     }
     cluster.hold_unsafe_starts(&mut all);
@@ -104,17 +104,17 @@ pub(crate) fn of_next_release(view: &View<'_>) -> Vec<ExplainedFinding> {
 }
 
 /// Describes the barrier that audit writes hold now, if there is one.
-pub(crate) fn of_audit_barrier(survey: &Survey) -> Option<String> {
-    survey.vitals.values().find(|vitals| vitals.command.is_some())?;
+pub(crate) fn of_audit_barrier(cluster_facts: &ClusterFacts) -> Option<String> {
+    cluster_facts.vitals.values().find(|vitals| vitals.command.is_some())?;
 
-    let view = View::of(survey)?;
+    let view = View::of(cluster_facts)?;
     let finding = Cluster { view: &view, stuck_after: STUCK_AFTER }.audit_barrier()?;
     Some(format!("{}: {}", crate::text::listed(&finding.nodes), finding.text()))
 }
 
 /// Returns the findings about a cluster of which no node can be read.
-pub(crate) fn of_unread(survey: &Survey) -> Vec<ExplainedFinding> {
-    let mut all = answers::unanswered(survey, None);
+pub(crate) fn of_unread(cluster_facts: &ClusterFacts) -> Vec<ExplainedFinding> {
+    let mut all = answers::unanswered(cluster_facts, None);
     all.extend(all.is_empty().then(|| named(Code::NoAnswer, vec![], "The cluster has no node.")));
     all.into_iter().map(|it| it.graded(Grade::Doubt)).collect()
 }
@@ -122,7 +122,7 @@ pub(crate) fn of_unread(survey: &Survey) -> Vec<ExplainedFinding> {
 impl Cluster<'_> {
     fn add_hosts(&self, finding: &mut ExplainedFinding) {
         for name in &finding.nodes {
-            let node = self.survey.nodes.iter().find(|node| node.name == *name);
+            let node = self.cluster_facts.nodes.iter().find(|node| node.name == *name);
             let member = self.members.iter().find(|member| member.node == *name);
             finding.hosts.extend(node.and_then(|it| it.host_id).or(member.map(|it| it.host_id)));
             if let Some(Err(
@@ -137,7 +137,8 @@ impl Cluster<'_> {
 
     /// Returns the names of the nodes whose facts satisfy `holds`.
     fn names(&self, holds: impl Fn(&Facts) -> bool) -> Vec<String> {
-        let those = self.survey.nodes.iter().filter(|node| node.answer.as_ref().is_ok_and(&holds));
+        let those =
+            self.cluster_facts.nodes.iter().filter(|node| node.answer.as_ref().is_ok_and(&holds));
         those.map(|node| node.name.clone()).collect()
     }
 

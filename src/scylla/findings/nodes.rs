@@ -2,7 +2,7 @@
 
 use super::{
     Cluster, about, each, each_with_signs,
-    finding::{Cure, ExplainedFinding, Grade, Remedy},
+    finding::{ExplainedFinding, Fix, Grade, Remedy},
     if_named, named,
 };
 use crate::{
@@ -80,16 +80,16 @@ impl Cluster<'_> {
 
     /// Describes how this program and the other nodes see a member that does not answer.
     fn absence(&self, member: &Member) -> Vec<String> {
-        let (survey, host) = (self.survey, member.host_id);
+        let (cluster_facts, host) = (self.cluster_facts, member.host_id);
         let mut signs: Vec<_> = member.failure.iter().map(ToString::to_string).collect();
         if member.is_name_guessed {
             signs.push("its name is a guess: no other node lacks a host id".into());
         }
-        signs.extend(survey.crash(&member.node).cloned());
-        if let Some(Probe::Runs { mode, .. }) = survey.probes.get(&member.node) {
+        signs.extend(cluster_facts.crash(&member.node).cloned());
+        if let Some(Probe::Runs { mode, .. }) = cluster_facts.probes.get(&member.node) {
             signs.push(format!("its process is in the mode {mode}"));
         }
-        signs.push(match (member.unseen_by.len(), survey.pulses.get(&host)) {
+        signs.push(match (member.unseen_by.len(), cluster_facts.pulses.get(&host)) {
             (0, Some(pulse)) if !pulse.is_alive => "its heartbeats have stopped".into(),
             (0, _) if member.liveness == Liveness::Alive => "the other nodes see it up".into(),
             (0, _) => "no node says whether it sees it up".into(),
@@ -98,7 +98,7 @@ impl Cluster<'_> {
             }
             (count, _) => format!("seen down by {}", counted(count, "node")),
         });
-        let stopped = survey.vitals.values().filter_map(|it| it.stopped.get(&host)).min();
+        let stopped = cluster_facts.vitals.values().filter_map(|it| it.stopped.get(&host)).min();
         signs.extend(stopped.map(|at| format!("it was stopped {} ago", self.ago(*at))));
         signs.extend(
             member
@@ -114,8 +114,8 @@ impl Cluster<'_> {
         let mut kinds = BTreeMap::<_, Vec<_>>::new();
         for member in &self.members {
             let is_replaced =
-                self.survey.activity.iter().any(|it| it.replaced.contains(&member.host_id));
-            let is_young = matches!(self.survey.probes.get(&member.node), Some(Probe::Runs { since: Some(at), .. }) if self.age(*at) < RESTART_MAX);
+                self.cluster_facts.activity.iter().any(|it| it.replaced.contains(&member.host_id));
+            let is_young = matches!(self.cluster_facts.probes.get(&member.node), Some(Probe::Runs { since: Some(at), .. }) if self.age(*at) < RESTART_MAX);
             let kind = match (member.state, member.mode) {
                 // These have findings of their own.
                 (State::Down, _)
@@ -131,8 +131,10 @@ impl Cluster<'_> {
                 (State::Excluded, _) => Absence::LeftBehind,
                 (State::Down, Some(Mode::Maintenance)) => Absence::Maintenance,
                 (State::Down, _) if !self.emptied_pods(&[member]).is_empty() => Absence::Emptied,
-                (State::Down, _) if self.survey.is_held(member.host_id) => Absence::Held,
-                (State::Down, _) if self.survey.crash(&member.node).is_some() => Absence::Crashed,
+                (State::Down, _) if self.cluster_facts.is_held(member.host_id) => Absence::Held,
+                (State::Down, _) if self.cluster_facts.crash(&member.node).is_some() => {
+                    Absence::Crashed
+                }
                 (State::Down, None) if self.lacks_pod(member) => Absence::WithoutPod,
                 (State::Down, None) if !self.purged_tables(member).is_empty() => Absence::Outdated,
                 (State::Down, None) if self.has_failed(member) => Absence::Failed,
@@ -149,21 +151,22 @@ impl Cluster<'_> {
     }
 
     fn emptied_pods(&self, members: &[&Member]) -> Vec<&String> {
-        let pods = members.iter().flat_map(|it| self.survey.emptied_pods(&it.node, it.heard));
+        let pods =
+            members.iter().flat_map(|it| self.cluster_facts.emptied_pods(&it.node, it.heard));
         Vec::from_iter(pods.collect::<BTreeSet<_>>())
     }
 
     /// Whether its peers have lost it without a word. A pod has its own signs of a crash.
     fn has_failed(&self, member: &Member) -> bool {
-        let mut all = self.survey.vitals.values();
+        let mut all = self.cluster_facts.vitals.values();
         member.heard.is_some()
-            && self.survey.pods.is_empty()
+            && self.cluster_facts.pods.is_empty()
             && all.all(|vitals| !vitals.stopped.contains_key(&member.host_id))
     }
 
     /// Whether each pod runs another member.
     fn lacks_pod(&self, member: &Member) -> bool {
-        let pods = &self.survey.pods;
+        let pods = &self.cluster_facts.pods;
         let is_taken = |pod: &String| self.members.iter().any(|other| other.node == *pod);
 
         !pods.is_empty() && !pods.contains_key(&member.node) && pods.keys().all(is_taken)
@@ -265,7 +268,7 @@ impl Cluster<'_> {
                 "Look for a disk error in its log, and restart it.",
                 Remedy::Log,
             )
-            .map(|it| it.on_each(&Remedy::Restart).cured_by(Cure::Interrupt)),
+            .map(|it| it.on_each(&Remedy::Restart).fixed_by(Fix::Interrupt)),
             Absence::Maintenance => down(
                 "The node runs in maintenance mode, so it serves neither clients nor its peers.",
                 "Let the work on it end. Then take maintenance_mode out of its scylla.yaml and its \
@@ -307,11 +310,11 @@ impl Cluster<'_> {
 
         let replacement = if self.reference.is_group0_node() {
             "replace it, or ask `group0-operator ok-to-remove HOST`"
-        } else if self.survey.pods.is_empty() {
+        } else if self.cluster_facts.pods.is_empty() {
             "let `group0-operator recover --lost HOST` replace or remove it"
         } else {
             let name = |member: &&Member| {
-                let has_pod = self.survey.pods.contains_key(&member.node);
+                let has_pod = self.cluster_facts.pods.contains_key(&member.node);
                 if has_pod { member.certain_name() } else { member.host_id.to_string() }
             };
             let names: Vec<_> = members.iter().map(name).collect();
@@ -356,12 +359,12 @@ impl Cluster<'_> {
         let remedy = "End that cause, or kill and start the node. It then replays its commit log.";
         let finding = about(&frozen, Code::NodeFrozen, message)?;
         let finding = finding.shown_by(each_with_signs(&frozen, |it| self.absence(it)));
-        if frozen.iter().any(|it| self.survey.is_held(it.host_id)) {
+        if frozen.iter().any(|it| self.cluster_facts.is_held(it.host_id)) {
             return Some(finding.remedy(
                 "It belongs to an unfinished run. Leave it to that run, or to its rollback.",
             ));
         }
-        Some(finding.remedy(remedy).on_each(&Remedy::Kill).cured_by(Cure::Interrupt))
+        Some(finding.remedy(remedy).on_each(&Remedy::Kill).fixed_by(Fix::Interrupt))
     }
 
     fn unreachable(&self) -> Option<ExplainedFinding> {
@@ -392,15 +395,15 @@ impl Cluster<'_> {
 
     /// Returns a finding about nodes that answer, but that other nodes see down in both samples.
     fn unseen(&self) -> Option<ExplainedFinding> {
-        let survey = self.survey;
+        let cluster_facts = self.cluster_facts;
         let is_settled = |host: &Uuid| {
-            let started = survey.vitals.get(host).and_then(|it| it.started);
-            survey.earlier.contains_key(host)
+            let started = cluster_facts.vitals.get(host).and_then(|it| it.started);
+            cluster_facts.earlier.contains_key(host)
                 && started.is_none_or(|at| self.age(at) >= RESTART_MAX)
         };
         let blind = |member: &Member| -> Vec<String> {
             let was_blind = |by: &&Uuid| {
-                let down = survey.earlier.get(*by).and_then(|it| it.down.as_ref());
+                let down = cluster_facts.earlier.get(*by).and_then(|it| it.down.as_ref());
                 is_settled(by) && down.is_some_and(|down| down.contains(&member.host_id))
             };
             member.unseen_by.iter().filter(was_blind).map(|by| self.name(*by)).collect()
@@ -425,31 +428,31 @@ mod tests {
     use crate::{
         plan::finding::Code,
         scylla::{
-            facts::{answer::Node, cluster::Survey, pod::PodFacts},
+            facts::{answer::Node, cluster::ClusterFacts, pod::PodFacts},
             findings::{STUCK_AFTER, finding::ExplainedFinding},
             health::assess,
         },
     };
 
     /// Returns a cluster whose living nodes run in pods, beside the silent pod `db-9` without a known host.
-    fn in_pods() -> Survey {
+    fn in_pods() -> ClusterFacts {
         let text = include_str!("../../../examples/dead-node.json");
         let file: serde_json::Value = serde_json::from_str(text).unwrap();
-        let mut survey: Survey =
+        let mut cluster_facts: ClusterFacts =
             serde_json::from_value(file["clusters"][0]["survey"].clone()).unwrap();
 
-        for (number, node) in survey.nodes.iter_mut().enumerate() {
+        for (number, node) in cluster_facts.nodes.iter_mut().enumerate() {
             node.name = format!("db-{number}");
             if node.answer.is_err() {
                 *node = Node { name: "db-9".into(), host_id: None, ..node.clone() };
             }
-            survey.pods.insert(node.name.clone(), PodFacts::default());
+            cluster_facts.pods.insert(node.name.clone(), PodFacts::default());
         }
-        survey
+        cluster_facts
     }
 
-    fn node_down(survey: &Survey) -> ExplainedFinding {
-        let mut findings = assess(survey, None, STUCK_AFTER).findings.into_iter();
+    fn node_down(cluster_facts: &ClusterFacts) -> ExplainedFinding {
+        let mut findings = assess(cluster_facts, None, STUCK_AFTER).findings.into_iter();
         findings.find(|finding| finding.code == Code::NodeDown).unwrap()
     }
 
@@ -466,10 +469,10 @@ mod tests {
 
     #[test]
     fn a_dead_member_gets_no_pod_in_which_a_living_one_may_run() {
-        let mut survey = in_pods();
-        survey.pods.remove("db-1");
-        survey.nodes[1].name = "10.0.0.2".into();
+        let mut cluster_facts = in_pods();
+        cluster_facts.pods.remove("db-1");
+        cluster_facts.nodes[1].name = "10.0.0.2".into();
 
-        assert_eq!(node_down(&survey).nodes, ["10.0.0.3"]);
+        assert_eq!(node_down(&cluster_facts).nodes, ["10.0.0.3"]);
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster, STUCK_AFTER, about,
-    finding::{Cure, ExplainedFinding, Grade, Remedy},
+    finding::{ExplainedFinding, Fix, Grade, Remedy},
     named,
 };
 use crate::{
@@ -105,7 +105,7 @@ impl Cluster<'_> {
                 finding
                     .remedy(format!("{remedy} {last}"))
                     .on_each(&Remedy::Kill)
-                    .cured_by(Cure::Interrupt)
+                    .fixed_by(Fix::Interrupt)
             }
         } else {
             let message = "A tablet is on its way to this node, and has made no step between two \
@@ -118,7 +118,7 @@ impl Cluster<'_> {
     /// Returns a finding about old operations that show no step. Streaming of vnodes shows none either.
     fn slow_operation(&self, operations: &[Operation]) -> Option<ExplainedFinding> {
         let is_old = |at: Timestamp| self.age(at) >= self.stuck_after;
-        let stepped = self.survey.activity.as_ref().and_then(|it| it.stepped);
+        let stepped = self.cluster_facts.activity.as_ref().and_then(|it| it.stepped);
         let advances =
             self.before.is_some_and(|it| it.topology_version != self.now.topology_version)
                 || (!self.moves().is_empty() && stepped.is_some_and(|at| !is_old(at)));

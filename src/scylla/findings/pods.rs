@@ -2,7 +2,7 @@
 
 use super::{
     Cluster, about,
-    finding::{Cure, ExplainedFinding, Grade},
+    finding::{ExplainedFinding, Fix, Grade},
 };
 use crate::{
     plan::finding::Code,
@@ -25,7 +25,7 @@ impl Cluster<'_> {
     pub(super) fn of_pods(&self) -> Vec<ExplainedFinding> {
         let (mut files, mut machines) =
             (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
-        for (name, pod) in &self.survey.pods {
+        for (name, pod) in &self.cluster_facts.pods {
             if let Some(file) = &pod.file {
                 files.entry(file).or_default().push(name.clone());
             }
@@ -46,13 +46,16 @@ impl Cluster<'_> {
 
     /// Once the majority is lost, the refusals of `recover` have the commands in their safe order.
     fn recovery_obstacles(&self) -> Vec<ExplainedFinding> {
-        if self.reference.is_group0_node() || self.survey.pods.len() < 2 || self.is_quorum_lost() {
+        if self.reference.is_group0_node()
+            || self.cluster_facts.pods.len() < 2
+            || self.is_quorum_lost()
+        {
             return Vec::new();
         }
 
         let needs_leader = impediments::needs_leader(self.facts());
         let mut findings = Vec::from_iter(self.seeds_and_order());
-        for impediment in impediments::of(&self.survey.pods, needs_leader).into_keys() {
+        for impediment in impediments::of(&self.cluster_facts.pods, needs_leader).into_keys() {
             let finding = ExplainedFinding::new(Code::RecoveryObstacle, impediment.cause());
             findings.push(finding.remedy(impediment.remedy()));
         }
@@ -70,7 +73,7 @@ impl Cluster<'_> {
 
     /// No recovery is refused for it, so it is a note.
     fn unknown_seed(&self) -> Option<ExplainedFinding> {
-        let layouts = self.survey.pods.values().filter_map(|pod| pod.layout.as_ref());
+        let layouts = self.cluster_facts.pods.values().filter_map(|pod| pod.layout.as_ref());
         let reason = layouts
             .filter(|layout| layout.next.is_ok())
             .find_map(|layout| layout.seed.as_ref().err())?;
@@ -89,7 +92,7 @@ impl Cluster<'_> {
     fn seeds_and_order(&self) -> Option<ExplainedFinding> {
         let those = |holds: fn(&PodFacts) -> bool| {
             let pods: Vec<_> =
-                self.survey.pods.iter().filter(|it| holds(it.1)).map(|it| it.0).collect();
+                self.cluster_facts.pods.iter().filter(|it| holds(it.1)).map(|it| it.0).collect();
             (!pods.is_empty()).then(|| listed(&pods))
         };
         let seeds = those(|it| it.is_own_seed).map(|pods| format!("The seeds name {pods}: after the loss of its volume, a seed founds an empty cluster."));
@@ -108,7 +111,7 @@ impl Cluster<'_> {
 
     fn neglected_pods(&self) -> Vec<ExplainedFinding> {
         let mut by_cause = BTreeMap::<_, Vec<_>>::new();
-        for (name, pod) in &self.survey.pods {
+        for (name, pod) in &self.cluster_facts.pods {
             if let (Some(why), Some(layout)) = (&pod.neglect, &pod.layout) {
                 by_cause.entry((&layout.set, why)).or_default().push(name.clone());
             }
@@ -128,7 +131,7 @@ impl Cluster<'_> {
 
     fn bad_images(&self) -> Vec<ExplainedFinding> {
         let mut by_fault = BTreeMap::<_, Vec<_>>::new();
-        for (name, pod) in &self.survey.pods {
+        for (name, pod) in &self.cluster_facts.pods {
             if let Some(fault) = self.bad_release(pod) {
                 by_fault.entry(fault).or_default().push(name.clone());
             }
@@ -136,8 +139,8 @@ impl Cluster<'_> {
 
         let remedy = "Correct the image in the StatefulSet and its source. A pod that runs needs no restart.";
         let finding = |((why, may_allow), pods)| {
-            let cure = if may_allow { Cure::Stop } else { Cure::Other };
-            ExplainedFinding::of_nodes(Code::BadImage, pods, why).remedy(remedy).cured_by(cure)
+            let fix = if may_allow { Fix::Stop } else { Fix::Other };
+            ExplainedFinding::of_nodes(Code::BadImage, pods, why).remedy(remedy).fixed_by(fix)
         };
         by_fault.into_iter().map(finding).collect()
     }
@@ -171,18 +174,18 @@ impl Cluster<'_> {
             }
             GossipKey::Topology => (file.forces_gossip, "Remove the key"),
         };
-        let (mut grade, mut cure) = (Grade::Certain, Cure::Other);
+        let (mut grade, mut fix) = (Grade::Certain, Fix::Other);
         let (code, fault, remedy) = if file.is_missing {
             (Code::MissingFile, "is missing".into(), "Restore it")
         } else if let Some(line) = file.invalid_line {
             // The server's parser accepts more than ours, so the user may vouch for the file.
-            cure = Cure::Stop;
+            fix = Fix::Stop;
             (Code::InvalidYaml, format!("is no valid YAML at line {line}"), "Correct it")
         } else if let Some(name) =
             file.cluster_name.as_ref().filter(|it| **it != self.reference.cluster)
         {
             // A script in the image may override the file.
-            cure = Cure::Stop;
+            fix = Fix::Stop;
             (
                 Code::OtherClusterName,
                 format!(
@@ -220,7 +223,7 @@ impl Cluster<'_> {
             ExplainedFinding::of_nodes(code, pods, message)
                 .remedy(remedy)
                 .graded(grade)
-                .cured_by(cure)
+                .fixed_by(fix)
         })
     }
 

@@ -5,7 +5,7 @@ use crate::{
     plan::finding::Code,
     scylla::{
         cluster::{view::View, way::Way},
-        facts::{cluster::Survey, node::Facts},
+        facts::{cluster::ClusterFacts, node::Facts},
         release::{Behavior, Release, Rule},
     },
 };
@@ -13,9 +13,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns the rule of the release that demands least, because the cluster can do only what all its
 /// nodes can. `None` if no node runs a known release.
-pub(crate) fn rule(survey: &Survey) -> Option<Rule> {
+pub(crate) fn rule(cluster_facts: &ClusterFacts) -> Option<Rule> {
     let releases: BTreeSet<Release> =
-        survey.facts().filter_map(|it| it.version.parse().ok()).collect();
+        cluster_facts.facts().filter_map(|it| it.version.parse().ok()).collect();
     releases.into_iter().filter_map(Release::rule).min_by_key(|rule| match rule {
         Rule::Move { topology, views, .. } => usize::from(*topology) + usize::from(*views),
         Rule::Finished => usize::MAX,
@@ -28,7 +28,7 @@ pub(crate) fn replacement(view: &View<'_>) -> Option<String> {
     let oldest: Release = view.facts().filter_map(|it| it.version.parse().ok()).min()?;
     let dead = view.those(|it| it.state.is_dead() && it.mode.is_none());
     let (first, others) = dead.split_first()?;
-    let has_begun = view.survey.activity.iter().any(|it| !it.replaced.is_empty());
+    let has_begun = view.cluster_facts.activity.iter().any(|it| !it.replaced.is_empty());
     if view.is_quorum_lost() || view.is_moving() || has_begun {
         return None;
     }
@@ -55,7 +55,7 @@ impl Cluster<'_> {
     /// Returns the findings about releases that are unknown, mixed or untested.
     pub fn releases(&self) -> Vec<ExplainedFinding> {
         let mut by_release = BTreeMap::<_, Vec<&str>>::new();
-        for node in &self.survey.nodes {
+        for node in &self.cluster_facts.nodes {
             let Ok(Facts { version, .. }) = &node.answer else { continue };
             by_release
                 .entry(version.parse().map_err(|()| version.as_str()))
@@ -100,7 +100,7 @@ impl Cluster<'_> {
     }
 
     fn without_recovery(&self) -> Option<ExplainedFinding> {
-        let has_tablets = self.survey.activity.as_ref().is_some_and(|it| it.has_tablets);
+        let has_tablets = self.cluster_facts.activity.as_ref().is_some_and(|it| it.has_tablets);
         if !has_tablets || self.reference.has(Behavior::RecoveryLeader) {
             return None;
         }

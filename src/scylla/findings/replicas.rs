@@ -3,7 +3,7 @@
 
 use super::{
     Cluster,
-    finding::{Cure, ExplainedFinding, Grade},
+    finding::{ExplainedFinding, Fix, Grade},
     named,
 };
 use crate::{
@@ -25,7 +25,7 @@ use std::collections::{BTreeMap, BTreeSet};
 impl Cluster<'_> {
     /// Checks the keyspaces of users. `group0-node` stores no rows.
     pub(super) fn shortfalls(&self) -> Vec<ExplainedFinding> {
-        let Some(activity) = &self.survey.activity else { return Vec::new() };
+        let Some(activity) = &self.cluster_facts.activity else { return Vec::new() };
         if self.reference.is_group0_node() || !self.reference.unread.is_empty() {
             return Vec::new();
         }
@@ -34,7 +34,7 @@ impl Cluster<'_> {
         let finding = |it: shortfall::Shortfall| {
             let grade = if it.fails_quorum { Grade::Certain } else { Grade::Suspected };
             let finding = ExplainedFinding::new(Code::TooFewNodes, it.message);
-            finding.remedy(it.remedy).graded(grade).cured_by(Cure::Change)
+            finding.remedy(it.remedy).graded(grade).fixed_by(Fix::Change)
         };
         shortfall::of(&activity.keyspaces, places).into_iter().map(finding).collect()
     }
@@ -82,7 +82,7 @@ impl Cluster<'_> {
             let remedy = check(keyspace, copies, &nodes);
             findings.extend(remedy.map(|text| named(Code::TooFewDistributedNodes, vec![], text)));
         }
-        findings.into_iter().map(|it| it.cured_by(Cure::Change)).collect()
+        findings.into_iter().map(|it| it.fixed_by(Fix::Change)).collect()
     }
 
     /// Counts the members in each data centre, and in the whole cluster.

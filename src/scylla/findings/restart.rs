@@ -3,7 +3,7 @@
 
 use super::{
     Cluster,
-    finding::{Cure, ExplainedFinding, Grade},
+    finding::{ExplainedFinding, Fix, Grade},
 };
 use crate::{
     plan::finding::Code,
@@ -17,7 +17,7 @@ const VIOLATIONS_MAX: usize = 8;
 impl Cluster<'_> {
     pub(super) fn refused_starts(&self) -> Vec<ExplainedFinding> {
         let mut nodes = BTreeMap::<_, Vec<_>>::new();
-        for (name, start) in self.starts().filter(|_| !self.survey.is_of_roll) {
+        for (name, start) in self.starts().filter(|_| !self.cluster_facts.is_of_roll) {
             for violation in start.violations() {
                 nodes.entry(violation).or_default().push(name.clone());
             }
@@ -27,7 +27,7 @@ impl Cluster<'_> {
         let finding = |(violation, nodes): (Violation, _)| {
             let message = format!("The node would not start again: {}.", violation.cause);
             let finding = ExplainedFinding::of_nodes(Code::StartRefused, nodes, message);
-            finding.remedy(self.remedy(&violation)).cured_by(Cure::Stop)
+            finding.remedy(self.remedy(&violation)).fixed_by(Fix::Stop)
         };
         nodes.into_iter().take(VIOLATIONS_MAX).map(finding).collect()
     }
@@ -64,7 +64,7 @@ impl Cluster<'_> {
 
     pub(super) fn fleeting_data(&self) -> Vec<ExplainedFinding> {
         let mut pods = BTreeMap::<_, Vec<_>>::new();
-        for (name, fault) in storage::faults(self.survey) {
+        for (name, fault) in storage::faults(self.cluster_facts) {
             pods.entry(fault).or_default().push(name.clone());
         }
 
@@ -73,7 +73,7 @@ impl Cluster<'_> {
             let message = format!("A stop of the pod would lose its node. {}", fault.cause);
             ExplainedFinding::of_nodes(Code::DataNotKept, pods, message)
                 .remedy(fault.remedy)
-                .cured_by(Cure::Stop)
+                .fixed_by(Fix::Stop)
         };
         pods.into_iter().map(finding).collect()
     }

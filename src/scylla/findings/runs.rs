@@ -39,7 +39,7 @@ mod tests {
     use crate::{
         scylla::{
             cluster::view::View,
-            facts::cluster::{Probe, Survey},
+            facts::cluster::{ClusterFacts, Probe},
             findings::{self, STUCK_AFTER, finding::Remedy},
             readiness,
         },
@@ -47,39 +47,39 @@ mod tests {
     };
 
     /// Returns a cluster of which one node is dead.
-    fn survey() -> Survey {
+    fn cluster_facts() -> ClusterFacts {
         let text = include_str!("../../../examples/dead-node.json");
         let file: serde_json::Value = serde_json::from_str(text).unwrap();
         serde_json::from_value(file["clusters"][0]["survey"].clone()).unwrap()
     }
 
-    fn during(command: RunCommand) -> Survey {
+    fn during(command: RunCommand) -> ClusterFacts {
         let what = "the unfinished work".into();
         let run = OpenRun { command: Some(command), what, ..OpenRun::default() };
-        Survey { runs: vec![run], ..survey() }
+        ClusterFacts { runs: vec![run], ..cluster_facts() }
     }
 
-    fn findings(survey: &Survey) -> Vec<ExplainedFinding> {
-        findings::of(&View::of(survey).unwrap(), STUCK_AFTER)
+    fn findings(cluster_facts: &ClusterFacts) -> Vec<ExplainedFinding> {
+        findings::of(&View::of(cluster_facts).unwrap(), STUCK_AFTER)
     }
 
-    fn finding(survey: &Survey, code: Code) -> ExplainedFinding {
-        findings(survey).into_iter().find(|it| it.code == code).unwrap()
+    fn finding(cluster_facts: &ClusterFacts, code: Code) -> ExplainedFinding {
+        findings(cluster_facts).into_iter().find(|it| it.code == code).unwrap()
     }
 
     #[test]
     fn nobody_is_told_to_start_a_node_that_drains_or_that_a_run_holds() {
-        let starts = |survey: &Survey| {
-            let mut operations = findings(survey).into_iter().flat_map(|it| it.operations);
+        let starts = |cluster_facts: &ClusterFacts| {
+            let mut operations = findings(cluster_facts).into_iter().flat_map(|it| it.operations);
             operations.any(|it| matches!(it.1, Remedy::Start | Remedy::Restart))
         };
-        assert!(starts(&survey()));
+        assert!(starts(&cluster_facts()));
 
-        let held = survey().nodes.iter().filter_map(|it| it.host_id).collect();
+        let held = cluster_facts().nodes.iter().filter_map(|it| it.host_id).collect();
         let run = OpenRun { held, ..OpenRun::default() };
-        assert!(!starts(&Survey { runs: vec![run], ..survey() }));
+        assert!(!starts(&ClusterFacts { runs: vec![run], ..cluster_facts() }));
 
-        let mut draining = survey();
+        let mut draining = cluster_facts();
         let probe =
             Probe::Runs { mode: "DRAINING".into(), since: None, serves_cql: None, host: None };
         draining.probes.insert("10.0.0.3".into(), probe);
@@ -89,9 +89,9 @@ mod tests {
     #[test]
     fn an_unfinished_recovery_is_the_only_way_on_for_a_node_without_its_group() {
         let message = |command| {
-            let mut survey = during(command);
-            survey.nodes[0].answer.as_mut().unwrap().group = None;
-            finding(&survey, Code::NoGroup0).message
+            let mut cluster_facts = during(command);
+            cluster_facts.nodes[0].answer.as_mut().unwrap().group = None;
+            finding(&cluster_facts, Code::NoGroup0).message
         };
 
         assert!(message(RunCommand::Roll).ends_with("manual procedure."));
@@ -101,12 +101,13 @@ mod tests {
     #[test]
     fn an_unfinished_recovery_is_the_only_way_on_for_an_excluded_member() {
         let remedy = |command| {
-            let mut survey = during(command);
-            for facts in survey.nodes.iter_mut().filter_map(|node| node.answer.as_mut().ok()) {
+            let mut cluster_facts = during(command);
+            for facts in cluster_facts.nodes.iter_mut().filter_map(|node| node.answer.as_mut().ok())
+            {
                 let dead = facts.members.iter().filter(|member| !member.up);
                 facts.excluded = dead.filter_map(|member| member.host_id).collect();
             }
-            finding(&survey, Code::Excluded).remedy
+            finding(&cluster_facts, Code::Excluded).remedy
         };
 
         assert!(remedy(RunCommand::Roll).contains("recover --lost"));
@@ -115,8 +116,12 @@ mod tests {
 
     #[test]
     fn the_verdict_of_check_names_an_unfinished_run() {
-        let survey = during(RunCommand::Recover);
-        let verdict = readiness::of(&survey, View::of(&survey).as_ref(), &findings(&survey));
+        let cluster_facts = during(RunCommand::Recover);
+        let verdict = readiness::of(
+            &cluster_facts,
+            View::of(&cluster_facts).as_ref(),
+            &findings(&cluster_facts),
+        );
 
         let note = verdict.notes.iter().find(|it| it.code == Code::RunOpen).unwrap();
         assert!(note.message.contains("the unfinished work") && note.message.contains("`health`"));

@@ -3,7 +3,7 @@
 use super::finding::{ExplainedFinding, Remedy};
 use crate::{
     plan::finding::Code,
-    scylla::facts::cluster::{Survey, Unloaded},
+    scylla::facts::cluster::{ClusterFacts, Unloaded},
     stored::{journal::snapshot_name, open_run::RunCommand},
     text::{counted, listed},
 };
@@ -15,11 +15,12 @@ fn is_ours(name: &str) -> bool {
         && name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-.".contains(letter))
 }
 
-pub(super) fn unloaded(survey: &Survey) -> Vec<ExplainedFinding> {
-    let is_recovering = survey.runs.iter().any(|run| run.command == Some(RunCommand::Recover));
+pub(super) fn unloaded(cluster_facts: &ClusterFacts) -> Vec<ExplainedFinding> {
+    let is_recovering =
+        cluster_facts.runs.iter().any(|run| run.command == Some(RunCommand::Recover));
     let mut findings = Vec::new();
 
-    for Unloaded { snapshot, tables, nodes } in &survey.unloaded {
+    for Unloaded { snapshot, tables, nodes } in &cluster_facts.unloaded {
         let tables: Vec<_> = tables.iter().cloned().collect();
         let message = format!(
             "A recovery has dropped the last replica of some rows of {}. Only the snapshot \
@@ -48,9 +49,10 @@ pub(super) fn unloaded(survey: &Survey) -> Vec<ExplainedFinding> {
     findings
 }
 
-pub(super) fn of(survey: &Survey) -> Option<ExplainedFinding> {
+pub(super) fn of(cluster_facts: &ClusterFacts) -> Option<ExplainedFinding> {
     let mut sizes = BTreeMap::<&str, Vec<u64>>::new();
-    for (name, size) in survey.snapshots.values().flatten().filter(|(name, _)| is_ours(name)) {
+    for (name, size) in cluster_facts.snapshots.values().flatten().filter(|(name, _)| is_ours(name))
+    {
         sizes.entry(name).or_default().push(*size);
     }
     if sizes.is_empty() {

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster,
-    finding::{Cure, ExplainedFinding, Grade},
+    finding::{ExplainedFinding, Fix, Grade},
     named,
 };
 use crate::{
@@ -72,7 +72,7 @@ impl Cluster<'_> {
         (!nodes.is_empty()).then(|| {
             named(Code::NoSchemaVersion, nodes, message)
                 .graded(Grade::certain_if(is_needed))
-                .cured_by(Cure::Change)
+                .fixed_by(Fix::Change)
         })
     }
 }

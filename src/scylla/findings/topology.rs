@@ -2,7 +2,7 @@
 
 use super::{
     Cluster, doubt,
-    finding::{Cure, ExplainedFinding, Grade},
+    finding::{ExplainedFinding, Fix, Grade},
     if_named, named,
 };
 use crate::{
@@ -77,7 +77,7 @@ impl Cluster<'_> {
     /// Returns the reasons why the topology must not be moved to Raft now. If the move is requested
     /// at the wrong moment, it can hang, crash a node, or leave a node out permanently.
     fn before_the_move(&self) -> Vec<ExplainedFinding> {
-        let starting = self.survey.nodes.iter();
+        let starting = self.cluster_facts.nodes.iter();
         let starting = starting
             .filter(|it| !matches!(it.api.mode(), None | Some(Mode::Normal | Mode::Leaving)));
         let starting = starting.map(|node| node.name.clone()).collect();
@@ -107,7 +107,7 @@ impl Cluster<'_> {
             .listed
             .keys()
             .flatten()
-            .chain(self.survey.nodes.iter().flat_map(|it| &it.host_id))
+            .chain(self.cluster_facts.nodes.iter().flat_map(|it| &it.host_id))
             .collect();
         let unseen = hosts.into_iter().filter(|host| !self.gossip.all_see(**host));
         let nameless = self.listed.get(&None).map(|member| member.peer.to_string());
@@ -133,7 +133,7 @@ impl Cluster<'_> {
         Some(
             self.if_any(Code::GossipForced, forces, message)?
                 .graded(Grade::certain_if(has_moved))
-                .cured_by(Cure::Stop),
+                .fixed_by(Fix::Stop),
         )
     }
 

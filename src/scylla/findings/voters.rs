@@ -39,8 +39,9 @@ impl Cluster<'_> {
     }
 
     fn lost_quorum(&self) -> Option<ExplainedFinding> {
-        let survey = self.survey;
-        let has = |barrier| survey.vitals.values().any(|it| it.barrier.known() == Some(barrier));
+        let cluster_facts = self.cluster_facts;
+        let has =
+            |barrier| cluster_facts.vitals.values().any(|it| it.barrier.known() == Some(barrier));
         // A node in recovery mode does not run group 0, on purpose.
         let is_paused = self.facts().any(|node| {
             node.schema == Migration::Recovery
@@ -75,9 +76,9 @@ impl Cluster<'_> {
         };
         let evidence = if has(&Barrier::Passed) {
             return None;
-        } else if has(&Barrier::NoQuorum) && !survey.earlier.is_empty() {
+        } else if has(&Barrier::NoQuorum) && !cluster_facts.earlier.is_empty() {
             "a read barrier fails: there is no raft quorum"
-        } else if self.is_leaderless() && is_leaderless(&survey.earlier) {
+        } else if self.is_leaderless() && is_leaderless(&cluster_facts.earlier) {
             "no node knows a leader in either sample"
         } else {
             let message = "No node knows a leader of group 0, so schema and topology cannot \

@@ -6,7 +6,7 @@ use crate::{
         cluster::{members::START_MAX, view::View},
         facts::{
             answer::{Api, Node, ReadFailure},
-            cluster::{Probe, Samples, Signs, Survey},
+            cluster::{ClusterFacts, Probe, Samples, Signs},
             gossip_key::GossipKey,
             identity::{add_remote, keep_strangers_out, unlisted},
             node::Facts,
@@ -86,29 +86,30 @@ pub(in crate::scylla) fn remote_answer(
     }
 }
 
-pub(crate) fn survey(input: &PlanInput<'_>) -> Survey {
-    let mut survey = Survey { at: input.now, nodes: nodes(input), ..Survey::default() };
-    let answering = survey.nodes.iter().filter(|node| node.answer.is_ok());
+pub(crate) fn cluster_facts(input: &PlanInput<'_>) -> ClusterFacts {
+    let mut cluster_facts =
+        ClusterFacts { at: input.now, nodes: nodes(input), ..ClusterFacts::default() };
+    let answering = cluster_facts.nodes.iter().filter(|node| node.answer.is_ok());
     let answering: BTreeSet<_> = answering.filter_map(|node| node.host_id).collect();
     for node in input.observed.all_answers().filter(|it| answering.contains(&it.facts.host_id)) {
         let Samples { vitals, earlier, activity, disks, signs } = node.samples.clone();
         if let Some(signs) = signs {
-            add_signs(&mut survey, *signs);
+            add_signs(&mut cluster_facts, *signs);
         }
-        if !disks.is_absent() && survey.disks.known().is_none() {
-            survey.disks = disks;
+        if !disks.is_absent() && cluster_facts.disks.known().is_none() {
+            cluster_facts.disks = disks;
         }
-        survey.vitals.extend(vitals.map(|it| (node.facts.host_id, it)));
-        survey.earlier.extend(earlier.map(|it| (node.facts.host_id, it)));
-        survey.activity = survey.activity.take().or(activity);
-        node.heartbeats.iter().for_each(|pair| survey.hear(pair));
+        cluster_facts.vitals.extend(vitals.map(|it| (node.facts.host_id, it)));
+        cluster_facts.earlier.extend(earlier.map(|it| (node.facts.host_id, it)));
+        cluster_facts.activity = cluster_facts.activity.take().or(activity);
+        node.heartbeats.iter().for_each(|pair| cluster_facts.hear(pair));
     }
-    survey.pods = pods(input);
-    survey.is_of_roll = input.journal.maintenance.is_some();
+    cluster_facts.pods = pods(input);
+    cluster_facts.is_of_roll = input.journal.maintenance.is_some();
     // A container that has just started stands for the REST API of a node that starts.
     for (name, view) in &input.observed.nodes {
         let host = input.journal.node(name).host;
-        let heard = survey.vitals.values().filter_map(|it| it.heard.get(&host?.0)).max();
+        let heard = cluster_facts.vitals.values().filter_map(|it| it.heard.get(&host?.0)).max();
         let pod = view.pod.known().filter(|pod| {
             matches!(pod.state, PodState::Running | PodState::Changing)
                 && is_starting(pod.since, heard.copied(), input.now)
@@ -120,10 +121,10 @@ pub(crate) fn survey(input: &PlanInput<'_>) -> Survey {
             host: None,
         };
         if let Some(pod) = pod {
-            survey.probes.entry(name.name.clone()).or_insert_with(|| starts(pod));
+            cluster_facts.probes.entry(name.name.clone()).or_insert_with(|| starts(pod));
         }
     }
-    survey
+    cluster_facts
 }
 
 /// Returns the facts of each pod, by its name.
@@ -140,7 +141,7 @@ pub(in crate::scylla) fn pods(input: &PlanInput<'_>) -> BTreeMap<String, PodFact
         let set = input.set_of(name.rack).ok();
 
         let mut facts = PodFacts {
-            crash: inspection.and_then(|it| Some(it.mishap.as_ref()?.text.clone())),
+            crash: inspection.and_then(|it| Some(it.start_failure.as_ref()?.text.clone())),
             is_own_seed: home.is_own_seed,
             is_ordered: name.ordinal > 0
                 && !home.is_managed
@@ -195,13 +196,13 @@ fn is_starting(since: Timestamp, last_heard: Option<Timestamp>, now: Timestamp) 
     now.duration_since(since) < if is_loading { START_MAX } else { CONTAINER_START_MAX }
 }
 
-fn add_signs(survey: &mut Survey, Signs { failures, probes, pulses, .. }: Signs) {
-    survey.probes.extend(probes);
-    survey.pulses.extend(pulses);
+fn add_signs(cluster_facts: &mut ClusterFacts, Signs { failures, probes, pulses, .. }: Signs) {
+    cluster_facts.probes.extend(probes);
+    cluster_facts.pulses.extend(pulses);
     for (name, why) in failures {
-        match survey.nodes.iter_mut().find(|it| it.name == name) {
+        match cluster_facts.nodes.iter_mut().find(|it| it.name == name) {
             Some(node) => node.answer = Err(why),
-            None => survey.nodes.push(Node {
+            None => cluster_facts.nodes.push(Node {
                 name,
                 host_id: None,
                 answer: Err(why),
@@ -212,7 +213,10 @@ fn add_signs(survey: &mut Survey, Signs { failures, probes, pulses, .. }: Signs)
 }
 
 /// Returns the view with the replicas, as far as these are current.
-pub(crate) fn view<'a>(input: &'a PlanInput<'_>, survey: &'a Survey) -> Option<View<'a>> {
+pub(crate) fn view<'a>(
+    input: &'a PlanInput<'_>,
+    cluster_facts: &'a ClusterFacts,
+) -> Option<View<'a>> {
     let details =
         input.observed.nodes.values().filter_map(|it| input.fresh(&it.node).ok()?.details.as_ref());
     let placement = details
@@ -224,7 +228,7 @@ pub(crate) fn view<'a>(input: &'a PlanInput<'_>, survey: &'a Survey) -> Option<V
         .find_map(|it| it.samples.signs.as_ref()?.placement_failure.as_deref());
     Some(View {
         placement: placement.ok_or(why.unwrap_or("they are being read")),
-        ..View::of(survey)?
+        ..View::of(cluster_facts)?
     })
 }
 

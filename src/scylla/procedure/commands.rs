@@ -333,13 +333,13 @@ impl Commands {
             (Request::Replace { host, ignore }, in_pod) => {
                 let ignore = pods::ignore_setting(ignore)
                     .map(|setting| format!("# add to {file}: {setting}"));
-                let claims = self.0.claims.get(&order.node).filter(|claims| !claims.is_empty());
-                if let Some(((kubectl, namespace, _), claims)) = in_pod.as_ref().zip(claims) {
+                let pvcs = self.0.pvcs.get(&order.node).filter(|pvcs| !pvcs.is_empty());
+                if let Some(((kubectl, namespace, _), pvcs)) = in_pod.as_ref().zip(pvcs) {
                     let empty = pods::emptying(
                         kubectl,
                         namespace,
                         &order.node,
-                        claims.iter().map(String::as_str),
+                        pvcs.iter().map(String::as_str),
                     );
                     return ignore.into_iter().chain(empty).collect();
                 }

@@ -1,7 +1,7 @@
 //! The commands by which people isolate, restart and replace pods in a recovery.
 
 use super::writes::LEADER_KEY;
-use crate::observation::Claim;
+use crate::observation::Pvc;
 use std::net::{IpAddr, SocketAddr};
 use uuid::Uuid;
 
@@ -57,11 +57,11 @@ pub fn is_pod(name: &str) -> bool {
 /// `kubectl` has its options, and the namespace is a word of the shell. Kubernetes
 /// allows no character in the name of a pod that JSON or the shell would act on. Kubernetes deletes
 /// the policy once these claims are gone, because the lost node can return only with them.
-pub(crate) fn isolation_by(kubectl: &str, namespace: &str, pod: &str, claims: &[Claim]) -> String {
-    let owner = |Claim { name, uid }: &Claim| serde_json::json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "name": name, "uid": uid});
-    let owners: serde_json::Value = claims.iter().map(owner).collect();
+pub(crate) fn isolation_by(kubectl: &str, namespace: &str, pod: &str, pvcs: &[Pvc]) -> String {
+    let owner = |Pvc { name, uid }: &Pvc| serde_json::json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "name": name, "uid": uid});
+    let owners: serde_json::Value = pvcs.iter().map(owner).collect();
     let owners =
-        if claims.is_empty() { String::new() } else { format!(r#", "ownerReferences": {owners}"#) };
+        if pvcs.is_empty() { String::new() } else { format!(r#", "ownerReferences": {owners}"#) };
     let name = policy_of(pod);
     let pods = format!(r#"{{"matchLabels": {{"{NAME_LABEL}": "{pod}"}}}}"#);
     let spec = format!(r#"{{"podSelector": {pods}, "policyTypes": ["Ingress", "Egress"]}}"#);
@@ -98,10 +98,10 @@ pub(crate) fn emptying<'a>(
     kubectl: &str,
     namespace: &str,
     pod: &str,
-    claims: impl IntoIterator<Item = &'a str>,
+    pvcs: impl IntoIterator<Item = &'a str>,
 ) -> Vec<String> {
-    let claims: Vec<_> = claims.into_iter().map(|claim| format!("pvc/{claim} ")).collect();
-    let delete = format!("{kubectl} delete -n {namespace} {}pod/{pod}", claims.concat());
+    let pvcs: Vec<_> = pvcs.into_iter().map(|pvc| format!("pvc/{pvc} ")).collect();
+    let delete = format!("{kubectl} delete -n {namespace} {}pod/{pod}", pvcs.concat());
     vec![delete, end_of_isolation(kubectl, namespace, pod)]
 }
 

@@ -165,7 +165,7 @@ impl Request {
             Self::Repair { tablets } => Some(DatabaseTask::Repair { tablets: *tablets }),
             Self::Replace { host, .. } => {
                 let host = HostId(*host);
-                Some(DatabaseTask::Replace { host, claims: led?.fates.get(&host)?.claims.clone() })
+                Some(DatabaseTask::Replace { host, pvcs: led?.fates.get(&host)?.pvcs.clone() })
             }
             Self::Isolate | Self::Cql(_) | Self::Nodetool(_) | Self::Snapshot { .. } => None,
         }

@@ -10,7 +10,7 @@ pub mod verdict;
 use super::release::Rule;
 use super::{
     cluster::view::View,
-    facts::cluster::Survey,
+    facts::cluster::ClusterFacts,
     findings::{
         self, STUCK_AFTER,
         finding::{ExplainedFinding, Grade},
@@ -28,24 +28,28 @@ use verdict::{Next, Node, ReadFailure, Verdict};
 
 /// Judges the nodes of one cluster by one answer each.
 pub fn judge(nodes: &[Node]) -> Verdict {
-    let survey = Survey::of(nodes.to_vec());
-    let view = View::of(&survey);
+    let cluster_facts = ClusterFacts::of(nodes.to_vec());
+    let view = View::of(&cluster_facts);
     let all = view
         .as_ref()
-        .map_or_else(|| findings::of_unread(&survey), |it| advice::checked(it, STUCK_AFTER));
-    of(&survey, view.as_ref(), &all)
+        .map_or_else(|| findings::of_unread(&cluster_facts), |it| advice::checked(it, STUCK_AFTER));
+    of(&cluster_facts, view.as_ref(), &all)
 }
 
-pub(super) fn of(survey: &Survey, view: Option<&View<'_>>, all: &[ExplainedFinding]) -> Verdict {
+pub(super) fn of(
+    cluster_facts: &ClusterFacts,
+    view: Option<&View<'_>>,
+    all: &[ExplainedFinding],
+) -> Verdict {
     let is_outdone = |it: &ExplainedFinding| {
         it.grade == Grade::Once
             && all.iter().any(|other| {
                 other.grade == Grade::Certain && (other.code, &other.nodes) == (it.code, &it.nodes)
             })
     };
-    let shown = all.iter().filter(|it| !is_outdone(it)).filter_map(|it| shown(survey, it));
+    let shown = all.iter().filter(|it| !is_outdone(it)).filter_map(|it| shown(cluster_facts, it));
     let (notes, findings): (Vec<_>, Vec<_>) = shown.partition(|it| it.outcome == Outcome::Ready);
-    let rule = releases::rule(survey);
+    let rule = releases::rule(cluster_facts);
     let least = if rule.is_some() { Outcome::Ready } else { Outcome::Unknown };
     let outcome = findings.iter().map(|finding| finding.outcome).fold(least, Outcome::max);
     let summary = match (outcome, rule) {
@@ -57,7 +61,7 @@ pub(super) fn of(survey: &Survey, view: Option<&View<'_>>, all: &[ExplainedFindi
         (Outcome::Todo, _) => "Not ready: something is left to do on this release.",
         (Outcome::Unknown, _) => "Readiness cannot be determined.",
     };
-    let size = survey
+    let size = cluster_facts
         .nodes
         .iter()
         .filter(|it| !matches!(it.answer, Err(ReadFailure::NoMember(_))))
@@ -74,7 +78,7 @@ pub(super) fn of(survey: &Survey, view: Option<&View<'_>>, all: &[ExplainedFindi
 }
 
 /// Returns a finding as `check` shows it, if it does.
-fn shown(survey: &Survey, finding: &ExplainedFinding) -> Option<Finding> {
+fn shown(cluster_facts: &ClusterFacts, finding: &ExplainedFinding) -> Option<Finding> {
     let policy = policy(finding.code);
     let outcome = if finding.is_doubt() || policy.upgrade == Ban::Unknown {
         Outcome::Unknown
@@ -96,7 +100,7 @@ fn shown(survey: &Survey, finding: &ExplainedFinding) -> Option<Finding> {
         && finding.code != Code::NodeRestarting
         && (code != finding.code || !finding.evidence.is_empty())
     {
-        let nodes = survey.nodes.iter().filter(|node| finding.nodes.contains(&node.name));
+        let nodes = cluster_facts.nodes.iter().filter(|node| finding.nodes.contains(&node.name));
         let errors: BTreeSet<_> =
             nodes.filter_map(|it| Some(it.answer.as_ref().err()?.to_string())).collect();
         if !errors.is_empty() {

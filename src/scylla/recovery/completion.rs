@@ -9,7 +9,7 @@ use super::{
     survivors::{self, Survivor},
 };
 use crate::{
-    observation::Claim,
+    observation::Pvc,
     scylla::facts::{
         answer::{Node, ReadFailure},
         node::Migration,
@@ -31,7 +31,7 @@ pub(super) fn of(situation: &Situation<'_>, survivors: &[Survivor<'_>]) -> Optio
     {
         return begun.completion.clone();
     }
-    if !situation.wishes.is_carried_out {
+    if !situation.options.is_carried_out {
         return None;
     }
 
@@ -45,7 +45,7 @@ pub(super) fn of(situation: &Situation<'_>, survivors: &[Survivor<'_>]) -> Optio
             survivors.iter().any(|node| node.facts.stored_topology == Migration::Raft);
     }
 
-    if situation.wishes.adds_nodes {
+    if situation.options.adds_nodes {
         if situation.policy.keeps_places {
             work.pods = vacant_pods(situation, survivors);
         } else if work.nodes.is_empty() {
@@ -60,8 +60,8 @@ pub(super) fn of(situation: &Situation<'_>, survivors: &[Survivor<'_>]) -> Optio
 pub(super) fn wanted(approved: Option<&Completion>, situation: &Situation<'_>) -> Completion {
     let mut work = approved.cloned().unwrap_or_default();
 
-    work.repairs &= !situation.wishes.skips_repair && work.repair_error.is_none();
-    if !situation.wishes.adds_nodes {
+    work.repairs &= !situation.options.skips_repair && work.repair_error.is_none();
+    if !situation.options.adds_nodes {
         work.pods.clear();
         work.nodes.clear();
     }
@@ -82,7 +82,7 @@ pub(super) fn nodes(survivors: &[Survivor<'_>]) -> BTreeMap<String, usize> {
 
 /// Counts the members of each data centre without the hosts that are only removed. Empty if no host is replaced.
 fn wanted_nodes(situation: &Situation<'_>, survivors: &[Survivor<'_>]) -> BTreeMap<String, usize> {
-    let to_replace = &situation.wishes.to_replace;
+    let to_replace = &situation.options.to_replace;
     if to_replace.is_empty() {
         return BTreeMap::new();
     }
@@ -104,7 +104,7 @@ fn wanted_nodes(situation: &Situation<'_>, survivors: &[Survivor<'_>]) -> BTreeM
 fn vacant_pods(
     situation: &Situation<'_>,
     survivors: &[Survivor<'_>],
-) -> BTreeMap<String, Vec<Claim>> {
+) -> BTreeMap<String, Vec<Pvc>> {
     let mut pods = situation.pods.clone();
     pods.retain(|pod, _| survivors.iter().all(|node| node.name != pod));
 
@@ -118,8 +118,8 @@ fn vacant_pods(
 
 /// Names the other choice, as long as the user has it.
 pub(super) fn offer(situation: &Situation<'_>) -> Option<String> {
-    let wishes = &situation.wishes;
-    if !wishes.is_carried_out || wishes.adds_nodes || situation.begun.is_some() {
+    let options = &situation.options;
+    if !options.is_carried_out || options.adds_nodes || situation.begun.is_some() {
         return None;
     }
 
@@ -138,9 +138,9 @@ pub(super) fn titles(work: &Completion, situation: &Situation<'_>) -> Vec<String
         );
     }
 
-    for (pod, claims) in &work.pods {
+    for (pod, pvcs) in &work.pods {
         let mut sentences = vec![format!("Start a new node in {pod}")];
-        sentences.extend(claims.iter().map(|claim| format!("Its PVC {} is deleted", claim.name)));
+        sentences.extend(pvcs.iter().map(|pvc| format!("Its PVC {} is deleted", pvc.name)));
 
         let is_stranger = |node: &Node| {
             node.name == *pod && matches!(node.answer, Err(ReadFailure::Stranger { .. }))

@@ -3,7 +3,7 @@
 
 use crate::{
     scylla::facts::{
-        cluster::{Replicas, ReplicationChange, Survey, TabletMove},
+        cluster::{ClusterFacts, Replicas, ReplicationChange, TabletMove},
         placement::{AUDIT, Location, Placement, Range, Spread, keyspace_of},
     },
     stored::journal::{Exposure, LostRange, TableLoss},
@@ -24,8 +24,8 @@ pub(super) struct Ranges<'a> {
 }
 
 /// Returns the tables whose `TRUNCATE` waits or runs.
-pub(super) fn truncated(placement: &Placement, survey: &Survey) -> Vec<String> {
-    let Some(activity) = &survey.activity else { return Vec::new() };
+pub(super) fn truncated(placement: &Placement, cluster_facts: &ClusterFacts) -> Vec<String> {
+    let Some(activity) = &cluster_facts.activity else { return Vec::new() };
 
     let tables = placement.tables.iter().filter(|table| activity.truncations.contains(&table.id));
     tables.map(|table| format!("{}.{}", table.keyspace, table.name)).collect()
@@ -57,12 +57,14 @@ impl Ranges<'_> {
     }
 
     /// Returns each table that will lose a last surviving replica, with the share of its tokens.
-    pub fn expected(&self, survey: &Survey) -> BTreeMap<String, f64> {
+    pub fn expected(&self, cluster_facts: &ClusterFacts) -> BTreeMap<String, f64> {
         let mut tables = BTreeMap::new();
-        let Some(activity) = &survey.activity else { return tables };
+        let Some(activity) = &cluster_facts.activity else { return tables };
 
-        let goes_forward =
-            survey.vitals.values().any(|vitals| vitals.transition.as_deref() == Some(FORWARD));
+        let goes_forward = cluster_facts
+            .vitals
+            .values()
+            .any(|vitals| vitals.transition.as_deref() == Some(FORWARD));
         if activity.moves.is_empty() && activity.changes.is_empty() && !goes_forward {
             return tables;
         }
@@ -96,7 +98,7 @@ impl Ranges<'_> {
             }
         }
 
-        for name in truncated(self.placement, survey) {
+        for name in truncated(self.placement, cluster_facts) {
             tables.remove(&name);
         }
         tables
@@ -319,8 +321,10 @@ mod tests {
     }
 
     fn is_expected(replicas: &[u128], activity: Activity) -> bool {
-        let survey = Survey { activity: Some(activity), ..Survey::default() };
-        judged(&[(i64::MAX, replicas)], |ranges| ranges.expected(&survey).contains_key("shop.rows"))
+        let cluster_facts = ClusterFacts { activity: Some(activity), ..ClusterFacts::default() };
+        judged(&[(i64::MAX, replicas)], |ranges| {
+            ranges.expected(&cluster_facts).contains_key("shop.rows")
+        })
     }
 
     #[test]

@@ -2,7 +2,7 @@
 //! joins or leaves, and of a survivor that would not start again.
 
 use super::{
-    refusal::{Refusal, WayOn},
+    refusal::{NextStep, Refusal},
     safety::SafetyChecks,
     snapshot::{NEW_CLUSTER, SAVE_ROWS},
     survivors::{RecoveryStage, Survivor, names},
@@ -43,7 +43,8 @@ impl SafetyChecks<'_> {
         let mut all = Vec::new();
 
         for node in self.situation.nodes.iter().filter(|node| node.answer.is_err()) {
-            let Some(Probe::Runs { mode, host, .. }) = self.situation.survey.probes.get(&node.name)
+            let Some(Probe::Runs { mode, host, .. }) =
+                self.situation.cluster_facts.probes.get(&node.name)
             else {
                 continue;
             };
@@ -72,11 +73,11 @@ impl SafetyChecks<'_> {
         let has_majority =
             self.survivors.iter().any(|node| quorum::count(node.facts, returns).is_majority());
 
-        let (code, outcome, way_on) = if has_majority {
+        let (code, outcome, next_step) = if has_majority {
             (RefusalCode::NotNeeded, "Group 0 then has its majority again.".to_owned(), None)
         } else {
             let outcome = format!("It then counts as a survivor. If it cannot return, {SAVE_ROWS}");
-            (RefusalCode::SurvivorUnreadable, outcome, Some(WayOn::SaveRows))
+            (RefusalCode::SurvivorUnreadable, outcome, Some(NextStep::SaveRows))
         };
         let message = format!(
             "The node runs in maintenance mode, and has its data. Do not declare it lost. Take \
@@ -84,7 +85,7 @@ impl SafetyChecks<'_> {
         );
 
         let nodes = paused.iter().map(|process| process.node.clone()).collect();
-        Some(Refusal { code, nodes, message, way_on })
+        Some(Refusal { code, nodes, message, next_step })
     }
 
     /// Refuses to give up a host whose process still answers.
@@ -101,7 +102,7 @@ impl SafetyChecks<'_> {
                 "The node is declared lost, but its server runs, in the mode {mode}. So its disk \
                  may have rows that no survivor has. Let it start if it can. Otherwise {SAVE_ROWS}"
             );
-            Refusal::new(RefusalCode::LostNodeAlive, nodes, message).leading_to(WayOn::SaveRows)
+            Refusal::new(RefusalCode::LostNodeAlive, nodes, message).leading_to(NextStep::SaveRows)
         };
         modes.into_iter().map(refusal).collect()
     }
@@ -119,7 +120,7 @@ impl SafetyChecks<'_> {
             standing(node) == Standing::Leaving || node.mode == Some("LEAVING")
         };
 
-        let is_early = self.situation.survey.furthest().is_some_and(|(_, vitals)| {
+        let is_early = self.situation.cluster_facts.furthest().is_some_and(|(_, vitals)| {
             vitals.transition.as_deref().is_none_or(|step| BEFORE_LEAVING.contains(&step))
         });
         let leaving = format!(
@@ -135,7 +136,7 @@ impl SafetyChecks<'_> {
         let must_leave = |node: &Survivor<'_>| is_leaving(node) && !(is_led && is_early);
         let is_joining =
             |node: &Survivor<'_>| standing(node) != Standing::Normal && !is_leaving(node);
-        let saving_rows = |objection: Refusal| objection.leading_to(WayOn::SaveRows);
+        let saving_rows = |objection: Refusal| objection.leading_to(NextStep::SaveRows);
 
         [
             self.if_any(
@@ -164,7 +165,7 @@ impl SafetyChecks<'_> {
     /// Refuses the first write during a migration to tablets. ScyllaDB rebuilds no tablet of such a keyspace,
     /// but a replacement and a removal wait for that.
     pub(super) fn migrating(&self, has_majority: bool) -> Option<Refusal> {
-        let activity = View::of(self.situation.survey)?.migration()?;
+        let activity = View::of(self.situation.cluster_facts)?.migration()?;
         if !has_majority && !self.is_untouched() {
             return None;
         }
@@ -190,12 +191,13 @@ impl SafetyChecks<'_> {
              or ask ScyllaDB's support. Otherwise {NEW_CLUSTER}"
         );
         let refusal = Refusal::new(RefusalCode::MigratingToTablets, Vec::new(), message);
-        Some(refusal.leading_to(WayOn::NewCluster))
+        Some(refusal.leading_to(NextStep::NewCluster))
     }
 
     /// Refuses the first write if a survivor would not return from its restart.
     pub(super) fn without_return(&self) -> Vec<Refusal> {
-        let Some(view) = View::of(self.situation.survey).filter(|_| self.is_untouched()) else {
+        let Some(view) = View::of(self.situation.cluster_facts).filter(|_| self.is_untouched())
+        else {
             return Vec::new();
         };
         let survives = |name: &String| self.survivors.iter().any(|node| node.name == name);
@@ -210,12 +212,12 @@ impl SafetyChecks<'_> {
         let release = self.jump.map(|target| format!(" with {target}")).unwrap_or_default();
         let mut refusals = Vec::new();
         for (violation, nodes) in violations {
-            let (nodes, remedy, way_on) = if violation.needs_majority {
+            let (nodes, remedy, next_step) = if violation.needs_majority {
                 let remedy = format!(
                     "Only a majority can change that. Do not restart the node, and bring a lost \
                      voter back if you can. Otherwise {NEW_CLUSTER}"
                 );
-                (names(self.survivors), remedy, Some(WayOn::NewCluster))
+                (names(self.survivors), remedy, Some(NextStep::NewCluster))
             } else {
                 (nodes, violation.remedy, None)
             };
@@ -224,11 +226,12 @@ impl SafetyChecks<'_> {
                 "A recovery restarts each survivor, and the node would not start{release}: {}. {remedy}",
                 violation.cause
             );
-            refusals.push(Refusal { code: RefusalCode::WouldNotStart, nodes, message, way_on });
+            refusals.push(Refusal { code: RefusalCode::WouldNotStart, nodes, message, next_step });
         }
 
-        for (name, fault) in
-            storage::faults(self.situation.survey).into_iter().filter(|(name, _)| survives(name))
+        for (name, fault) in storage::faults(self.situation.cluster_facts)
+            .into_iter()
+            .filter(|(name, _)| survives(name))
         {
             let message = format!(
                 "A recovery recreates this pod, which would lose its data. {} {}",
@@ -242,7 +245,7 @@ impl SafetyChecks<'_> {
 
     /// Says why a survivor would refuse the release of a jump, whatever its settings.
     pub(super) fn forbids_jump(&self) -> Option<String> {
-        let view = View::of(self.situation.survey)?;
+        let view = View::of(self.situation.cluster_facts)?;
         let target = super::version_upgrade::needed(self.situation)?;
 
         let mut all =

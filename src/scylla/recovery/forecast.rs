@@ -9,9 +9,9 @@ use super::{
 };
 use crate::{
     scylla::facts::{
-        cluster::Survey,
+        cluster::ClusterFacts,
         node::Migration,
-        placement::{AUTH, CDC_CURE, CDC_LOG, Placement, Range, keyspace_of, percent},
+        placement::{AUTH, CDC_FIX, CDC_LOG, Placement, Range, keyspace_of, percent},
     },
     text::{
         counted, listed,
@@ -26,7 +26,7 @@ const CDC_TOKEN: i64 = -6_823_264_545_042_778_445;
 
 /// Returns the remarks on a plan that has not begun.
 pub(crate) fn of(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Section> {
-    let survey = situation.survey;
+    let cluster_facts = situation.cluster_facts;
     let survivors = situation.survivors();
     let is_untouched = |node: &Survivor<'_>| {
         node.reached == RecoveryStage::Nothing && node.facts.group == plan.group
@@ -46,7 +46,7 @@ pub(crate) fn of(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Secti
         let ranges = Ranges { placement, members: &members, lost: &situation.lost };
 
         if plan.led.is_some() {
-            items.extend(of_tables(&ranges, survey, tag.is_some()));
+            items.extend(of_tables(&ranges, cluster_facts, tag.is_some()));
         }
         items.extend(of_own_keyspaces(&ranges, newest));
         if tag.is_some() && !placement.in_object_storage.is_empty() {
@@ -58,10 +58,10 @@ pub(crate) fn of(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Secti
         }
     }
     if plan.led.is_some() && !plan.keeps_group() {
-        items.extend(of_requests(survey));
+        items.extend(of_requests(cluster_facts));
     }
     items.extend(of_arbiters(plan, newest));
-    if situation.policy.keeps_places && situation.wishes.is_carried_out {
+    if situation.policy.keeps_places && situation.options.is_carried_out {
         items.extend(of_unknown_pods(plan, &survivors));
     }
 
@@ -75,10 +75,14 @@ pub(crate) fn of(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Secti
     (!items.is_empty()).then(|| Section::new("Also know this:", items.into_iter().map(Entry::Item)))
 }
 
-fn of_tables(ranges: &Ranges<'_>, survey: &Survey, has_snapshots: bool) -> Vec<String> {
+fn of_tables(
+    ranges: &Ranges<'_>,
+    cluster_facts: &ClusterFacts,
+    has_snapshots: bool,
+) -> Vec<String> {
     let mut lines = Vec::new();
 
-    let expected = ranges.expected(survey);
+    let expected = ranges.expected(cluster_facts);
     if let Some(share) = expected.values().copied().reduce(f64::max) {
         let extent =
             if expected.len() == 1 { percent(share) } else { format!("up to {}", percent(share)) };
@@ -95,7 +99,7 @@ fn of_tables(ranges: &Ranges<'_>, survey: &Survey, has_snapshots: bool) -> Vec<S
         ));
     }
 
-    let truncated = dropped::truncated(ranges.placement, survey);
+    let truncated = dropped::truncated(ranges.placement, cluster_facts);
     if !truncated.is_empty() {
         lines.push(format!(
             "A TRUNCATE of {} waits. The new group carries it out, and so also deletes the rows \
@@ -124,9 +128,9 @@ fn fate(kind: &str) -> &'static str {
     }
 }
 
-fn of_requests(survey: &Survey) -> Vec<String> {
-    let Some(activity) = &survey.activity else {
-        let failure = survey.vitals.values().find_map(|vitals| vitals.failure.as_ref());
+fn of_requests(cluster_facts: &ClusterFacts) -> Vec<String> {
+    let Some(activity) = &cluster_facts.activity else {
+        let failure = cluster_facts.vitals.values().find_map(|vitals| vitals.failure.as_ref());
         return Vec::from_iter(failure.map(|why| {
             format!(
                 "A survivor has answered in part ({why}). The new group may finish a change that \
@@ -185,7 +189,7 @@ fn of_own_keyspaces(ranges: &Ranges<'_>, node: &Survivor<'_>) -> Vec<String> {
         let list = if lacks_list { "is certainly lost" } else { "may lack a generation" };
         lines.push(format!(
             "{DISTRIBUTED} loses {} of its tokens. CDC's list of streams {list}, so that its \
-             consumers miss changes. {CDC_CURE}",
+             consumers miss changes. {CDC_FIX}",
             percent(*share)
         ));
     }

@@ -17,7 +17,7 @@ impl Situation<'_> {
         if let Some(begun) = &self.begun {
             return begun.keeps_group();
         }
-        if !self.wishes.replaces_minority || self.names_leader() {
+        if !self.options.replaces_minority || self.names_leader() {
             return false;
         }
 
@@ -43,7 +43,7 @@ impl Situation<'_> {
             |host| !self.lost.contains(&host) || self.answers().any(|facts| facts.host_id == host);
 
         let witnesses = self.answers().filter(|facts| !facts.voters.is_empty());
-        let furthest = witnesses.max_by_key(|facts| self.survey.rank(facts));
+        let furthest = witnesses.max_by_key(|facts| self.cluster_facts.rank(facts));
         furthest.is_some_and(|facts| !quorum::count(facts, is_left).is_majority())
     }
 

@@ -2,7 +2,7 @@
 
 use super::{
     Procedure, leader,
-    refusal::{Refusal, WayOn},
+    refusal::{NextStep, Refusal},
     safety::SafetyChecks,
     snapshot::NEW_CLUSTER,
     survivors::{RecoveryStage, Survivor, names},
@@ -91,7 +91,7 @@ impl SafetyChecks<'_> {
                 self.remaining_ways()
             );
             return Err(Refusal::new(RefusalCode::Tablets, names(self.survivors), message)
-                .leading_to(WayOn::NewCluster));
+                .leading_to(NextStep::NewCluster));
         }
 
         Ok(Procedure::RecoveryState)
@@ -170,7 +170,7 @@ impl SafetyChecks<'_> {
         );
         Some(
             Refusal::new(RefusalCode::MixedReleases, names(self.survivors), message)
-                .leading_to(WayOn::NewCluster),
+                .leading_to(NextStep::NewCluster),
         )
     }
 

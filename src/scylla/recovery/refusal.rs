@@ -19,11 +19,11 @@ pub struct Refusal {
     pub message: String,
     /// The steps to which its message refers.
     #[serde(skip)]
-    pub(crate) way_on: Option<WayOn>,
+    pub(crate) next_step: Option<NextStep>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum WayOn {
+pub(crate) enum NextStep {
     /// The snapshots of the nodes fill a new cluster.
     NewCluster,
     /// The rows of the nodes are saved before these are given up.
@@ -32,11 +32,11 @@ pub(crate) enum WayOn {
 
 impl Refusal {
     pub fn new(code: RefusalCode, nodes: Vec<String>, message: impl Into<String>) -> Self {
-        Self { code, nodes, message: message.into(), way_on: None }
+        Self { code, nodes, message: message.into(), next_step: None }
     }
 
-    pub(super) fn leading_to(self, way_on: WayOn) -> Self {
-        Self { way_on: Some(way_on), ..self }
+    pub(super) fn leading_to(self, next_step: NextStep) -> Self {
+        Self { next_step: Some(next_step), ..self }
     }
 }
 

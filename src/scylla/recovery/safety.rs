@@ -13,7 +13,7 @@ use crate::{
         cluster::{liveness::Liveness, view::View},
         facts::{
             answer::{Node, ReadFailure},
-            cluster::Survey,
+            cluster::ClusterFacts,
             node::{Member, Migration},
             quorum,
             states::Standing,
@@ -130,12 +130,12 @@ pub(super) fn of_minority(situation: &Situation<'_>, survivors: &[Survivor<'_>])
 }
 
 /// A node that lacks some other table still is a witness.
-fn witnesses(situation: &Situation<'_>) -> Survey {
+fn witnesses(situation: &Situation<'_>) -> ClusterFacts {
     let is_witness = |node: &&Node| {
         node.answer.as_ref().is_ok_and(|facts| !situation.lost.contains(&facts.host_id))
     };
 
-    Survey::of(situation.nodes.iter().filter(is_witness).cloned().collect())
+    ClusterFacts::of(situation.nodes.iter().filter(is_witness).cloned().collect())
 }
 
 pub(super) struct SafetyChecks<'a> {
@@ -190,7 +190,7 @@ impl SafetyChecks<'_> {
 
     /// The view of the witnesses lacks the times and the tables.
     fn start_warning(&self) -> String {
-        View::of(self.situation.survey).map(|view| view.start_warning()).unwrap_or_default()
+        View::of(self.situation.cluster_facts).map(|view| view.start_warning()).unwrap_or_default()
     }
 
     fn has_forgotten(&self) -> bool {
@@ -427,7 +427,7 @@ impl SafetyChecks<'_> {
         let reporting = self.survivors.iter().filter(reports).map(|node| node.facts);
         let Some(furthest) = reporting
             .filter(|facts| !facts.voters.is_empty())
-            .max_by_key(|facts| self.view.survey.rank(facts))
+            .max_by_key(|facts| self.view.cluster_facts.rank(facts))
         else {
             return self.entered_with_majority();
         };

@@ -35,7 +35,7 @@ pub(super) fn step<'s>(
     is_past: bool,
 ) -> Option<RecoveryStep> {
     // A jump has no way back without its snapshots.
-    if situation.wishes.skips_snapshots && situation.jump().is_none() {
+    if situation.options.skips_snapshots && situation.jump().is_none() {
         return None;
     }
 
@@ -63,7 +63,7 @@ pub(super) fn is_past_in_recovery_mode(
     situation: &Situation<'_>,
     survivors: &[Survivor<'_>],
 ) -> bool {
-    let limit = if situation.wishes.is_carried_out {
+    let limit = if situation.options.is_carried_out {
         RecoveryStage::Forgot
     } else {
         RecoveryStage::Ordered

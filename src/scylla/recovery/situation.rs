@@ -7,12 +7,12 @@ use super::{
     survivors::{self, Details, RecoveryStage, Survivor},
 };
 use crate::{
-    observation::{Claim, Configuration},
+    observation::{Configuration, Pvc},
     scylla::{
         consent::Consent,
         facts::{
             answer::{Node, ReadFailure},
-            cluster::Survey,
+            cluster::ClusterFacts,
             node::{Facts, Migration},
         },
         procedure::pods,
@@ -33,7 +33,7 @@ pub(crate) struct Situation<'a> {
     pub nodes: &'a [Node],
     /// The whole reading, with processes, settings and operations. It is empty if a caller has only
     /// the answers.
-    pub survey: &'a Survey,
+    pub cluster_facts: &'a ClusterFacts,
     /// More facts about the nodes that answered, by host id.
     pub details: BTreeMap<Uuid, Details>,
     pub policy: &'static Policy,
@@ -46,16 +46,16 @@ pub(crate) struct Situation<'a> {
     pub none_lost: bool,
     /// Whether a person vouches that the lost hosts are down, in case no survivor gives its view.
     pub is_assumed_down: bool,
-    pub wishes: Wishes,
+    pub options: RecoveryOptions,
     /// The meaning of an approval of the plan.
     pub consent: Consent,
 
     /// Reasons outside of the database that forbid a plan.
     pub obstacles: Vec<Refusal>,
     /// The volume claims of each lost host whose pod is known.
-    pub claims: BTreeMap<Uuid, Vec<Claim>>,
+    pub pvcs: BTreeMap<Uuid, Vec<Pvc>>,
     /// The volume claims of each pod.
-    pub pods: BTreeMap<String, Vec<Claim>>,
+    pub pods: BTreeMap<String, Vec<Pvc>>,
     /// The rack of each StatefulSet, where its template or its label names one.
     pub racks: BTreeMap<String, String>,
     /// The pods that their own template or `scylla.yaml` names as a seed.
@@ -73,7 +73,7 @@ pub(crate) struct Situation<'a> {
 /// The choices of the user.
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option")]
-pub(crate) struct Wishes {
+pub(crate) struct RecoveryOptions {
     /// Whether a program carries the plan out, and not a person.
     pub is_carried_out: bool,
     /// The release with which the survivors should rejoin.
@@ -93,35 +93,40 @@ impl<'a> Situation<'a> {
     /// Returns the situation of one reading. A node whose details are unread is no survivor, so nothing
     /// is concluded from its keyspaces or its log.
     pub fn new(
-        survey: &'a Survey,
+        cluster_facts: &'a ClusterFacts,
         mut details: BTreeMap<Uuid, Details>,
         lost: BTreeSet<Uuid>,
         policy: &'static Policy,
     ) -> Self {
         for (host, details) in &mut details {
-            if let (None, Some(before), Some(now)) =
-                (details.is_at_rest, survey.earlier.get(host), survey.vitals.get(host))
-            {
+            if let (None, Some(before), Some(now)) = (
+                details.is_at_rest,
+                cluster_facts.earlier.get(host),
+                cluster_facts.vitals.get(host),
+            ) {
                 details.is_at_rest = Some(before.position() == now.position());
             }
         }
 
-        let seeds =
-            survey.pods.iter().filter(|(_, pod)| pod.is_own_seed).map(|(name, _)| name.clone());
+        let seeds = cluster_facts
+            .pods
+            .iter()
+            .filter(|(_, pod)| pod.is_own_seed)
+            .map(|(name, _)| name.clone());
 
         Self {
-            nodes: &survey.nodes,
-            survey,
+            nodes: &cluster_facts.nodes,
+            cluster_facts,
             details,
             policy,
             begun: None,
             lost,
             none_lost: false,
             is_assumed_down: false,
-            wishes: Wishes::default(),
+            options: RecoveryOptions::default(),
             consent: Consent::WholePlan,
             obstacles: Vec::new(),
-            claims: BTreeMap::new(),
+            pvcs: BTreeMap::new(),
             pods: BTreeMap::new(),
             racks: BTreeMap::new(),
             seeds: seeds.collect(),
@@ -216,7 +221,7 @@ impl<'a> Situation<'a> {
         let hosts: Vec<_> = homeless.filter_map(|host| Some((*host, members.get(host)?))).collect();
 
         // A plan deletes the PVC of the pod that a lost host gets here.
-        let may_pair = self.begun.is_some() || !self.survey.may_hide_living_member();
+        let may_pair = self.begun.is_some() || !self.cluster_facts.may_hide_living_member();
         let vacant = silent.iter().filter(|node| may_pair && node.host_id.is_none());
         let vacant: Vec<_> =
             vacant.map(|node| (node.name.as_str(), self.rack_of(&node.name))).collect();

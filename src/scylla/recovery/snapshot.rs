@@ -2,7 +2,7 @@
 //! former one, or from a node that cannot stay a member. No step changes or deletes data of these nodes.
 
 use super::{
-    refusal::{Refusal, WayOn},
+    refusal::{NextStep, Refusal},
     safety_snapshot,
 };
 use crate::{
@@ -25,15 +25,16 @@ pub(super) const SAVE_ROWS: &str =
 const FOLDER: &str = "rows";
 
 /// Returns the steps to which these objections refer.
-pub(crate) fn way_on(objections: &[Refusal], commands: &Commands) -> Vec<Section> {
-    let leading_to = |way| objections.iter().filter(move |objection| objection.way_on == Some(way));
+pub(crate) fn next_step(objections: &[Refusal], commands: &Commands) -> Vec<Section> {
+    let leading_to =
+        |way| objections.iter().filter(move |objection| objection.next_step == Some(way));
 
-    if let Some(objection) = leading_to(WayOn::NewCluster).next() {
+    if let Some(objection) = leading_to(NextStep::NewCluster).next() {
         return into_new_cluster(&objection.nodes, commands);
     }
 
     let nodes: Vec<_> =
-        leading_to(WayOn::SaveRows).flat_map(|objection| objection.nodes.clone()).collect();
+        leading_to(NextStep::SaveRows).flat_map(|objection| objection.nodes.clone()).collect();
     if nodes.is_empty() { Vec::new() } else { saved_rows(&nodes, commands) }
 }
 

@@ -13,7 +13,7 @@ use super::{
     survivors::{RecoveryStage, Survivor},
 };
 use crate::{
-    plan::step_failure::Setback,
+    plan::step_failure::StepFailure,
     scylla::{findings::RESET_STATE, procedure::writes::DELETE_STATE},
     stored::journal::Write,
 };
@@ -106,7 +106,7 @@ pub struct RecoveryStep {
     pub orders: Vec<NodeRequest>,
     /// The sign that it has failed.
     #[serde(skip)]
-    pub setback: Option<Setback>,
+    pub step_failure: Option<StepFailure>,
     /// What its progress counts, and how many of these are left.
     #[serde(skip)]
     pub left: Option<(String, usize)>,
@@ -123,7 +123,7 @@ impl RecoveryStep {
             note: note.into(),
             reversible: true,
             orders,
-            setback: None,
+            step_failure: None,
             left: None,
             only_waits: false,
         }

@@ -15,7 +15,7 @@ use crate::{
     scylla::{
         facts::{
             answer::{Node, ReadFailure},
-            cluster::Survey,
+            cluster::ClusterFacts,
             node::{Facts, Migration},
             recorded::recorded,
         },
@@ -50,14 +50,14 @@ struct Recording {
 
 impl Recording {
     fn situation(&self) -> Situation<'_> {
-        static NO_SURVEY: LazyLock<Survey> = LazyLock::new(Survey::default);
+        static NO_FACTS: LazyLock<ClusterFacts> = LazyLock::new(ClusterFacts::default);
 
         Situation {
             nodes: &self.nodes,
             none_lost: self.none_lost,
             seeds: self.seeds.clone(),
             obstacles: self.obstacles.clone(),
-            ..Situation::new(&NO_SURVEY, self.details.clone(), self.lost.clone(), &Policy::MACHINES)
+            ..Situation::new(&NO_FACTS, self.details.clone(), self.lost.clone(), &Policy::MACHINES)
         }
     }
 }

@@ -236,8 +236,8 @@ pub(super) fn of_fate(fate: &Fate) -> String {
     if pods::is_pod(&fate.node) {
         text.extend([" in ", &fate.node]);
     }
-    for claim in &fate.claims {
-        text.extend([", and loses the PVC ", &claim.name]);
+    for pvc in &fate.pvcs {
+        text.extend([", and loses the PVC ", &pvc.name]);
     }
 
     text

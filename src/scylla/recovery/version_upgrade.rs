@@ -34,7 +34,7 @@ impl Situation<'_> {
 
         let is_due =
             |target: &Target| self.survivors().iter().any(|node| lacks(node.facts, *target));
-        self.final_jump().or_else(|| self.wishes.release.filter(is_due))
+        self.final_jump().or_else(|| self.options.release.filter(is_due))
     }
 
     /// Returns the approved release, once a survivor may have forgotten its group.

@@ -132,7 +132,7 @@ pub(crate) fn defects_of_move(on: Release, may_use_cdc: bool) -> Vec<&'static Ca
 /// Warns of these defects of the move on this release, and says how to avoid them.
 pub(crate) fn warning(on: Release, defects: &[&Caveat]) -> Option<String> {
     let defects: Vec<_> = defects.iter().map(ToString::to_string).collect();
-    let cure = patch_before_move(on).map_or_else(
+    let fix = patch_before_move(on).map_or_else(
         || {
             "No patch level of this series mends it; on machines, --postpone-move leaves the move to a later \
              release"
@@ -143,7 +143,7 @@ pub(crate) fn warning(on: Release, defects: &[&Caveat]) -> Option<String> {
         },
     );
     (!defects.is_empty()).then(|| {
-        format!("The move is known to be faulty on this release. {} {cure}.", defects.join(" "))
+        format!("The move is known to be faulty on this release. {} {fix}.", defects.join(" "))
     })
 }
 

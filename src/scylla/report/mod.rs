@@ -9,7 +9,7 @@ use super::{
     cluster::view::View,
     facts::{
         answer::Node,
-        cluster::Survey,
+        cluster::ClusterFacts,
         identity::{belongs, main_cluster},
         node::Migration,
     },
@@ -94,17 +94,17 @@ pub(super) fn has_quorum(plan: &Plan, observed: &Observation) -> Option<bool> {
     let all = || observed.all_answers().map(|node| &node.facts);
     let cluster = main_cluster(all(), &plan.journal.own_hosts);
     let own = observed.all_answers().filter(|it| belongs(&it.facts, &cluster));
-    let mut survey = Survey::default();
+    let mut cluster_facts = ClusterFacts::default();
     for ScyllaNode { facts, api, samples, .. } in own {
-        survey.vitals.extend(samples.vitals.clone().map(|it| (facts.host_id, it)));
-        survey.nodes.push(Node {
+        cluster_facts.vitals.extend(samples.vitals.clone().map(|it| (facts.host_id, it)));
+        cluster_facts.nodes.push(Node {
             name: String::new(),
             host_id: Some(facts.host_id),
             answer: Ok(facts.clone()),
             api: api.clone(),
         });
     }
-    View::of(&survey)?.quorum().map(Quorum::is_majority)
+    View::of(&cluster_facts)?.quorum().map(Quorum::is_majority)
 }
 
 /// Returns the turn of a pod in the roll, until the move begins.
@@ -250,7 +250,7 @@ pub(super) fn pods(input: &PlanInput<'_>) -> BTreeMap<PodName, RolloutPod> {
 /// Says what `spec.rollout` guards.
 pub(super) fn protection(
     input: &PlanInput<'_>,
-    survey: &Survey,
+    cluster_facts: &ClusterFacts,
     findings: &[ExplainedFinding],
 ) -> Vec<Protection> {
     let Some(layouts) = input.observed.reach.hosting.layouts() else {
@@ -270,7 +270,7 @@ pub(super) fn protection(
     let setup =
         Setup { webhook: layouts.webhook.clone(), clients, unprepared: unprepared(input.observed) };
 
-    protection::of(survey, findings, &setup)
+    protection::of(cluster_facts, findings, &setup)
 }
 
 /// Says what the rehearsal of a recovery has missed on a node.

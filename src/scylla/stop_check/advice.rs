@@ -2,7 +2,7 @@
 //! the gate would refuse must say what it costs, and a removal that it refuses is not printed.
 
 use super::{
-    Gate,
+    StopCheck,
     answer::{Consistency, Ground, Ruling},
 };
 use crate::{
@@ -10,7 +10,7 @@ use crate::{
         cluster::view::View,
         findings::{
             self,
-            finding::{Cure, ExplainedFinding, Remedy},
+            finding::{ExplainedFinding, Fix, Remedy},
             table::{Ban, policy},
         },
     },
@@ -27,7 +27,7 @@ const STOPS_MAX: usize = 5;
 pub(crate) fn checked(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedFinding> {
     let all = findings::of(view, stuck_after);
     let check = |finding: &ExplainedFinding| {
-        let gate = Gate {
+        let gate = StopCheck {
             view,
             findings: &all,
             levels: &Consistency::USUAL,
@@ -79,7 +79,7 @@ fn costs(ruling: &Ruling) -> Option<String> {
     (!all.is_empty()).then(|| all.join(" "))
 }
 
-impl Gate<'_> {
+impl StopCheck<'_> {
     fn advise(&self, mut finding: ExplainedFinding) -> ExplainedFinding {
         let mut notes = vec![std::mem::take(&mut finding.remedy)];
         let mut fatal = BTreeSet::new();
@@ -101,7 +101,7 @@ impl Gate<'_> {
                 ),
             );
         }
-        if finding.cure == Cure::Change && self.view.is_quorum_lost() {
+        if finding.fix == Fix::Change && self.view.is_quorum_lost() {
             notes.insert(0, "The remedy works only once group 0 has its majority again.".into());
             finding.operations.clear();
         }

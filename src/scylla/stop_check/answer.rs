@@ -55,12 +55,12 @@ pub(crate) struct Objection {
     #[serde(skip)]
     cause: String,
     #[serde(skip)]
-    pub remedies: Vec<GateRemedy>,
+    pub remedies: Vec<StopRemedy>,
 }
 
 /// A way past an objection that depends on how the gate was asked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum GateRemedy {
+pub(crate) enum StopRemedy {
     /// The cause ends by itself.
     Wait,
     /// Demand a lower consistency level, or ignore a keyspace. This ends the last sentence of the cause.
@@ -78,7 +78,7 @@ enum Audience {
     Eviction,
 }
 
-impl GateRemedy {
+impl StopRemedy {
     /// Returns the text that follows the cause.
     fn worded(self, audience: Audience) -> String {
         match (self, audience) {
@@ -108,7 +108,7 @@ impl GateRemedy {
     }
 }
 
-fn worded(cause: &str, remedies: &[GateRemedy], audience: Audience) -> String {
+fn worded(cause: &str, remedies: &[StopRemedy], audience: Audience) -> String {
     let mut text = cause.to_owned();
     text.extend(remedies.iter().map(|remedy| remedy.worded(audience)));
     text
@@ -174,7 +174,7 @@ impl Ruling {
         self.object_with(code, message.into(), Vec::new());
     }
 
-    pub(super) fn object_with(&mut self, code: Ground, cause: String, remedies: Vec<GateRemedy>) {
+    pub(super) fn object_with(&mut self, code: Ground, cause: String, remedies: Vec<StopRemedy>) {
         let message = worded(&cause, &remedies, Audience::Command);
         self.objections.push(Objection { code, message, cause, remedies });
     }
@@ -187,7 +187,7 @@ impl Ruling {
 #[test]
 fn a_status_names_the_command_that_takes_an_option() {
     let mut ruling = Ruling::default();
-    let remedies = vec![GateRemedy::Allow(crate::plan::finding::Code::GossipForced)];
+    let remedies = vec![StopRemedy::Allow(crate::plan::finding::Code::GossipForced)];
     ruling.object_with(Ground::Unhealthy, String::new(), remedies);
 
     let objection = &ruling.objections[0];

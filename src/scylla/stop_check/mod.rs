@@ -20,7 +20,7 @@ use super::{
         states::{Mode, Work},
     },
     findings::{
-        finding::{Cure, ExplainedFinding},
+        finding::{ExplainedFinding, Fix},
         table::{Ban, Policy, policy},
     },
 };
@@ -29,12 +29,12 @@ use crate::{
     plan::finding::Code,
     text::{counted, listed},
 };
-use answer::{Consistency, Gap, GateRemedy, Ground, Ruling};
+use answer::{Consistency, Gap, Ground, Ruling, StopRemedy};
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
 /// A cluster, and the needs of its clients.
-pub(crate) struct Gate<'a> {
+pub(crate) struct StopCheck<'a> {
     pub view: &'a View<'a>,
     pub findings: &'a [ExplainedFinding],
     pub levels: &'a [Consistency],
@@ -115,7 +115,7 @@ fn unread_repairs(view: &View<'_>, counts: impl Fn(&Member) -> bool) -> Option<S
     })
 }
 
-impl Gate<'_> {
+impl StopCheck<'_> {
     /// Says whether these members may stop together.
     pub fn stop(&self, hosts: &BTreeSet<Uuid>) -> Ruling {
         let view = self.view;
@@ -123,11 +123,11 @@ impl Gate<'_> {
         let named = view.those(|it| hosts.contains(&it.host_id));
         let running: BTreeSet<_> =
             named.iter().filter(|it| !it.state.is_dead()).map(|it| it.host_id).collect();
-        let is_cured = |it: &&ExplainedFinding| {
-            matches!(it.cure, Cure::Stop | Cure::Interrupt)
+        let is_fixed = |it: &&ExplainedFinding| {
+            matches!(it.fix, Fix::Stop | Fix::Interrupt)
                 && hosts.iter().all(|host| it.hosts.contains(host))
         };
-        let cured: Vec<_> = self.findings.iter().filter(is_cured).collect();
+        let fixed: Vec<_> = self.findings.iter().filter(is_fixed).collect();
         if running.is_empty() {
             ruling.covers.push("It is down already.".into());
         } else {
@@ -138,7 +138,7 @@ impl Gate<'_> {
                 Ground::Unhealthy,
                 finding.described(),
                 Vec::new(),
-                cured.contains(&finding).then_some(finding),
+                fixed.contains(&finding).then_some(finding),
                 &mut ruling,
             );
         }
@@ -150,16 +150,16 @@ impl Gate<'_> {
         let moves = (moves > 0).then(|| {
             format!("A stop would interrupt the migration of {}.", counted(moves, "tablet"))
         });
-        let cause = cured
+        let cause = fixed
             .iter()
             .copied()
-            .filter(|it| it.cure == Cure::Interrupt)
+            .filter(|it| it.fix == Fix::Interrupt)
             .max_by_key(|it| self.allows(it.code));
         for message in self.operations(&mut ruling).into_iter().chain(moves) {
             self.unless_allowed(
                 Ground::Operation,
                 message,
-                vec![GateRemedy::Wait],
+                vec![StopRemedy::Wait],
                 cause,
                 &mut ruling,
             );
@@ -188,7 +188,7 @@ impl Gate<'_> {
 
         for member in members.iter().filter(|member| !member.state.is_dead()) {
             let layout =
-                self.view.survey.pods.get(&member.node).and_then(|pod| pod.layout.as_ref());
+                self.view.cluster_facts.pods.get(&member.node).and_then(|pod| pod.layout.as_ref());
             if let Some(container) = layout.and_then(Layout::decommissioning_container)
                 && !self.allows(Code::StopHook)
             {
@@ -201,7 +201,8 @@ impl Gate<'_> {
             }
         }
 
-        let mut pods = members.iter().filter_map(|member| self.view.survey.pods.get(&member.node));
+        let mut pods =
+            members.iter().filter_map(|member| self.view.cluster_facts.pods.get(&member.node));
         let is_unread = |pod: &PodFacts| {
             pod.file.is_none() && pod.layout.as_ref().is_none_or(|it| it.file != FileSource::Image)
         };
@@ -216,14 +217,14 @@ impl Gate<'_> {
 
     /// Names what is unknown about the next start of these members.
     fn unread_starts(&self, members: &[&Member], ruling: &mut Ruling) {
-        let survey = self.view.survey;
-        if self.view.reference.is_group0_node() || survey.is_of_roll {
+        let cluster_facts = self.view.cluster_facts;
+        if self.view.reference.is_group0_node() || cluster_facts.is_of_roll {
             return;
         }
 
         let mut names = members.iter().filter(|it| it.failure.is_none()).map(|it| &it.node);
-        if survey.pods.is_empty() {
-            if names.any(|name| !survey.files.contains_key(name)) {
+        if cluster_facts.pods.is_empty() {
+            if names.any(|name| !cluster_facts.files.contains_key(name)) {
                 ruling.except(
                     Gap::Configuration,
                     "The running settings stand for those of the next start. To read scylla.yaml, \
@@ -234,7 +235,7 @@ impl Gate<'_> {
         }
 
         let unread = names.find_map(|name| {
-            survey.pods.get(name)?.layout.as_ref()?.storage.as_ref()?.claims.as_ref().err()
+            cluster_facts.pods.get(name)?.layout.as_ref()?.storage.as_ref()?.pvcs.as_ref().err()
         });
         if let Some(reason) = unread {
             let text =
@@ -248,7 +249,7 @@ impl Gate<'_> {
         let mut without = self.view.facts().filter(|it| it.disables_raft).peekable();
         without.peek().is_some()
             && without.all(|node| {
-                let pod = self.view.survey.pods.get(&self.view.name(node.host_id));
+                let pod = self.view.cluster_facts.pods.get(&self.view.name(node.host_id));
                 let flag = pod.and_then(PodFacts::raft_flag);
                 hosts.contains(&node.host_id) && flag.is_some_and(|flag| !disables_raft(flag, node))
             })
@@ -293,7 +294,7 @@ impl Gate<'_> {
             );
         }
         for message in self.operations(&mut ruling) {
-            ruling.object_with(Ground::Operation, message, vec![GateRemedy::Wait]);
+            ruling.object_with(Ground::Operation, message, vec![StopRemedy::Wait]);
         }
         let away = view.those(|it| it.host_id != host && !serves(it, &off));
         // ScyllaDB ignores excluded nodes only in a removal and a replacement.
@@ -349,11 +350,11 @@ impl Gate<'_> {
         &self,
         ground: Ground,
         message: String,
-        mut remedies: Vec<GateRemedy>,
-        cured: Option<&ExplainedFinding>,
+        mut remedies: Vec<StopRemedy>,
+        fixed: Option<&ExplainedFinding>,
         ruling: &mut Ruling,
     ) {
-        match cured.map(|finding| finding.code) {
+        match fixed.map(|finding| finding.code) {
             Some(name) if self.allows(name) => {
                 ruling.caveats.retain(|it| it.code != Gap::Allowed);
                 let codes: Vec<_> = self.allowed.iter().map(Code::to_string).collect();
@@ -367,7 +368,7 @@ impl Gate<'_> {
                 ruling.object_with(ground, message, remedies);
             }
             Some(name) => {
-                remedies.push(GateRemedy::Allow(name));
+                remedies.push(StopRemedy::Allow(name));
                 ruling.object_with(ground, message, remedies);
             }
         }
@@ -388,11 +389,16 @@ impl Gate<'_> {
                 ),
             );
         }
-        if ruling.objections.is_empty() && view.survey.activity.is_none() {
+        if ruling.objections.is_empty() && view.cluster_facts.activity.is_none() {
             ruling.object(Ground::Unknown, "No node says which operations run. Try again.");
         }
-        let unread: Vec<_> =
-            view.survey.nodes.iter().filter(|it| it.answer.is_err()).map(|it| &it.name).collect();
+        let unread: Vec<_> = view
+            .cluster_facts
+            .nodes
+            .iter()
+            .filter(|it| it.answer.is_err())
+            .map(|it| &it.name)
+            .collect();
         if !unread.is_empty() {
             ruling.except(
                 Gap::Nodes,

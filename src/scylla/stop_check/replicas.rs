@@ -1,8 +1,8 @@
 //! Finds the tablets and token ranges that lose a consistency level while some hosts are away.
 
 use super::{
-    Gate,
-    answer::{Consistency, Gap, GateRemedy, Ground, Ruling},
+    StopCheck,
+    answer::{Consistency, Gap, Ground, Ruling, StopRemedy},
     names,
     outage::Outage,
     serves,
@@ -38,7 +38,7 @@ fn unchecked(keyspaces: &[&str]) -> String {
     )
 }
 
-impl Gate<'_> {
+impl StopCheck<'_> {
     /// Returns `None` if there is no user data, or after an objection.
     pub(super) fn placement(&self, ruling: &mut Ruling) -> Option<&Placement> {
         if self.view.reference.is_group0_node() {
@@ -167,7 +167,7 @@ impl Gate<'_> {
             ruling.object_with(
                 Ground::Replicas,
                 format!("{}{logins} {way}", described(&caused, "would fail")),
-                vec![GateRemedy::LowerNeeds],
+                vec![StopRemedy::LowerNeeds],
             );
         }
         if !earlier.is_empty() {

@@ -2,7 +2,7 @@
 //! their disks.
 
 use super::{
-    Gate,
+    StopCheck,
     answer::{Gap, Ground, Ruling},
     names,
 };
@@ -16,7 +16,7 @@ use crate::{
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
-impl Gate<'_> {
+impl StopCheck<'_> {
     pub(super) fn room(&self, host: Uuid, away: &[&Member], ruling: &mut Ruling) {
         let Some(placement) = self.placement(ruling) else { return };
         let stores = |it: &Member| placement.stores(it.host_id);
@@ -122,8 +122,8 @@ pub(crate) fn vnode_space(
     let storing = view.those(|it| placement.stores(it.host_id));
     let mut needs = Vec::new();
     for own in storing.iter().filter(|it| !leaving.contains(&it.host_id) && it.failure.is_none()) {
-        let Some(volume) = view.survey.volumes.get(&own.host_id) else {
-            let way = if view.survey.pods.is_empty() {
+        let Some(volume) = view.cluster_facts.volumes.get(&own.host_id) else {
+            let way = if view.cluster_facts.pods.is_empty() {
                 "Add --ssh".to_owned()
             } else {
                 format!("Get the permission to run `df` in {} by pods/exec", own.node)

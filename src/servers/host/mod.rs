@@ -130,7 +130,7 @@ impl<'a> Host<'a> {
 
     /// Reads the state and the configuration. With the node's id, it also checks that ssh leads to that node.
     pub async fn inspect(self, own: Option<Uuid>) -> Inspection {
-        let mut seen = Inspection { claim: Some(String::new()), ..Inspection::default() };
+        let mut seen = Inspection { process_token: Some(String::new()), ..Inspection::default() };
         let read = async {
             self.read_state(&mut seen).await?;
             let Some(own) = own.filter(|_| self.manager().or(self.editor()).is_some()) else {
@@ -184,7 +184,8 @@ impl<'a> Host<'a> {
                 }
             };
         }
-        if let Some(it) = seen.mishap.as_mut().filter(|it| it.is_crash || it.text.is_empty()) {
+        if let Some(it) = seen.start_failure.as_mut().filter(|it| it.is_crash || it.text.is_empty())
+        {
             let text = if it.is_crash { &it.text } else { ENDED };
             it.text = self.explained(text).await.unwrap_or_else(|| text.into());
         }
@@ -195,7 +196,7 @@ impl<'a> Host<'a> {
                     |it| format!("systemd does not run the service {}", it.unit),
                 )
             };
-            *error = match &seen.mishap {
+            *error = match &seen.start_failure {
                 Some(it) => it.text.clone(),
                 None => self.explained(ENDED).await.unwrap_or_else(state),
             };
@@ -212,9 +213,9 @@ impl<'a> Host<'a> {
     }
 
     /// Adds the installed release and the free disk space. If it `measures`, it also adds the size of the data.
-    pub async fn survey(self, seen: &mut Inspection, measures: bool) -> Result<(), String> {
+    pub async fn cluster_facts(self, seen: &mut Inspection, measures: bool) -> Result<(), String> {
         let folder = seen.file().and_then(Configuration::data_folder).unwrap_or("/var/lib/scylla");
-        let built_in = async { self.manager()?.survey(folder, measures).await };
+        let built_in = async { self.manager()?.cluster_facts(folder, measures).await };
         let [flags, mut release, mut free, data] = built_in.await.unwrap_or_default();
         seen.missing_flags = Some(flags.trim().to_owned()).filter(|it| !it.is_empty());
         if let Some(command) = &self.hooks.show_release {

@@ -12,7 +12,7 @@ use crate::{
         },
         wire,
     },
-    observation::{Configuration, Inspection, Mishap, Service},
+    observation::{Configuration, Inspection, Service, StartFailure},
     plan::act::Failure,
     scylla::{
         procedure::writes::{IGNORE_KEY, REPLACE_KEY},
@@ -61,7 +61,7 @@ fn before(time: Timestamp, millis: &str) -> Option<Timestamp> {
 }
 
 /// Reads a line of the script. An ended server gets its text from the log.
-fn mishap(line: &str, asked_at: Timestamp) -> Option<Mishap> {
+fn start_failure(line: &str, asked_at: Timestamp) -> Option<StartFailure> {
     let (kind, rest) = line.split_once(' ')?;
     let (age, text) = rest.split_once(' ')?;
     let text = match kind {
@@ -71,7 +71,7 @@ fn mishap(line: &str, asked_at: Timestamp) -> Option<Mishap> {
         ),
         _ => text.replace('\r', "\n"),
     };
-    Some(Mishap { at: before(asked_at, age)?, is_crash: kind == "crash", text })
+    Some(StartFailure { at: before(asked_at, age)?, is_crash: kind == "crash", text })
 }
 
 impl Systemd<'_> {
@@ -136,7 +136,7 @@ impl Systemd<'_> {
         let asked_at = Timestamp::now();
         let output = self.task("inspect", &[]).await?;
         let mut parts = output.bytes.splitn(8, |it| *it == b'\n');
-        let [state, detail, claim, last, downtime, path, access] = [(); 7]
+        let [state, detail, process_token, last, downtime, path, access] = [(); 7]
             .map(|()| String::from_utf8_lossy(parts.next().unwrap_or_default()).into_owned());
         let service = match state.as_str() {
             "active" => Service::Runs(detail),
@@ -152,8 +152,8 @@ impl Systemd<'_> {
         };
         let seen = Inspection {
             service: Some(service),
-            mishap: mishap(&last, asked_at).filter(|_| !claim.is_empty()),
-            claim: Some(claim).filter(|it| !it.is_empty()),
+            start_failure: start_failure(&last, asked_at).filter(|_| !process_token.is_empty()),
+            process_token: Some(process_token).filter(|it| !it.is_empty()),
             shows_crashes_since: last.strip_prefix("none ").and_then(|age| before(asked_at, age)),
             downtime: downtime
                 .split_once(' ')
@@ -164,7 +164,7 @@ impl Systemd<'_> {
     }
 
     /// Returns the lines of the task `survey`.
-    pub async fn survey(self, folder: &str, measures: bool) -> Option<[String; 4]> {
+    pub async fn cluster_facts(self, folder: &str, measures: bool) -> Option<[String; 4]> {
         let text = self
             .task("survey", &[("folder", folder), ("measures", flag(measures))])
             .await

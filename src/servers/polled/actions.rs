@@ -30,7 +30,7 @@ impl Machines {
         node: &PodName,
         action: &Action,
     ) -> Result<(), Failure> {
-        if self.keeper.is_dry_run() {
+        if self.journal_store.is_dry_run() {
             return Err(Failure::Refused("this is a dry run".into()));
         }
 
@@ -109,10 +109,10 @@ impl Machines {
     /// Fails unless the machines have the journal, and this run has the lock.
     async fn confirm(&mut self, is_routine: bool) -> Result<(), Failure> {
         if is_routine && self.confirmed_at.is_some_and(|at| at.elapsed() < RECORD_EVERY) {
-            return self.keeper.confirm_lock().await;
+            return self.journal_store.confirm_lock().await;
         }
 
-        self.keeper.confirm().await?;
+        self.journal_store.confirm().await?;
         self.confirmed_at = Some(Instant::now());
         Ok(())
     }
@@ -142,7 +142,7 @@ impl Machines {
         let views = self.witnesses.read(&self.shared.access, &self.hooks, &survivors).await;
 
         views::permit(&views, &survivors, &self.lost(), self.is_assumed_down)?;
-        self.keeper.confirm_lock().await
+        self.journal_store.confirm_lock().await
     }
 
     async fn save_schema(&self, route: &Route, file: &str) -> Result<(), Failure> {
@@ -211,8 +211,8 @@ impl Machines {
         {
             journal.update_recovery(|state| state.note(Mark::Replacement(host)));
         }
-        self.keeper.write(&self.object).await?;
-        self.keeper.confirm().await?;
+        self.journal_store.write(&self.object).await?;
+        self.journal_store.confirm().await?;
 
         let outcome = self.host(route).replace(&self.successor(host.0)).await;
         self.failed_hook = outcome.err().map(|why| why.reason().to_owned());

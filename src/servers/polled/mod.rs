@@ -12,7 +12,7 @@ use super::{
     host::{Host, hooks::Hooks},
     inspections::{self, Inspections},
     progress::Events,
-    record::{copies::Copies, journal_store::Keeper, store::Store},
+    record::{copies::Copies, journal_store::JournalStore, store::Store},
     site::{Halt, Replacements, Site},
     standin,
 };
@@ -81,7 +81,7 @@ struct Machine {
 /// A cluster on machines.
 pub(crate) struct Machines {
     object: Group0Upgrade,
-    keeper: Keeper<Store>,
+    journal_store: JournalStore<Store>,
     /// When the machines have last got the journal before an action.
     confirmed_at: Option<Instant>,
     /// The connections for members that join later.
@@ -114,7 +114,7 @@ pub(crate) struct Machines {
 impl Machines {
     /// Begins to poll these members.
     pub fn new(
-        (keeper, object): (Keeper<Store>, Group0Upgrade),
+        (journal_store, object): (JournalStore<Store>, Group0Upgrade),
         access: Access,
         members: Vec<Member>,
         hooks: Hooks,
@@ -132,7 +132,7 @@ impl Machines {
         let (all, job) = (BTreeMap::new(), Job::default());
         let mut platform = Self {
             object,
-            keeper,
+            journal_store,
             confirmed_at: None,
             ssh: None,
             is_assumed_down: false,
@@ -308,11 +308,11 @@ impl Site for Machines {
     async fn lock(&mut self) -> Result<(), Halt> {
         self.first_answers().await;
         let copies = Copies::of(self.survivors().iter().map(|node| (&node.facts, &node.route)));
-        self.keeper.hold(copies).await.map_err(Halt::Locked)
+        self.journal_store.hold(copies).await.map_err(Halt::Locked)
     }
 
     async fn close(&mut self, reason: Option<String>) {
-        self.keeper.close(reason).await;
+        self.journal_store.close(reason).await;
     }
 
     async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), Halt> {
@@ -377,7 +377,7 @@ impl Platform for Machines {
 
     async fn write(&mut self, _: &str, status: &Group0UpgradeStatus) -> Result<String, Failure> {
         let before = self.object.status.replace(status.clone());
-        self.keeper
+        self.journal_store
             .write(&self.object)
             .await
             .map(|()| String::new())

@@ -52,7 +52,7 @@ enum State {
     Overtaken,
 }
 
-pub(crate) struct Keeper<M> {
+pub(crate) struct JournalStore<M> {
     pub media: M,
     /// Only the local file gets these.
     pub trusted: Trusted,
@@ -77,7 +77,7 @@ fn are_alike(a: &[OpenRun], b: &[OpenRun]) -> bool {
     a.iter().map(|it| (&it.what, &it.halt)).eq(b.iter().map(|it| (&it.what, &it.halt)))
 }
 
-impl<M: Media> Keeper<M> {
+impl<M: Media> JournalStore<M> {
     /// `local` is the content of the local file, or null.
     pub fn new(media: M, record: Record, local: &Value, events: Events) -> Self {
         let (base, mark) = (record.counter, Mark::of(local).unwrap_or_else(new_mark));

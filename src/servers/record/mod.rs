@@ -1,7 +1,7 @@
 //! The record of the runs of a cluster, which its machines keep so that anybody can see, continue or undo a run.
 //!
 //! It has the last journal of each [`Kind`]. Only the holder of the lock writes it, and the copy with the highest
-//! counter is the valid one. The [`keeper`] decides, [`store`] has the file and the lock, and [`copies`] the machines.
+//! counter is the valid one. The [`journal_store`] decides, [`store`] has the file and the lock, and [`copies`] the machines.
 //! [`trust`] keeps its text from running. Every later release must read it.
 
 pub(crate) mod copies;

@@ -3,7 +3,7 @@
 use super::{
     Record,
     copies::Copies,
-    journal_store::{Keeper, Media, Sent},
+    journal_store::{JournalStore, Media, Sent},
 };
 use crate::{
     error::Error,
@@ -29,7 +29,7 @@ pub(crate) struct Opening {
     pub events: Events,
 }
 
-impl Keeper<Store> {
+impl JournalStore<Store> {
     /// Reads the record on every machine. Also returns why an open one cannot be read.
     pub async fn open(
         Opening { command, file, is_dry_run, copies, events }: Opening,

@@ -10,7 +10,7 @@ use crate::{
     servers::{
         record::{
             Kind, Recorded,
-            journal_store::{Keeper, Media},
+            journal_store::{JournalStore, Media},
             trust::{self, Command, Trusted},
         },
         standin,
@@ -100,17 +100,17 @@ impl RollJournal {
     /// Returns the journal with which this request begins: the local one, that of the record, or an empty one.
     pub fn valid(
         local: Option<Self>,
-        keeper: &mut Keeper<impl Media>,
+        journal_store: &mut JournalStore<impl Media>,
         request: &Request,
     ) -> Result<Self, Error> {
         // A record must not bring back the commands of a run that has ended.
         if local.as_ref().is_none_or(|journal| journal.open_runs().is_empty()) {
-            keeper.trusted = Trusted::default();
+            journal_store.trusted = Trusted::default();
         }
 
-        let recorded = keeper.newer(local.as_ref())?;
+        let recorded = journal_store.newer(local.as_ref())?;
         Ok(Self::needed(recorded.or(local), request)?.unwrap_or_else(|| {
-            keeper.begin_anew();
+            journal_store.begin_anew();
             Self::default()
         }))
     }

@@ -2,7 +2,7 @@
 
 use super::{Sampled, reading::Reader};
 use crate::{
-    observation::{Inspection, Mishap, PodName, Service},
+    observation::{Inspection, PodName, Service, StartFailure},
     plan::details::Needs,
     scylla::{facts::gossip_key::GOSSIP_KEY, settings::values::top},
     servers::{
@@ -31,13 +31,13 @@ impl<R: Reader> Sampled<R> {
             .map(|it| it.facts.host_id);
         let (host, mut seen) = (self.host(route), self.host(route).inspect(own).await);
         if let Some(text) = self.errors.get(node).cloned() {
-            let crash = seen.mishap.take().filter(|it| it.is_crash);
-            let mishap = Mishap {
+            let crash = seen.start_failure.take().filter(|it| it.is_crash);
+            let start_failure = StartFailure {
                 at: Timestamp::now(),
                 is_crash: crash.is_some(),
                 text: crash.map_or(text, |it| it.text),
             };
-            return Inspection { mishap: Some(mishap), ..seen };
+            return Inspection { start_failure: Some(start_failure), ..seen };
         } else if seen.fault.is_none() {
             let details = timeout(READING_MAX, self.add_details(host, node, &mut seen)).await;
             seen.fault =
@@ -47,7 +47,7 @@ impl<R: Reader> Sampled<R> {
         if let Some((script, release)) = self.question_on_packages()
             && seen.fault.is_none()
             && seen.packages.is_none()
-            && seen.claim.is_some()
+            && seen.process_token.is_some()
         {
             match host.packages(script, &release).await {
                 Ok(answer) => seen.packages = Some(answer.into()),
@@ -116,7 +116,7 @@ impl<R: Reader> Sampled<R> {
             || (stage == TurnStage::Done && request.target.is_some())
         {
             let read = host
-                .survey(
+                .cluster_facts(
                     seen,
                     request.target.is_some()
                         && !request.snapshots_only_system

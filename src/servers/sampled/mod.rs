@@ -10,7 +10,7 @@ use super::{
     host::{Host, hooks::Hooks},
     inspections::Inspections,
     progress::Events,
-    record::{copies::Copies, journal_store::Keeper, store::Store},
+    record::{copies::Copies, journal_store::JournalStore, store::Store},
     site::{Halt, Site},
     standin,
 };
@@ -60,7 +60,7 @@ pub(crate) struct Channels {
 
 pub(crate) struct Sampled<R> {
     object: Group0Upgrade,
-    keeper: Keeper<Store>,
+    journal_store: JournalStore<Store>,
     stored: RollJournal,
     channels: Channels,
     reader: R,
@@ -86,7 +86,7 @@ pub(crate) struct Sampled<R> {
 impl<R: Reader> Sampled<R> {
     pub fn new(
         request: Request,
-        (keeper, stored): (Keeper<Store>, RollJournal),
+        (journal_store, stored): (JournalStore<Store>, RollJournal),
         (reader, reading): (R, Reading),
         channels: Channels,
     ) -> Self {
@@ -95,7 +95,7 @@ impl<R: Reader> Sampled<R> {
         let (object, began) = (stored.resume(request, Timestamp::now()), Instant::now());
         Self {
             object,
-            keeper,
+            journal_store,
             stored,
             channels,
             reader,
@@ -177,11 +177,11 @@ impl<R: Reader> Site for Sampled<R> {
             .routes
             .iter()
             .filter_map(|(name, route)| Some((&self.reading.answer(name)?.facts, route)));
-        self.keeper.hold(Copies::of(answering)).await.map_err(Halt::Locked)
+        self.journal_store.hold(Copies::of(answering)).await.map_err(Halt::Locked)
     }
 
     async fn close(&mut self, reason: Option<String>) {
-        self.keeper.close(reason).await;
+        self.journal_store.close(reason).await;
     }
 
     async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), Halt> {
@@ -219,7 +219,7 @@ impl<R: Reader> Platform for Sampled<R> {
 
     async fn write(&mut self, _: &str, status: &Group0UpgradeStatus) -> Result<String, Failure> {
         if let Some(next) = self.stored.after(status, self.reader.members()) {
-            self.keeper.write(&next).await?;
+            self.journal_store.write(&next).await?;
             self.stored = next;
         }
         self.object.status = Some(status.clone());
@@ -251,7 +251,7 @@ impl<R: Reader> Platform for Sampled<R> {
     }
 
     async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {
-        self.keeper.confirm().await?;
+        self.journal_store.confirm().await?;
         Box::pin(self.carry_out(action)).await?;
         self.inspections.outdate(action);
         Ok(())

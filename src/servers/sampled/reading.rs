@@ -8,7 +8,7 @@ use crate::{
     scylla::{
         ScyllaNode,
         facts::{
-            cluster::{Samples, Signs, Survey},
+            cluster::{ClusterFacts, Samples, Signs},
             details::Details,
             placement::Placement,
         },
@@ -34,18 +34,18 @@ pub(crate) struct Reading {
 
 /// Returns the answer of each member. The first of them carries what belongs to the whole cluster.
 pub(crate) fn answers(
-    mut survey: Survey,
+    mut cluster_facts: ClusterFacts,
     placement: Result<Placement, String>,
 ) -> BTreeMap<PodName, Part<ScyllaNode>> {
-    let failures = survey
+    let failures = cluster_facts
         .nodes
         .iter()
         .filter_map(|it| Some((it.name.clone(), it.answer.as_ref().err()?.clone())))
         .collect();
     let mut signs = Some(Box::new(Signs {
         failures,
-        probes: survey.probes,
-        pulses: survey.pulses,
+        probes: cluster_facts.probes,
+        pulses: cluster_facts.pulses,
         placement_failure: placement.as_ref().err().cloned(),
     }));
     let mut details = placement.ok().map(|it| Details {
@@ -53,7 +53,7 @@ pub(crate) fn answers(
         placement: Some(it.into()),
         ..Details::default()
     });
-    let members = survey.nodes.into_iter().filter(|it| it.host_id.is_some());
+    let members = cluster_facts.nodes.into_iter().filter(|it| it.host_id.is_some());
     members
         .map(|node| {
             let answer = node.answer.map(|facts| ScyllaNode {
@@ -64,10 +64,10 @@ pub(crate) fn answers(
                 rehearsal: None,
                 details: details.take(),
                 samples: Samples {
-                    vitals: survey.vitals.remove(&facts.host_id),
-                    earlier: survey.earlier.remove(&facts.host_id),
-                    activity: survey.activity.take(),
-                    disks: std::mem::take(&mut survey.disks),
+                    vitals: cluster_facts.vitals.remove(&facts.host_id),
+                    earlier: cluster_facts.earlier.remove(&facts.host_id),
+                    activity: cluster_facts.activity.take(),
+                    disks: std::mem::take(&mut cluster_facts.disks),
                     signs: signs.take(),
                 },
                 facts,

@@ -44,7 +44,7 @@ impl ClientPresence {
 /// The clients of the nodes during one roll.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(crate) struct Watch {
+pub(crate) struct Canary {
     /// The baseline: the traffic of each host before the first stop.
     pub before: Tally,
     pub before_at: Option<Timestamp>,
@@ -70,7 +70,7 @@ pub(crate) struct Watch {
     pub is_proven: bool,
     /// A new run measures again.
     #[serde(skip)]
-    pub trial: Option<Trial>,
+    pub bake_time: Option<BakeTime>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,7 +87,7 @@ pub(crate) struct Harm {
 /// The counts since the last restart of any node, or since the last break.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Trial {
+pub(crate) struct BakeTime {
     pub began_at: Timestamp,
     pub counted_at: Timestamp,
     pub processes: BTreeMap<Uuid, Option<Timestamp>>,

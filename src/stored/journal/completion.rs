@@ -1,6 +1,6 @@
 //! Records the work that makes a ScyllaDB cluster whole after a recovery with the state `recovery`.
 
-use crate::observation::Claim;
+use crate::observation::Pvc;
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
@@ -15,7 +15,7 @@ pub struct Completion {
     pub(crate) moves_topology: bool,
     pub(crate) repairs: bool,
     /// The pods that get a new node, each with the claims that are deleted for that.
-    pub(crate) pods: BTreeMap<String, Vec<Claim>>,
+    pub(crate) pods: BTreeMap<String, Vec<Pvc>>,
     /// On machines, the number of nodes that each data centre must have again.
     pub(crate) nodes: BTreeMap<String, usize>,
     /// Whether the new group 0 was seen to work. No earlier step is taken afterwards.

@@ -1,6 +1,6 @@
 //! Records how far the operator has carried out the recovery of a ScyllaDB cluster.
 
-use crate::observation::{Claim, GroupId, HostId, PodName};
+use crate::observation::{GroupId, HostId, PodName, Pvc};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
@@ -57,7 +57,8 @@ pub enum DatabaseTask {
         /// The lost host.
         host: HostId,
         /// The volume claims to delete. Empty on machines.
-        claims: Vec<Claim>,
+        #[serde(rename = "claims")]
+        pvcs: Vec<Pvc>,
     },
     /// Repair data.
     Repair {
@@ -91,7 +92,8 @@ pub enum DatabaseTask {
     /// Give the pod of a removed host an empty disk, so that a new node joins.
     AddNode {
         /// The volume claims to delete.
-        claims: Vec<Claim>,
+        #[serde(rename = "claims")]
+        pvcs: Vec<Pvc>,
     },
 }
 
@@ -127,7 +129,8 @@ pub struct Fate {
     pub is_replaced: bool,
     /// The volume claims that its replacement deletes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub claims: Vec<Claim>,
+    #[serde(rename = "claims")]
+    pub pvcs: Vec<Pvc>,
 }
 
 /// The data of some tables that lay on lost hosts.

@@ -1,6 +1,6 @@
 //! The purpose of one roll, and the state that a rollback restores.
 
-use super::Watch;
+use super::Canary;
 use crate::scylla::request::{Changes, Goal, Origin, Settings, Target};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -42,7 +42,8 @@ pub(crate) struct Job {
     /// go.
     pub undoes: Option<Goal>,
     #[serde(default)]
-    pub watch: Watch,
+    #[serde(rename = "watch")]
+    pub canary: Canary,
 }
 
 impl Job {
@@ -61,7 +62,7 @@ impl Job {
             former_features: None,
             former_releases: BTreeMap::new(),
             undoes: None,
-            watch: Watch::default(),
+            canary: Canary::default(),
         }
     }
 

@@ -25,7 +25,7 @@ mod run_state;
 mod stall;
 
 pub use action::Action;
-pub(crate) use canary::{ClientPresence, Watch};
+pub(crate) use canary::{Canary, ClientPresence};
 pub use comparison::Comparison;
 pub use completion::Completion;
 pub use database::{
@@ -51,7 +51,7 @@ pub(crate) use recovery_state::{
 };
 pub use roll::Roll;
 pub(crate) use roll::{Turn, TurnStage};
-pub(crate) use rollout::{Compared, Ended, Ledger, Work};
+pub(crate) use rollout::{Compared, Ended, RolloutHistory, Work};
 pub use rollout::{Rollout, RolloutDefault};
 pub(crate) use run_state::{AuthVeto, RunState};
 pub use stall::StallClass;
@@ -322,7 +322,7 @@ impl Journal {
 
     /// Whether the present run gives pods a new template or file.
     pub(crate) fn rolls_out(&self) -> bool {
-        self.rollout.as_ref().is_some_and(|rollout| rollout.ledger.work == Work::Change)
+        self.rollout.as_ref().is_some_and(|rollout| rollout.history.work == Work::Change)
     }
 
     /// Returns the record of this node, or an empty record if there is none.

@@ -19,7 +19,7 @@ impl Journal {
 
         // These hashes are in the former order. Without them, each new pod is checked.
         if let Some(rollout) = &mut journal.rollout {
-            rollout.ledger.files.clear();
+            rollout.history.files.clear();
         }
 
         journal

@@ -2,7 +2,7 @@
 
 use super::{
     Job,
-    canary::{Tally, Trial},
+    canary::{BakeTime, Tally},
 };
 use crate::{observation::PodName, scylla::request::Target};
 use k8s_openapi::jiff::Timestamp;
@@ -20,14 +20,15 @@ use uuid::Uuid;
 #[serde(rename_all = "camelCase", default)]
 pub struct Rollout {
     #[serde(flatten)]
-    pub(crate) ledger: Ledger,
+    pub(crate) history: RolloutHistory,
 
     // Only `RunState` reads and writes these.
     pub(super) snapshot_tag: Option<String>,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) earlier_snapshot_tags: BTreeSet<String>,
     pub(super) job: Option<Job>,
-    pub(super) trial: Option<Trial>,
+    #[serde(rename = "trial")]
+    pub(super) bake_time: Option<BakeTime>,
     pub(super) probe: Tally,
     pub(super) clients: Option<Result<(), String>>,
     pub(super) owes_views: bool,
@@ -37,7 +38,7 @@ pub struct Rollout {
 #[skip_serializing_none]
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq)]
 #[serde(rename_all = "camelCase", default)]
-pub(crate) struct Ledger {
+pub(crate) struct RolloutHistory {
     pub work: Work,
     /// The hashes of all templates and files. Another value ends the run, and so its approval.
     pub wanted: String,
@@ -151,11 +152,11 @@ pub(crate) struct Ended {
 
 impl Hash for Rollout {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        (self.ledger.work, &self.ledger.wanted).hash(state);
+        (self.history.work, &self.history.wanted).hash(state);
     }
 }
 
-impl Ledger {
+impl RolloutHistory {
     /// The stored hash of a file that comes from no ConfigMap that we can read.
     pub const UNSEEN_FILE: &str = "";
     /// The same of a file of which we know only that it differs from the present one.
@@ -296,17 +297,17 @@ fn a_difference_that_outlasts_one_restart_spares_the_other_pods() {
     let keys = || BTreeSet::from(["key=1".to_owned()]);
 
     for outlasts in [true, false] {
-        let mut ledger = Ledger::default();
+        let mut history = RolloutHistory::default();
         for pod in &pods {
-            ledger.record_server(pod, "first", None, "file");
-            ledger.record_check(pod, "file", keys());
+            history.record_server(pod, "first", None, "file");
+            history.record_check(pod, "file", keys());
         }
-        (ledger.files, ledger.work) = (vec!["file".into()], Work::Change);
-        assert_eq!(ledger.differing_keys(), ["key"].into());
+        (history.files, history.work) = (vec!["file".into()], Work::Change);
+        assert_eq!(history.differing_keys(), ["key"].into());
 
-        assert!(ledger.record_server(&pods[0], "second", None, "file").is_unchecked);
-        ledger.record_check(&pods[0], "file", if outlasts { keys() } else { BTreeSet::new() });
+        assert!(history.record_server(&pods[0], "second", None, "file").is_unchecked);
+        history.record_check(&pods[0], "file", if outlasts { keys() } else { BTreeSet::new() });
 
-        assert_eq!(pods.each_ref().map(|pod| ledger.may_have_file(pod)), [true, outlasts]);
+        assert_eq!(pods.each_ref().map(|pod| history.may_have_file(pod)), [true, outlasts]);
     }
 }

@@ -149,7 +149,7 @@ impl RunState {
     fn load_rollout(&mut self, stored: &Rollout) {
         self.job.clone_from(&stored.job);
         if let Some(job) = &mut self.job {
-            job.watch.trial.clone_from(&stored.trial);
+            job.canary.bake_time.clone_from(&stored.bake_time);
         }
 
         self.clients = ClientPresence::load(stored.clients.as_ref(), &stored.probe);
@@ -224,7 +224,7 @@ impl RunState {
 
         if let Some(stored) = &mut journal.rollout {
             // A stored job has no trial, because each command measures anew.
-            stored.trial = job.as_mut().and_then(|job| job.watch.trial.take());
+            stored.bake_time = job.as_mut().and_then(|job| job.canary.bake_time.take());
             stored.job = job;
             stored.clients = clients.stored();
             stored.probe = probe;

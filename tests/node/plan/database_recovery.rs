@@ -4,7 +4,7 @@
 use crate::request::seen;
 use group0_operator::testing::{
     crd::{ConfirmedDead, Group0UpgradeSpec, Phase},
-    observation::{Claim, Fence, GroupId, Home, HostId, Part, PodName},
+    observation::{Fence, GroupId, Home, HostId, Part, PodName, Pvc},
     plan::{Plan, blocker::Blocker},
     reconcile::{audit::audit, plan::plan},
     scylla::{Observation, recovery::survivors::Details},
@@ -150,8 +150,8 @@ fn a_person_orders_and_approves_the_recovery() {
 fn with_claims(spec: &Group0UpgradeSpec) -> Plan {
     let mut observed = lost("r0-majority-lost");
     for pod in observed.nodes.keys() {
-        let claims = vec![Claim { name: format!("data-{pod}"), uid: pod.name.clone() }];
-        let home = Home { claims, fence: Some(Fence::Policy), ..Home::default() };
+        let pvcs = vec![Pvc { name: format!("data-{pod}"), uid: pod.name.clone() }];
+        let home = Home { pvcs, fence: Some(Fence::Policy), ..Home::default() };
         observed.reach.hosting.homes.insert(pod.clone(), home);
     }
 

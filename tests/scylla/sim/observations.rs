@@ -1,7 +1,7 @@
 //! Makes the parts of an observation that several simulated platforms need.
 
 use group0_operator::testing::observation::{
-    Home, Hosting, Image, InEffect, Inspection, Mishap, PodName, Traffic,
+    Home, Hosting, Image, InEffect, Inspection, PodName, StartFailure, Traffic,
 };
 use k8s_openapi::jiff::Timestamp;
 use std::collections::BTreeMap;
@@ -27,8 +27,8 @@ pub fn add_setting(inspection: &mut Inspection, started: Timestamp, key: &str, r
     values.rows.insert(key.to_owned(), row.map(Into::into));
 }
 
-pub fn crash(at: Timestamp) -> Mishap {
-    Mishap { at, is_crash: true, text: "it has crashed".into() }
+pub fn crash(at: Timestamp) -> StartFailure {
+    StartFailure { at, is_crash: true, text: "it has crashed".into() }
 }
 
 /// Takes the tags of the images of a pod and of its template. `latest` names no release.

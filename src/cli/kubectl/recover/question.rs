@@ -75,7 +75,7 @@ impl Question<'_> {
     async fn consequences(&self) -> Result<Vec<String>, String> {
         let recovery = self.object.status.as_ref().and_then(|status| status.recovery.as_ref());
         let spec = &self.object.spec.recovery;
-        let deletion = if recovery.is_some_and(|it| !spec.powers(&it.plan_hash).deletes_claims) {
+        let deletion = if recovery.is_some_and(|it| !spec.powers(&it.plan_hash).deletes_pvcs) {
             "You delete the PVCs that the plan names, because spec.recovery.deleteLostClaims is not true."
         } else {
             "The operator deletes the PVCs that the plan names, with their data."

@@ -40,8 +40,8 @@ pub(super) async fn check(
         // The operator has judged the pods, and knows more about them.
         let mut situation = situation::of(database, Some(&lost));
         situation.obstacles.clear();
-        situation.wishes.replaces_minority = true;
-        situation.wishes.release = spec.to_release.as_ref().and_then(|text| text.parse().ok());
+        situation.options.replaces_minority = true;
+        situation.options.release = spec.to_release.as_ref().and_then(|text| text.parse().ok());
 
         match situation.plan() {
             Ok(plan) => return of_removals(&source, database, &plan, accepts_little_space).await,

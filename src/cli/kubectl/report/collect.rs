@@ -101,7 +101,7 @@ pub async fn collect(
     found.objects("operator-pods.yaml", &operators, fields::POD);
     found.objects("statefulsets.yaml", &own.sets, fields::STATEFUL_SET);
     found.objects("poddisruptionbudgets.yaml", &own.budgets, fields::BUDGET);
-    found.objects("persistentvolumeclaims.yaml", &own.claims, fields::CLAIM);
+    found.objects("persistentvolumeclaims.yaml", &own.pvcs, fields::CLAIM);
     found.objects("events.yaml", &own.events, fields::EVENT);
 
     let mut texts =

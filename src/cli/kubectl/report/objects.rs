@@ -28,7 +28,7 @@ pub struct Objects {
     pub sets: Listed<StatefulSet>,
     pub pods: Listed<Pod>,
     pub budgets: Listed<PodDisruptionBudget>,
-    pub claims: Listed<PersistentVolumeClaim>,
+    pub pvcs: Listed<PersistentVolumeClaim>,
     pub events: Listed<Event>,
 }
 
@@ -44,11 +44,10 @@ impl Objects {
         .await;
         let labels: Vec<_> = pods.iter().flatten().map(|pod| pod.labels().clone()).collect();
         let budgets = list(cluster, |budget| !set::budgets([budget], &labels).is_empty()).await;
-        let prefixes: Vec<_> = sets.iter().flatten().flat_map(claim_prefixes).collect();
-        let claims = list(cluster, |claim: &PersistentVolumeClaim| {
-            is_numbered(&claim.name_any(), &prefixes)
-        })
-        .await;
+        let prefixes: Vec<_> = sets.iter().flatten().flat_map(pvc_prefixes).collect();
+        let pvcs =
+            list(cluster, |pvc: &PersistentVolumeClaim| is_numbered(&pvc.name_any(), &prefixes))
+                .await;
         // By name, because the pod or the claim of an event may be gone.
         let events = list(cluster, |event: &Event| {
             let Some(object) = &event.regarding else { return false };
@@ -65,12 +64,12 @@ impl Objects {
             }
         })
         .await;
-        Self { sets, pods, budgets, claims, events }
+        Self { sets, pods, budgets, pvcs, events }
     }
 }
 
 /// The names of a StatefulSet's claims, without the ordinal of the pod.
-fn claim_prefixes(set: &StatefulSet) -> impl Iterator<Item = String> {
+fn pvc_prefixes(set: &StatefulSet) -> impl Iterator<Item = String> {
     let templates = set.spec.iter().flat_map(|spec| spec.volume_claim_templates.iter().flatten());
     templates.map(|template| format!("{}-{}", template.name_any(), set.name_any()))
 }

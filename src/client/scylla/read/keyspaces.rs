@@ -7,7 +7,7 @@ use crate::{
         scylla::ask::{Access, Session},
     },
     plan::act::Failure,
-    scylla::facts::placement::{AUDIT, CDC_CURE, CDC_LOG, INTERNAL},
+    scylla::facts::placement::{AUDIT, CDC_FIX, CDC_LOG, INTERNAL},
     text::listed,
 };
 use cassandra_protocol::{consistency::Consistency, frame::message_error::ErrorType};
@@ -96,7 +96,7 @@ impl Session {
     async fn check_cdc(&mut self) -> Result<(), Failure> {
         match self.lacks_cdc_list().await {
             Ok(true) => Err(Failure::Refused(format!(
-                "CDC's list of streams is lost, so its consumers find no changes. {CDC_CURE}"
+                "CDC's list of streams is lost, so its consumers find no changes. {CDC_FIX}"
             ))),
             Ok(false) => Ok(()),
             Err(why) if is_forbidden(&why) => Ok(()),

@@ -76,8 +76,8 @@ impl Access {
         }
         let Some(consent) = consent else { return outcome };
 
-        let way_on = format!("{consent} to go on without snapshots");
-        outcome.map_err(|failure| named("the request for its snapshot", &way_on, failure))
+        let next_step = format!("{consent} to go on without snapshots");
+        outcome.map_err(|failure| named("the request for its snapshot", &next_step, failure))
     }
 
     /// Whether the node lists a snapshot with this tag. It needs no REST API.

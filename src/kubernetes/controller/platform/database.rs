@@ -20,7 +20,7 @@ use crate::{
             writers,
         },
     },
-    observation::{Claim, Layouts, Object, PodName},
+    observation::{Layouts, Object, PodName, Pvc},
     plan::act::Failure,
     scylla::{Observation, procedure::writes::REPLACE_KEY, settings::edited},
     stored::journal::Action,
@@ -184,7 +184,7 @@ impl KubernetesPlatform {
     pub(super) async fn replace_database(
         &self,
         node: &PodName,
-        claims: &[Claim],
+        pvcs: &[Pvc],
     ) -> Result<(), Failure> {
         // The pod is read first: one that uses new claims is younger than these, and has another
         // UID.
@@ -194,13 +194,13 @@ impl KubernetesPlatform {
             Api::<PersistentVolumeClaim>::namespaced(self.client.clone(), &self.reader.namespace);
         let list = api.list_metadata(&ListParams::default()).await;
         let list = list.map_err(|error| requests::failure(&error))?;
-        let uids: Vec<_> = list.into_iter().filter_map(|claim| claim.metadata.uid).collect();
-        let old_claims: Vec<_> = claims.iter().filter(|claim| uids.contains(&claim.uid)).collect();
+        let uids: Vec<_> = list.into_iter().filter_map(|pvc| pvc.metadata.uid).collect();
+        let old_claims: Vec<_> = pvcs.iter().filter(|pvc| uids.contains(&pvc.uid)).collect();
         if old_claims.is_empty() {
             return Ok(());
         }
 
-        for Claim { name, uid } in old_claims {
+        for Pvc { name, uid } in old_claims {
             requests::delete(&api, name, Some(uid)).await?;
         }
         if let Some(pod) = pod {

@@ -264,11 +264,11 @@ impl KubernetesPlatform {
             ))
         })?;
 
-        let claims = Api::<PersistentVolumeClaim>::namespaced(self.client.clone(), namespace);
-        for name in pod::own_claims(&pod) {
-            let claim = self.reader.caches.claims.get(Some(namespace), name);
-            if let Some(claim) = claim.map_err(Failure::Refused)? {
-                requests::delete(&claims, name, claim.metadata.uid.as_deref()).await?;
+        let pvcs = Api::<PersistentVolumeClaim>::namespaced(self.client.clone(), namespace);
+        for name in pod::own_pvcs(&pod) {
+            let pvc = self.reader.caches.pvcs.get(Some(namespace), name);
+            if let Some(pvc) = pvc.map_err(Failure::Refused)? {
+                requests::delete(&pvcs, name, pvc.metadata.uid.as_deref()).await?;
             }
         }
         requests::delete(&self.pods(), &node.name, Some(uid)).await
@@ -451,8 +451,8 @@ impl Platform for KubernetesPlatform {
             }
             Action::RecoverDatabase {
                 node,
-                task: DatabaseTask::Replace { claims, .. } | DatabaseTask::AddNode { claims },
-            } => self.replace_database(node, claims).await,
+                task: DatabaseTask::Replace { pvcs, .. } | DatabaseTask::AddNode { pvcs },
+            } => self.replace_database(node, pvcs).await,
             Action::RecoverDatabase { task: DatabaseTask::Load { tag, .. }, .. } => {
                 let status = self.object.as_ref().and_then(|object| object.status.as_ref());
                 let load = status.and_then(|status| {

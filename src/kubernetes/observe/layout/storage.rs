@@ -6,7 +6,7 @@ use crate::{
         actions::requests::find,
         observe::{observed::Reader, pod, volume},
     },
-    observation::{Backing, ClaimState, Mount, Reading, Storage},
+    observation::{Backing, Mount, PvcState, Reading, Storage},
     scylla::cluster::storage::LASTING_DATA,
 };
 use futures::future::join_all;
@@ -37,10 +37,10 @@ pub(super) fn mounts(
         // A template of a claim wins over a volume of the same name.
         let volume = pod.volumes.iter().flatten().find(|volume| volume.name == mount.name);
         let backing = match volume {
-            Some(volume) if templates().all(|claim| claim.name_any() != mount.name) => {
+            Some(volume) if templates().all(|pvc| pvc.name_any() != mount.name) => {
                 backing(volume, pod)
             }
-            _ => Backing::Claim(format!("{}-{name}", mount.name)),
+            _ => Backing::Pvc(format!("{}-{name}", mount.name)),
         };
 
         mounts.push(Mount {
@@ -55,8 +55,8 @@ pub(super) fn mounts(
 }
 
 fn backing(volume: &Volume, pod: &PodSpec) -> Backing {
-    if let Some(claim) = &volume.persistent_volume_claim {
-        return Backing::Claim(claim.claim_name.clone());
+    if let Some(pvc) = &volume.persistent_volume_claim {
+        return Backing::Pvc(pvc.claim_name.clone());
     }
     if let Some(folder) = &volume.host_path {
         return Backing::HostPath { path: folder.path.clone(), is_pinned: is_pinned(pod) };
@@ -98,18 +98,18 @@ fn is_going(machine: &Node) -> bool {
         || DELETION_TAINTS.iter().any(|key| pod::has_taint(machine, key))
 }
 
-fn claim_names(pod: &Pod) -> impl Iterator<Item = &String> {
+fn pvc_names(pod: &Pod) -> impl Iterator<Item = &String> {
     let volumes = pod.spec.iter().flat_map(|spec| &spec.volumes).flatten();
-    volumes.flat_map(|volume| &volume.persistent_volume_claim).map(|claim| &claim.claim_name)
+    volumes.flat_map(|volume| &volume.persistent_volume_claim).map(|pvc| &pvc.claim_name)
 }
 
-fn volume_name(claim: &PersistentVolumeClaim) -> Option<&str> {
-    claim.spec.as_ref()?.volume_name.as_deref()
+fn volume_name(pvc: &PersistentVolumeClaim) -> Option<&str> {
+    pvc.spec.as_ref()?.volume_name.as_deref()
 }
 
 /// The claims, machines and volumes of some pods.
 pub(crate) struct Disks {
-    claims: Reading<BTreeMap<String, PersistentVolumeClaim>>,
+    pvcs: Reading<BTreeMap<String, PersistentVolumeClaim>>,
     going_machines: BTreeSet<String>,
     /// The volumes of the pods on those machines, unless they are known to be elsewhere.
     local_volumes: BTreeSet<String>,
@@ -119,8 +119,8 @@ impl Disks {
     /// Asks the API server. A machine that cannot be read is not known to be going.
     pub async fn read(client: &Client, namespace: &str, pods: &[&Pod]) -> Self {
         let api = Api::<PersistentVolumeClaim>::namespaced(client.clone(), namespace);
-        let claims = match api.list(&ListParams::default()).await {
-            Ok(list) => Ok(list.into_iter().map(|claim| (claim.name_any(), claim)).collect()),
+        let pvcs = match api.list(&ListParams::default()).await {
+            Ok(list) => Ok(list.into_iter().map(|pvc| (pvc.name_any(), pvc)).collect()),
             Err(error) => Err(api_error_text(&error)),
         };
 
@@ -130,7 +130,7 @@ impl Disks {
         let going = machines.into_iter().flatten().flatten().filter(is_going);
         let going_machines = going.map(|machine| machine.name_any()).collect();
 
-        let mut disks = Self { claims, going_machines, local_volumes: BTreeSet::new() };
+        let mut disks = Self { pvcs, going_machines, local_volumes: BTreeSet::new() };
         for name in disks.endangered_volumes(pods) {
             let found = find(Api::all(client.clone()), &name).await;
             if found.map_or(true, |found| found.as_ref().is_some_and(volume::is_local)) {
@@ -145,9 +145,9 @@ impl Disks {
     pub(in crate::kubernetes) fn cached(reader: &Reader, pod: Option<&Pod>) -> Self {
         let caches = &reader.cluster_caches;
 
-        let claims = pod.into_iter().flat_map(claim_names).filter_map(|name| {
-            let claim = reader.claim(name).transpose()?;
-            Some(claim.map(|claim| (name.clone(), (*claim).clone())))
+        let pvcs = pod.into_iter().flat_map(pvc_names).filter_map(|name| {
+            let pvc = reader.pvc(name).transpose()?;
+            Some(pvc.map(|pvc| (name.clone(), (*pvc).clone())))
         });
 
         let name = pod.and_then(pod::node_name);
@@ -155,7 +155,7 @@ impl Disks {
         let going = machine.filter(|machine| is_going(machine));
 
         let mut disks = Self {
-            claims: claims.collect(),
+            pvcs: pvcs.collect(),
             going_machines: going.iter().map(|machine| machine.name_any()).collect(),
             local_volumes: BTreeSet::new(),
         };
@@ -175,41 +175,40 @@ impl Disks {
 
     /// Returns the names of the volumes whose pod runs on a machine that is going.
     fn endangered_volumes(&self, pods: &[&Pod]) -> Vec<String> {
-        let Ok(claims) = &self.claims else { return Vec::new() };
+        let Ok(pvcs) = &self.pvcs else { return Vec::new() };
 
         let endangered = pods.iter().filter(|pod| self.going_machine(pod).is_some());
-        let used = endangered.flat_map(|pod| claim_names(pod)).filter_map(|name| claims.get(name));
+        let used = endangered.flat_map(|pod| pvc_names(pod)).filter_map(|name| pvcs.get(name));
         used.filter_map(volume_name).map(str::to_owned).collect()
     }
 
     pub fn of_pod(&self, set: &StatefulSet, pod: &Pod) -> Storage {
-        let claims = self.claims.as_ref().map_err(String::clone).map(|all| {
-            let own = claim_names(pod).filter_map(|name| all.get_key_value(name));
-            own.map(|(name, claim)| (name.clone(), self.state(claim, pod))).collect()
+        let pvcs = self.pvcs.as_ref().map_err(String::clone).map(|all| {
+            let own = pvc_names(pod).filter_map(|name| all.get_key_value(name));
+            own.map(|(name, pvc)| (name.clone(), self.state(pvc, pod))).collect()
         });
 
-        let own =
-            self.claims.iter().flat_map(|all| claim_names(pod).filter_map(|name| all.get(name)));
+        let own = self.pvcs.iter().flat_map(|all| pvc_names(pod).filter_map(|name| all.get(name)));
 
         Storage {
-            claims,
-            claimed_at: own.filter_map(|claim| Some(claim.creation_timestamp()?.0)).max(),
+            pvcs,
+            claimed_at: own.filter_map(|pvc| Some(pvc.creation_timestamp()?.0)).max(),
             going_machine: self.going_machine(pod).cloned(),
             is_vouched: set.annotations().get(LASTING_DATA).is_some_and(|value| value == "true"),
         }
     }
 
-    fn state(&self, claim: &PersistentVolumeClaim, pod: &Pod) -> ClaimState {
-        let mut owners = claim.owner_references().iter();
+    fn state(&self, pvc: &PersistentVolumeClaim, pod: &Pod) -> PvcState {
+        let mut owners = pvc.owner_references().iter();
 
-        if claim.metadata.deletion_timestamp.is_some() {
-            ClaimState::Deleted
+        if pvc.metadata.deletion_timestamp.is_some() {
+            PvcState::Deleted
         } else if owners.any(|owner| Some(&owner.uid) == pod.metadata.uid.as_ref()) {
-            ClaimState::OwnedByPod
-        } else if volume_name(claim).is_some_and(|name| self.local_volumes.contains(name)) {
-            ClaimState::OnGoingMachine
+            PvcState::OwnedByPod
+        } else if volume_name(pvc).is_some_and(|name| self.local_volumes.contains(name)) {
+            PvcState::OnGoingMachine
         } else {
-            ClaimState::Lasting
+            PvcState::Lasting
         }
     }
 }

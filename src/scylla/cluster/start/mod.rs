@@ -55,7 +55,7 @@ pub(crate) struct Start<'a> {
 impl View<'_> {
     /// Returns the next start of each node that answers, with the node's name.
     pub fn starts(&self) -> impl Iterator<Item = (&String, Start<'_>)> {
-        self.survey.nodes.iter().filter_map(|node| {
+        self.cluster_facts.nodes.iter().filter_map(|node| {
             Some((&node.name, Start::next(self, &node.name, node.answer.as_ref().ok()?)?))
         })
     }
@@ -66,8 +66,8 @@ impl<'a> Start<'a> {
     /// running options stand for the next ones. `None` for a server that is no known ScyllaDB.
     pub fn next(view: &'a View<'a>, name: &str, facts: &'a Facts) -> Option<Self> {
         let running = facts.version.parse::<Release>().ok().filter(|it| it.can_recover())?;
-        let vitals = view.survey.vitals.get(&facts.host_id)?;
-        let pod = view.survey.pods.get(name);
+        let vitals = view.cluster_facts.vitals.get(&facts.host_id)?;
+        let pod = view.cluster_facts.pods.get(name);
 
         // Facts that a former release has saved have no options.
         let unread = options::RunningOptions::default();
@@ -80,7 +80,7 @@ impl<'a> Start<'a> {
                     matches!(layout.file, FileSource::Mounted(_)) && !layout.is_managed();
                 values.in_pod(pod.options.as_ref(), is_exact, layout)
             }
-            None => values.on_machine(view.survey.files.get(name)),
+            None => values.on_machine(view.cluster_facts.files.get(name)),
         };
         let target = pod.and_then(|pod| pod.next_release.as_ref()?.parse::<Target>().ok());
 

@@ -54,7 +54,7 @@ impl<'a> Start<'a> {
     fn tablet_keyspaces(
         &self,
     ) -> impl Iterator<Item = (&'a String, &'a TabletKeyspace, &'a Replication)> + use<'a> {
-        self.view.survey.activity.iter().flat_map(|activity| {
+        self.view.cluster_facts.activity.iter().flat_map(|activity| {
             let all = activity.tablet_keyspaces.iter();
             all.filter_map(|(name, keyspace)| Some((name, keyspace, activity.keyspaces.get(name)?)))
         })

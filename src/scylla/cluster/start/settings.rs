@@ -167,7 +167,7 @@ pub(super) fn cluster_name(start: &Start<'_>) -> Option<Violation> {
     let (_, next) = start.change("cluster_name", "")?;
     let stored = &start.facts.cluster;
 
-    (start.view.survey.pods.is_empty() && !stored.is_empty() && next != stored).then(|| {
+    (start.view.cluster_facts.pods.is_empty() && !stored.is_empty() && next != stored).then(|| {
         Violation::of_options(
             format!("cluster_name is \"{next}\", and the node has stored \"{stored}\""),
             restore("cluster_name", stored),

@@ -24,7 +24,7 @@ pub(crate) const AUTH: &str = "system_auth";
 /// Ends the name of the table with the changes of another one.
 pub(crate) const CDC_LOG: &str = "_scylla_cdc_log";
 /// Follows each text that says that CDC's list of streams is lost.
-pub(crate) const CDC_CURE: &str =
+pub(crate) const CDC_FIX: &str =
     "The next node that joins publishes a new list. Earlier changes stay unlisted.";
 
 /// The keyspaces that ScyllaDB creates for itself. Some ignore racks or have one replica, by design.

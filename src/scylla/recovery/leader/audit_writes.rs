@@ -3,15 +3,15 @@
 
 use super::LeaderRecovery;
 use crate::{
-    plan::{finding::Code, step_failure::Setback},
+    plan::{finding::Code, step_failure::StepFailure},
     scylla::{
         cluster::{audit_writes::deadline, members::Member, view::View},
-        facts::{cluster::Survey, options::FileOptions, states::Work},
+        facts::{cluster::ClusterFacts, options::FileOptions, states::Work},
         findings::{self, STUCK_AFTER},
         procedure::request::{NodeRequest, Request},
         recovery::steps::{RecoveryStep, StepKind},
         stop_check::{
-            Gate,
+            StopCheck,
             answer::{Consistency, Ground},
         },
     },
@@ -40,7 +40,7 @@ enum Restart {
 impl LeaderRecovery<'_> {
     /// Returns `None` unless a survivor has such writes, and ScyllaDB has not begun the work that they block.
     pub(super) fn audit_writes(&self) -> Option<RecoveryStep> {
-        let mut vitals = self.situation.survey.vitals.values();
+        let mut vitals = self.situation.cluster_facts.vitals.values();
         if !vitals.any(|vitals| vitals.pending_audit_writes() > Some(0))
             || self.new_group().is_none()
             || self.lost_members().is_empty()
@@ -49,9 +49,9 @@ impl LeaderRecovery<'_> {
         }
 
         // A pod begins its next attempt as soon as it has an empty disk, so this step comes before that retry.
-        let failure = match self.setback() {
+        let failure = match self.step_failure() {
             None => String::new(),
-            Some(Setback::ReplacementFailed { host, error })
+            Some(StepFailure::ReplacementFailed { host, error })
                 if self.situation.policy.keeps_places =>
             {
                 format!("The replacement of host {host} has failed: {error}. ")
@@ -59,9 +59,9 @@ impl LeaderRecovery<'_> {
             Some(_) => return None,
         };
 
-        let survey = self.survey_with_files();
+        let cluster_facts = self.facts_with_files();
         let placement = self.placement().ok_or("they are being read");
-        let view = View { placement, ..View::of(&survey)? };
+        let view = View { placement, ..View::of(&cluster_facts)? };
         if changes_members(&view) {
             return None;
         }
@@ -102,21 +102,23 @@ impl LeaderRecovery<'_> {
         })
     }
 
-    fn survey_with_files(&self) -> Survey {
-        let mut survey = self.situation.survey.clone();
+    fn facts_with_files(&self) -> ClusterFacts {
+        let mut cluster_facts = self.situation.cluster_facts.clone();
         if !self.situation.policy.shares_settings {
             for (name, file) in &self.situation.configurations {
-                survey.files.extend(FileOptions::of_file(file).map(|file| (name.clone(), file)));
+                cluster_facts
+                    .files
+                    .extend(FileOptions::of_file(file).map(|file| (name.clone(), file)));
             }
         }
 
-        survey
+        cluster_facts
     }
 
     /// Returns the worst verdict on these members. To restart only some of them would gain nothing.
     fn restart_of(&self, view: &View<'_>, holders: &[&Member]) -> Restart {
         let findings = findings::of(view, STUCK_AFTER);
-        let gate = Gate {
+        let gate = StopCheck {
             view,
             findings: &findings,
             levels: &Consistency::USUAL,

@@ -67,10 +67,10 @@ impl LeaderRecovery<'_> {
             Vec::new()
         };
 
-        let is_tidied = situation.wishes.is_carried_out && !situation.policy.shares_settings;
+        let is_tidied = situation.options.is_carried_out && !situation.policy.shares_settings;
         let files = if is_tidied { Files::Of(Vec::new()) } else { Files::All };
         let mut afterwards =
-            afterwards(data.as_deref(), &led, situation.wishes.skips_repair, &files);
+            afterwards(data.as_deref(), &led, situation.options.skips_repair, &files);
         afterwards.extend(situation.manual_tablet_repair());
 
         RecoveryPlan {
@@ -117,7 +117,7 @@ impl LeaderRecovery<'_> {
             if fate.is_replaced {
                 is_given_up(host)
             } else {
-                situation.wishes.to_replace.contains(&host.0)
+                situation.options.to_replace.contains(&host.0)
             }
         };
 
@@ -174,10 +174,10 @@ impl LeaderRecovery<'_> {
             // Beside a living majority, a member without a pod is what a scale-down has left.
             let has_place = situation.policy.keeps_places && (!self.keeps_group || is_pod(&node));
             let is_replaced = has_place
-                || situation.wishes.to_replace.contains(&host)
+                || situation.options.to_replace.contains(&host)
                 || owners.get(&host).is_some_and(|place| self.is_needed(host, place, &living));
-            let claims = situation.claims.get(&host).cloned().unwrap_or_default();
-            fates.insert(HostId(host), Fate { node, is_replaced, claims });
+            let pvcs = situation.pvcs.get(&host).cloned().unwrap_or_default();
+            fates.insert(HostId(host), Fate { node, is_replaced, pvcs });
         }
 
         LeaderPlan { leader: HostId(self.leader.facts.host_id), fates }

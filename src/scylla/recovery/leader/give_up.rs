@@ -87,7 +87,7 @@ pub(crate) fn offer(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Se
 
     let fates = plan.led.iter().flat_map(|led| &led.fates);
     let needed = fates
-        .filter(|(host, fate)| fate.is_replaced && !situation.wishes.to_replace.contains(&host.0));
+        .filter(|(host, fate)| fate.is_replaced && !situation.options.to_replace.contains(&host.0));
     let places: BTreeSet<_> =
         needed.filter_map(|(host, _)| lost_place(survivors, &situation.lost, host.0)).collect();
 

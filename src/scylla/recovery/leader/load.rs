@@ -37,13 +37,13 @@ impl LeaderRecovery<'_> {
         let members = survivors::members(self.survivors);
         let ranges = Ranges { placement, members: &members, lost: &self.situation.lost };
 
-        ranges.expected(self.situation.survey).into_keys().collect()
+        ranges.expected(self.situation.cluster_facts).into_keys().collect()
     }
 
     /// The step has no order if no table needs it, or if the user does without the snapshots.
     pub(super) fn load(&self) -> RecoveryStep {
         let mut orders = Vec::new();
-        if !self.situation.wishes.skips_snapshots {
+        if !self.situation.options.skips_snapshots {
             for SnapshotLoad { tag, snapshot, tables, is_done, .. } in self.loads() {
                 let request = Request::Load { tag, snapshot, tables };
                 orders.push(NodeRequest {

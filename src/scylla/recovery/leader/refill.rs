@@ -4,7 +4,7 @@
 use super::{LeaderRecovery, Silent, stall};
 use crate::{
     observation::HostId,
-    plan::step_failure::Setback,
+    plan::step_failure::StepFailure,
     scylla::{
         cluster::{
             liveness::{Liveness, Views},
@@ -73,7 +73,7 @@ impl LeaderRecovery<'_> {
         let title = format!("Replace the lost nodes{release}, one after the other");
         let replace = RecoveryStep {
             left: self.tablets_left(led, true),
-            setback: self.setback(),
+            step_failure: self.step_failure(),
             ..RecoveryStep::new(StepKind::ReplaceHosts, &title, &self.replacing(), replacements)
         };
 
@@ -211,7 +211,7 @@ impl LeaderRecovery<'_> {
 
     /// Only the views of the survivors show that a new node has ended. ScyllaDB rolls one back by itself
     /// until it is normal, and one whose tablets are rebuilt can start again.
-    pub(super) fn setback(&self) -> Option<Setback> {
+    pub(super) fn step_failure(&self) -> Option<StepFailure> {
         let begun = self.journal()?;
         let facts = self.leader.facts;
         let views = Views::of(self.survivors.iter().map(|node| node.facts));
@@ -232,17 +232,17 @@ impl LeaderRecovery<'_> {
             && let Some(Silent { host, name }) =
                 awaited.iter().find(|member| has_ended(member.host))
         {
-            return Some(Setback::ReplacementEnded { host: HostId(*host), node: name.clone() });
+            return Some(StepFailure::ReplacementEnded { host: HostId(*host), node: name.clone() });
         }
 
         let (host, _) = begun.replacing()?;
         let failure = self.situation.rolled_back.clone().filter(|_| self.is_member(host.0))?;
 
         // A failed node stays a member until its rollback ends, which a barrier can delay for an hour.
-        let view = View::of(self.situation.survey)?;
+        let view = View::of(self.situation.cluster_facts)?;
         let has_failed = |host| view.member(host).is_some_and(|member| member.has_failed_to_join);
         let is_alone = awaited.iter().all(|member| has_failed(member.host));
-        is_alone.then_some(Setback::ReplacementFailed { host, error: failure })
+        is_alone.then_some(StepFailure::ReplacementFailed { host, error: failure })
     }
 
     /// Whether a replacement can come up without the rows of a keyspace. With several nodes lost in its data
@@ -318,7 +318,7 @@ impl LeaderRecovery<'_> {
             self.survivors.iter().all(|node| Some(&node.facts.data_center) != place.as_ref())
         };
         if self.new_group().is_none()
-            && (self.situation.policy.keeps_places || !self.situation.wishes.is_carried_out)
+            && (self.situation.policy.keeps_places || !self.situation.options.is_carried_out)
             && self.leader.facts.peers.iter().any(|peer| is_gone(&peer.data_center))
         {
             note += " To give up the lost data centre instead, stop before this step. Lower each \
@@ -388,7 +388,7 @@ impl LeaderRecovery<'_> {
 
         // One node repairs all tablets, and each node with tokens its own vnodes.
         let mut repairs = Vec::new();
-        if !self.situation.wishes.skips_repair {
+        if !self.situation.options.skips_repair {
             let owners = self
                 .all()
                 .filter(|node| !leader.details.without_tokens.contains(&node.facts.host_id));

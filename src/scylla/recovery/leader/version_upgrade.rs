@@ -62,7 +62,7 @@ impl LeaderRecovery<'_> {
         let mut step = safety_snapshot::step(self.situation, self.all(), place, has_left)?;
 
         if self.situation.policy.saves_schema
-            && (self.situation.wishes.is_carried_out || self.jump.is_some())
+            && (self.situation.options.is_carried_out || self.jump.is_some())
         {
             let begun = self.journal().filter(|begun| begun.group.0 == self.former);
             let was_tried = |begun: &RecoveryState| {

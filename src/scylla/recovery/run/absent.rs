@@ -168,7 +168,7 @@ pub(super) fn explained(context: Context<'_>, mut waiting: Plan) -> Plan {
 }
 
 /// Returns the plan that waits for a command, if a survivor would never start by itself.
-pub(super) fn stranded(context: Context<'_>) -> Option<Plan> {
+pub(super) fn restarts_first(context: Context<'_>) -> Option<Plan> {
     let is_held_back = |pod: &PodName| {
         let mut earlier = context
             .input

@@ -21,7 +21,7 @@ use crate::{
     scylla::{
         cluster::way::is_left_to_person,
         consent::Consent,
-        facts::{cluster::Survey, node::Migration},
+        facts::{cluster::ClusterFacts, node::Migration},
         node::PlanInput,
         observation,
         recovery::{
@@ -103,7 +103,11 @@ struct Proposal<'a> {
 
 /// Returns the meaning of an approval, before a recovery has begun. An approval from release 0.5 holds only
 /// if that release would act on it now. Otherwise the plan needs a new one.
-pub(super) fn consent(input: &PlanInput<'_>, survey: &Survey, lost: &BTreeSet<HostId>) -> Consent {
+pub(super) fn consent(
+    input: &PlanInput<'_>,
+    cluster_facts: &ClusterFacts,
+    lost: &BTreeSet<HostId>,
+) -> Consent {
     let spec = &input.spec.recovery;
     let Some(approved) = &spec.approved_plan_hash else { return Consent::WholePlan };
 
@@ -113,7 +117,7 @@ pub(super) fn consent(input: &PlanInput<'_>, survey: &Survey, lost: &BTreeSet<Ho
         return Consent::WholePlan;
     }
 
-    let former = situation::of(input, survey, lost, None, Consent::ByField);
+    let former = situation::of(input, cluster_facts, lost, None, Consent::ByField);
     match former.plan() {
         Ok(plan) if Proposal::new(input, &former, &plan).hash == *approved => Consent::ByField,
         _ => Consent::WholePlan,
@@ -252,7 +256,7 @@ impl<'a> Proposal<'a> {
         }
 
         let must_finish = is_past_no_return && self.begun().is_some();
-        if !self.situation.wishes.is_carried_out && !must_finish {
+        if !self.situation.options.is_carried_out && !must_finish {
             return Standing::NotOrdered;
         }
         if let Some(state) = self.active
@@ -369,8 +373,8 @@ impl<'a> Proposal<'a> {
 
         // The commands name only the claims that the approval covers.
         let mut commands = observation::commands(input);
-        let names = |fate: &Fate| fate.claims.iter().map(|claim| claim.name.clone()).collect();
-        commands.0.claims = fates().map(|fate| (fate.node.clone(), names(fate))).collect();
+        let names = |fate: &Fate| fate.pvcs.iter().map(|pvc| pvc.name.clone()).collect();
+        commands.0.pvcs = fates().map(|fate| (fate.node.clone(), names(fate))).collect();
 
         // An approval confirms that the lost nodes are isolated.
         let is_open = |step: &&RecoveryStep| {

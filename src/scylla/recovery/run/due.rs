@@ -6,8 +6,8 @@ use super::{
 };
 use crate::{
     crd::{DueCommand, DueKind, PERSON},
-    observation::{Claim, Fence, Home, PodName},
-    plan::{Plan, blocker::Blocker, step_failure::Setback},
+    observation::{Fence, Home, PodName, Pvc},
+    plan::{Plan, blocker::Blocker, step_failure::StepFailure},
     scylla::{
         node::PlanInput,
         observation::commands,
@@ -58,10 +58,9 @@ fn fence(input: &PlanInput<'_>, pod: &str) -> Option<DueCommand> {
         Fence::Machine(name) => {
             (DueKind::DeleteNode, format!("kubectl delete node {}", shell_word(name)))
         }
-        Fence::Policy => (
-            DueKind::IsolatePod,
-            pods::isolation_by("kubectl", &namespace(input), pod, &home.claims),
-        ),
+        Fence::Policy => {
+            (DueKind::IsolatePod, pods::isolation_by("kubectl", &namespace(input), pod, &home.pvcs))
+        }
     };
 
     Some(DueCommand { kind, pod: pod.into(), command })
@@ -99,24 +98,23 @@ pub(super) fn restart(input: &PlanInput<'_>, order: &NodeRequest) -> Option<DueC
 }
 
 /// The operator deletes the pod afterwards, which frees the claims.
-pub(super) fn deletion(input: &PlanInput<'_>, pod: &str, claims: &[Claim]) -> DueCommand {
-    let names =
-        claims.iter().flat_map(|claim| [" ".into(), shell_word(&format!("pvc/{}", claim.name))]);
+pub(super) fn deletion(input: &PlanInput<'_>, pod: &str, pvcs: &[Pvc]) -> DueCommand {
+    let names = pvcs.iter().flat_map(|pvc| [" ".into(), shell_word(&format!("pvc/{}", pvc.name))]);
     let names: String = names.collect();
     let command = format!("kubectl delete -n {} --wait=false{names}", namespace(input));
     DueCommand { kind: DueKind::DeleteClaims, pod: pod.into(), command }
 }
 
 /// The same for a pod that the operator does not delete.
-pub(super) fn deletion_with_pod(input: &PlanInput<'_>, pod: &str, claims: &[Claim]) -> DueCommand {
-    let due = deletion(input, pod, claims);
+pub(super) fn deletion_with_pod(input: &PlanInput<'_>, pod: &str, pvcs: &[Pvc]) -> DueCommand {
+    let due = deletion(input, pod, pvcs);
     DueCommand { command: format!("{} pod/{pod}", due.command), ..due }
 }
 
 /// Returns the way on after a step has failed.
-pub(super) fn after(input: &PlanInput<'_>, setback: &Setback) -> Option<DueCommand> {
-    match setback {
-        Setback::ReplacementEnded { host, node } => {
+pub(super) fn after(input: &PlanInput<'_>, step_failure: &StepFailure) -> Option<DueCommand> {
+    match step_failure {
+        StepFailure::ReplacementEnded { host, node } => {
             let entry = serde_json::json!({"hostID": host, "reason": "the replacement has ended"});
             let patch = serde_json::json!([{"op": "add", "path": "/spec/recovery/confirmDead/-", "value": entry}]);
             let name = shell_word(&commands(input).0.upgrade?);
@@ -130,7 +128,7 @@ pub(super) fn after(input: &PlanInput<'_>, setback: &Setback) -> Option<DueComma
                 ),
             })
         }
-        Setback::ReplacementFailed { .. } => {
+        StepFailure::ReplacementFailed { .. } => {
             let state = input.journal.active_recovery_state()?;
             let (_, last) = state.replacing()?;
 
@@ -138,14 +136,14 @@ pub(super) fn after(input: &PlanInput<'_>, setback: &Setback) -> Option<DueComma
             if newest_replacement(input).is_some_and(|request| request.ended.is_none()) {
                 return None;
             }
-            let home = home(input, &last.node.name).filter(|home| !home.claims.is_empty())?;
+            let home = home(input, &last.node.name).filter(|home| !home.pvcs.is_empty())?;
 
             Some(DueCommand {
                 kind: DueKind::RetryReplacement,
-                ..deletion_with_pod(input, &last.node.name, &home.claims)
+                ..deletion_with_pod(input, &last.node.name, &home.pvcs)
             })
         }
-        Setback::NoRoom { .. } | Setback::SettingIgnored { .. } => None,
+        StepFailure::NoRoom { .. } | StepFailure::SettingIgnored { .. } => None,
     }
 }
 

@@ -107,7 +107,7 @@ mod tests {
             note: String::new(),
             reversible: false,
             orders: Vec::new(),
-            setback: None,
+            step_failure: None,
             left: None,
             only_waits: false,
         };

@@ -84,12 +84,12 @@ pub(super) fn of_owner(
         return None;
     }
 
-    let cure = upgrade::other_owner(hosting.layout(name)?, running, target.release())?;
+    let fix = upgrade::other_owner(hosting.layout(name)?, running, target.release())?;
 
     // The cure names the new image, because only that one knows its user.
     let has_image = home.image.next_target().is_some_and(|next| next.series == target.series);
     let message = if has_image {
-        format!("With {target}, {cure}")
+        format!("With {target}, {fix}")
     } else {
         format!(
             "With {target}, the server runs as another user, so the pod also needs an init \

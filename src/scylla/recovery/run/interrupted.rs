@@ -86,7 +86,7 @@ pub(super) fn has_lacked_key(context: Context<'_>, node: &PodName) -> bool {
 
 /// systemd starts a server that has aborted again, but not one that has refused to start.
 pub(super) fn start_error(inspection: &Inspection) -> Option<&String> {
-    match (&inspection.service, &inspection.mishap) {
+    match (&inspection.service, &inspection.start_failure) {
         (Some(Service::Ended(error)), _) => Some(error),
         (Some(_), Some(crash)) if crash.text.contains(LOG_WITH_GAP) => Some(&crash.text),
         _ => inspection.last_error.as_ref(),

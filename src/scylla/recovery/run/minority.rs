@@ -32,7 +32,7 @@ pub(super) fn obstacles(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec
     refusals.extend(of_order(input, situation));
 
     // A person who only wants the plan writes the file by other means.
-    if !situation.wishes.is_carried_out {
+    if !situation.options.is_carried_out {
         return refusals;
     }
 
@@ -148,7 +148,7 @@ pub(super) fn failed_start(context: Context<'_>) -> Option<String> {
 
     let inspection = home.inspection.as_ref();
     let crash =
-        inspection.and_then(|seen| seen.mishap.as_ref()).filter(|crash| crash.at > began_at);
+        inspection.and_then(|seen| seen.start_failure.as_ref()).filter(|crash| crash.at > began_at);
     let symptom = match (&input.pod(&last.node)?.state, crash) {
         (_, Some(crash)) => &crash.text,
         (PodState::Broken(why), None) => why,

@@ -63,10 +63,10 @@ pub(in crate::scylla) fn decide(whole: &PlanInput<'_>) -> Outcome {
 
     // The survey still shows which silent pods run a stranger.
     if let Some(ended) = stored.as_ref().filter(|state| has_settled(state, &declared)) {
-        let survey = answers::survey(whole);
+        let cluster_facts = answers::cluster_facts(whole);
         return summary::end(
             input,
-            &situation::of(input, &survey, &declared, None, Consent::of(&ended.plan_hash)),
+            &situation::of(input, &cluster_facts, &declared, None, Consent::of(&ended.plan_hash)),
             Some(ended.clone()),
         );
     }
@@ -88,12 +88,13 @@ pub(in crate::scylla) fn decide(whole: &PlanInput<'_>) -> Outcome {
         return Outcome::without_recovery(journal, Vec::new(), None);
     }
 
-    let survey = answers::survey(whole);
+    let cluster_facts = answers::cluster_facts(whole);
     let consent = match &active {
         Some(state) => Consent::of(&state.plan_hash),
-        None => approval::consent(&input.with(&journal), &survey, &lost),
+        None => approval::consent(&input.with(&journal), &cluster_facts, &lost),
     };
-    let mut situation = situation::of(&input.with(&journal), &survey, &lost, active, consent);
+    let mut situation =
+        situation::of(&input.with(&journal), &cluster_facts, &lost, active, consent);
     if let Some(state) = safeguard::with_dropped(input, &situation) {
         journal.store_recovery(state.clone());
         situation.begun = Some(state);
@@ -197,7 +198,8 @@ fn follow_plan(input: &PlanInput<'_>, situation: &Situation<'_>) -> Outcome {
     match (outcome, &situation.begun) {
         (Outcome::Recover(waiting), Some(state)) if waiting.actions.is_empty() => {
             let context = Context { input, state };
-            let waiting = absent::explained(context, absent::stranded(context).unwrap_or(waiting));
+            let waiting =
+                absent::explained(context, absent::restarts_first(context).unwrap_or(waiting));
             let waiting = with_barrier(situation, waiting);
             Outcome::Recover(rescue::plan(context, &situation.lost, waiting))
         }
@@ -209,7 +211,7 @@ fn follow_plan(input: &PlanInput<'_>, situation: &Situation<'_>) -> Outcome {
 fn with_barrier(situation: &Situation<'_>, mut waiting: Plan) -> Plan {
     if let Some(reason @ Blocker::RecoveryStepRunning { .. }) = waiting.report.blockers.first_mut()
         && situation.begun.as_ref().is_some_and(RecoveryState::moves_data)
-        && let Some(why) = findings::of_audit_barrier(situation.survey)
+        && let Some(why) = findings::of_audit_barrier(situation.cluster_facts)
     {
         *reason = Blocker::RecoveryAwaitsAuditWrites { why };
     }

@@ -192,7 +192,7 @@ fn of_impediments(
     );
 
     // A person who only wants the plan writes the file by other means.
-    let writes = situation.wishes.is_carried_out;
+    let writes = situation.options.is_carried_out;
     for (impediment, mut pods) in impediments::of(&answers::pods(input), is_led) {
         let code = match impediment {
             Impediment::UnknownServer(_) => RefusalCode::UnknownState,

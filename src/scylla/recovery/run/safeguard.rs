@@ -93,7 +93,7 @@ pub(super) fn with_dropped(
     let placement = context::placement(input)?;
     let mut state = situation.begun.as_ref().filter(|state| state.led.is_some())?.clone();
 
-    for table in dropped::truncated(placement, situation.survey) {
+    for table in dropped::truncated(placement, situation.cluster_facts) {
         state.note(Mark::Truncated { table });
     }
 
@@ -108,7 +108,7 @@ pub(super) fn with_dropped(
         survivors.iter().all(|node| node.facts.group == Some(state.group.0))
     };
     let tables = match &state.loss {
-        _ if is_untouched => ranges.expected(situation.survey).into_keys().collect(),
+        _ if is_untouched => ranges.expected(situation.cluster_facts).into_keys().collect(),
         Some(promised) => ranges.beyond(promised),
         None => Vec::new(),
     };

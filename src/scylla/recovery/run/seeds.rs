@@ -38,7 +38,7 @@ pub(super) fn refusals(
     }
 
     let is_new = situation.begun.is_none();
-    let adds_nodes = situation.wishes.adds_nodes;
+    let adds_nodes = situation.options.adds_nodes;
     let mut refusals = Vec::new();
     let mut in_template = Vec::new();
 
@@ -85,7 +85,7 @@ fn without_address(input: &PlanInput<'_>, name: &PodName, home: &Home) -> Refusa
         "The only survivor would not start again: scylla-operator takes the address of this lost \
          pod as its seed, and the pod has none, or loses it with its Node. Give up its data, so \
          that it runs elsewhere: {}",
-        due::deletion_with_pod(input, &name.name, &home.claims).command
+        due::deletion_with_pod(input, &name.name, &home.pvcs).command
     );
     Refusal::new(RefusalCode::NoSeed, vec![name.name.clone()], message)
 }

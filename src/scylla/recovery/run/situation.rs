@@ -9,11 +9,11 @@ use crate::{
     scylla::{
         cluster::view::View,
         consent::Consent,
-        facts::cluster::Survey,
+        facts::cluster::ClusterFacts,
         node::PlanInput,
         observation::answers,
         procedure::writes::REPLACE_KEY,
-        recovery::{Situation, policy::Policy, situation::Wishes, survivors::Details},
+        recovery::{Situation, policy::Policy, situation::RecoveryOptions, survivors::Details},
         release::Release,
     },
     stored::journal::{Mark, RecoveryState},
@@ -26,7 +26,7 @@ use uuid::Uuid;
 
 pub(super) fn of<'a>(
     input: &PlanInput<'_>,
-    survey: &'a Survey,
+    cluster_facts: &'a ClusterFacts,
     lost: &BTreeSet<HostId>,
     begun: Option<RecoveryState>,
     consent: Consent,
@@ -37,26 +37,26 @@ pub(super) fn of<'a>(
 
     let rolled_back = begun.as_ref().and_then(|state| {
         let context = Context { input, state };
-        rolled_back(context, survey)
+        rolled_back(context, cluster_facts)
             .or_else(|| rescue::unbegun_replacement(context))
             .or_else(|| minority::failed_start(context))
     });
     let mut situation = Situation {
         begun,
-        wishes: wishes(input, consent),
+        options: options(input, consent),
         consent,
         is_assumed_down: homes().any(|home| home.is_assumed_down),
         has_impatient_probes: homes().any(|home| home.has_impatient_probe),
         pods: hosting
             .homes
             .iter()
-            .map(|(pod, home)| (pod.name.clone(), home.claims.clone()))
+            .map(|(pod, home)| (pod.name.clone(), home.pvcs.clone()))
             .collect(),
         racks: hosting.racks.clone(),
         rolled_back,
         configurations: configurations(input),
         restart_hazards: restart_hazards(input),
-        ..Situation::new(survey, details(input), lost, Policy::of(hosting))
+        ..Situation::new(cluster_facts, details(input), lost, Policy::of(hosting))
     };
 
     situation.obstacles = if situation.keeps_group() {
@@ -66,20 +66,20 @@ pub(super) fn of<'a>(
     };
     for (host, pod) in situation.lost.iter().zip(situation.names_of_the_lost()) {
         if let Some(home) = due::home(input, &pod) {
-            situation.claims.insert(*host, home.claims.clone());
+            situation.pvcs.insert(*host, home.pvcs.clone());
         }
     }
 
     situation
 }
 
-fn wishes(input: &PlanInput<'_>, consent: Consent) -> Wishes {
+fn options(input: &PlanInput<'_>, consent: Consent) -> RecoveryOptions {
     let spec = &input.spec.recovery;
     let powers = consent.powers(spec);
     let to_replace =
         input.observed.reach.hosting.homes.values().filter(|home| home.wants_replacement);
 
-    Wishes {
+    RecoveryOptions {
         is_carried_out: powers.carries_out,
         release: spec.to_release.as_ref().and_then(|text| text.parse().ok()),
         to_replace: to_replace.filter_map(|home| Some(home.host?.0)).collect(),
@@ -159,7 +159,10 @@ fn restart_hazard(input: &PlanInput<'_>, name: &PodName, home: &Home) -> Option<
 }
 
 /// Returns the error of the newest replacement, if that has failed since the last one was begun.
-fn rolled_back(Context { input, state }: Context<'_>, survey: &Survey) -> Option<String> {
+fn rolled_back(
+    Context { input, state }: Context<'_>,
+    cluster_facts: &ClusterFacts,
+) -> Option<String> {
     let (lost, attempt) = state.replacing()?;
     let newest = newest_replacement(input)?;
 
@@ -178,7 +181,7 @@ fn rolled_back(Context { input, state }: Context<'_>, survey: &Survey) -> Option
     }
 
     newest.error.clone().or_else(|| {
-        let view = View::of(survey)?;
+        let view = View::of(cluster_facts)?;
         let joiner = view.member(newest.host?).filter(|joiner| joiner.has_failed_to_join)?;
         Some(view.join_failure(joiner))
     })

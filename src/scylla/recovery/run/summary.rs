@@ -155,7 +155,7 @@ pub(super) fn end(
 fn to_do(input: &PlanInput<'_>, situation: &Situation<'_>, state: &RecoveryState) -> Vec<Section> {
     let loss = state.loss.as_deref();
     if let Some(led) = &state.led {
-        return afterwards(loss, led, situation.wishes.skips_repair, &Files::after(state))
+        return afterwards(loss, led, situation.options.skips_repair, &Files::after(state))
             .into_iter()
             .chain(situation.manual_tablet_repair())
             .map(Section::text)

@@ -3,7 +3,7 @@
 use crate::{
     crd::DueCommand,
     observation::PodName,
-    plan::{blocker::Blocker, finding::RefusalCode, step_failure::Setback},
+    plan::{blocker::Blocker, finding::RefusalCode, step_failure::StepFailure},
     scylla::upgrade::Wait,
 };
 
@@ -31,8 +31,8 @@ pub(super) fn by_a_person(why: &'static str, command: Option<DueCommand>) -> Wai
 }
 
 /// A person must choose the way on.
-pub(super) fn failed(setback: Setback) -> Wait {
-    Wait::on(Blocker::RecoveryStepFailed { setback })
+pub(super) fn failed(step_failure: StepFailure) -> Wait {
+    Wait::on(Blocker::RecoveryStepFailed { step_failure })
 }
 
 pub(super) fn would_not_start(node: &PodName, why: String) -> Blocker {

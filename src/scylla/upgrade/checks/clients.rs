@@ -1,4 +1,4 @@
-//! Gives the [`watch`] the counts of a run, and turns its verdict into the waits and faults of a
+//! Gives the [`canary`] the counts of a run, and turns its verdict into the waits and faults of a
 //! roll.
 
 use crate::{
@@ -15,7 +15,7 @@ use crate::{
             roll::{Batch, Fault, lack::Lack},
         },
     },
-    stored::journal::{ClientPresence, RunState, Turn, TurnStage, Watch, canary::Verdict},
+    stored::journal::{Canary, ClientPresence, RunState, Turn, TurnStage, canary::Verdict},
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::{collections::BTreeMap, time::Duration};
@@ -27,7 +27,7 @@ const SECOND_PROBE: Duration = Duration::from_secs(10);
 const ENOUGH_REQUESTS: u64 = 100;
 
 pub(crate) fn are_wanted(context: Context<'_>) -> bool {
-    context.covers(Check::Clients) && !context.is_rollback() && !context.request.watch.is_zero()
+    context.covers(Check::Clients) && !context.is_rollback() && !context.request.bake_time.is_zero()
 }
 
 /// A roll that has begun with clients stays watched, also if they have all gone.
@@ -37,7 +37,7 @@ pub(crate) fn are_watched(active: ActiveRoll<'_>) -> bool {
     }
 
     if has_begun(active) {
-        active.job.watch.has_baseline() || is_baseline_late(active)
+        active.job.canary.has_baseline() || is_baseline_late(active)
     } else {
         active.context.run.clients == ClientPresence::Present
     }
@@ -48,8 +48,8 @@ pub(crate) fn are_watched(active: ActiveRoll<'_>) -> bool {
 fn is_baseline_late(active: ActiveRoll<'_>) -> bool {
     let ActiveRoll { context, job, roll, .. } = active;
 
-    let is_due = !job.watch.has_baseline() && context.run.clients == ClientPresence::Present;
-    (is_due || job.watch.is_late) && has_begun(active) && !roll.has(TurnStage::Restarting)
+    let is_due = !job.canary.has_baseline() && context.run.clients == ClientPresence::Present;
+    (is_due || job.canary.is_late) && has_begun(active) && !roll.has(TurnStage::Restarting)
 }
 
 /// Older releases count only requests, which include the heartbeats of drivers.
@@ -109,27 +109,27 @@ pub(crate) fn record_probe(context: Context<'_>, view: &View<'_>, run: &mut RunS
 
 /// Returns the watch with the counts of this observation, and with the user's consent to the last
 /// halt.
-pub(crate) fn counted_watch(active: ActiveRoll<'_>) -> Watch {
+pub(crate) fn counted_canary(active: ActiveRoll<'_>) -> Canary {
     let context = active.context;
 
-    let mut watch = active.job.watch.clone();
-    if context.accepts(Risk::ClientErrors) && watch.trial.is_none() {
-        watch.accept();
+    let mut canary = active.job.canary.clone();
+    if context.accepts(Risk::ClientErrors) && canary.bake_time.is_none() {
+        canary.accept();
     }
 
-    watch.is_late = is_baseline_late(active);
+    canary.is_late = is_baseline_late(active);
     if has_counts(context)
         && are_watched(active)
         && active.roll.hosts().all(|host| active.serves(host))
     {
-        if has_begun(active) && !watch.is_late {
-            watch.add(&counts(active), pace(active), context.now());
+        if has_begun(active) && !canary.is_late {
+            canary.add(&counts(active), pace(active), context.now());
         } else {
-            watch.add_baseline(&counts(active), pace(active), context.now());
+            canary.add_baseline(&counts(active), pace(active), context.now());
         }
     }
 
-    watch
+    canary
 }
 
 /// Whether this host has restarted since this roll, or one that it corrects, has prepared it.
@@ -145,7 +145,7 @@ fn role(active: ActiveRoll<'_>, host: Uuid) -> Role {
     let has_change = has_restarted(active, host) || active.job.early.contains(&host);
 
     match active.roll.turns.iter().find(|turn| turn.host == host) {
-        Some(turn) if turn.stage == TurnStage::Restarting => Role::OnTrial,
+        Some(turn) if turn.stage == TurnStage::Restarting => Role::Baking,
         Some(turn) if turn.stage == TurnStage::Done || turn.was_stopped() => Role::Changed,
         Some(turn) if has_change || turn.is_suspect => Role::Stale,
         None if has_change => Role::Changed,
@@ -206,22 +206,22 @@ fn pace(active: ActiveRoll<'_>) -> Pace {
         .filter_map(|turn| Some(turn.back_at?.duration_since(turn.requested_at?)))
         .fold(SignedDuration::ZERO, Ord::max);
 
-    Pace { watch: active.context.request.watch, outage }
+    Pace { canary: active.context.request.bake_time, outage }
 }
 
 fn verdict(active: ActiveRoll<'_>) -> Option<&Verdict> {
-    active.job.watch.verdict(&counts(active), active.context.now())
+    active.job.canary.verdict(&counts(active), active.context.now())
 }
 
 fn request_count(active: ActiveRoll<'_>, needs: &mut Needs) {
     let counts = counts(active);
-    let length = active.job.watch.next_count(&counts, pace(active), active.context.now());
+    let length = active.job.canary.next_count(&counts, pace(active), active.context.now());
     needs.traffic = Some(length.unsigned_abs());
 
     // The latency is read once for the baseline, and once for each node on trial.
     if verdict(active).is_none() {
         let is_baseline = !has_begun(active) || is_baseline_late(active);
-        let timed = counts.iter().filter(|count| is_baseline || count.role == Role::OnTrial);
+        let timed = counts.iter().filter(|count| is_baseline || count.role == Role::Baking);
         needs.latencies = active.context.nodes(timed.map(|count| count.host));
     }
 }
@@ -242,7 +242,7 @@ pub(crate) fn count_if_due(active: ActiveRoll<'_>, needs: &mut Needs) {
 
     let left = active.options.pause - baked;
     let is_open = left.is_positive() || verdict(active) != Some(&Verdict::Pass);
-    if is_open && left <= active.context.request.watch {
+    if is_open && left <= active.context.request.bake_time {
         request_count(active, needs);
     }
 }
@@ -291,7 +291,7 @@ fn require_pass(active: ActiveRoll<'_>) -> Result<(), Wait> {
     let mut wait = match verdict(active) {
         Some(Verdict::Pass) => return Ok(()),
         Some(Verdict::Fail(harm)) => Wait::refused(Obstacle::ClientErrors(harm.clone())),
-        Some(Verdict::Wait(why)) => match active.job.watch.distress() {
+        Some(Verdict::Wait(why)) => match active.job.canary.distress() {
             Some(failed) => Wait::on(Pending::FailingClients(failed)),
             None => Wait::on(Pending::ClientVerdict(why.clone())),
         },
@@ -307,7 +307,7 @@ fn require_test(active: ActiveRoll<'_>) -> Result<(), Wait> {
     let ActiveRoll { context, job, roll, .. } = active;
 
     let has_changed_node = roll.has(TurnStage::Done) || !job.early.is_empty();
-    let is_counted = are_wanted(context) && job.watch.has_baseline();
+    let is_counted = are_wanted(context) && job.canary.has_baseline();
     if !context.request.requires_clients
         || context.accepts(Risk::Unwatched)
         || !has_changed_node

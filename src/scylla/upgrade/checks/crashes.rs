@@ -57,7 +57,7 @@ fn crash_free_since(context: Context<'_>, turn: &Turn) -> Option<Timestamp> {
     }
 
     let inspection = context.fresh_inspection(turn.host)?;
-    if inspection.mishap.is_some() { None } else { inspection.shows_crashes_since }
+    if inspection.start_failure.is_some() { None } else { inspection.shows_crashes_since }
 }
 
 pub(crate) fn fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
@@ -68,7 +68,7 @@ pub(crate) fn fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
 
     // The pod that has failed goes on crashing until it ends.
     let is_left_over = (turn.is_suspect || turn.process.is_none()) && is_former_pod;
-    if let Some(Inspection { mishap: Some(failure), .. }) = context.inspection(turn.host)
+    if let Some(Inspection { start_failure: Some(failure), .. }) = context.inspection(turn.host)
         && failure.at >= since
         && !is_left_over
     {

@@ -58,7 +58,7 @@ pub(crate) fn check(active: ActiveRoll<'_>) -> Result<(), Wait> {
     }
 
     for host in changed_hosts(active) {
-        if let Some(Inspection { mishap: Some(failure), .. }) = context.inspection(host)
+        if let Some(Inspection { start_failure: Some(failure), .. }) = context.inspection(host)
             && failure.is_crash
             && !context.accepts(Risk::Crash)
         {

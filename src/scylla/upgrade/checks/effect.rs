@@ -39,7 +39,7 @@ pub(crate) fn of(active: ActiveRoll<'_>, turn: &Turn) -> Effect {
         is_hidden: hidden_by(active, host).is_some(),
         ..Effect::default()
     };
-    context.policy.mandate.amend(active, turn, &mut effect);
+    context.policy.approval.amend(active, turn, &mut effect);
 
     effect
 }
@@ -114,7 +114,8 @@ pub(crate) fn has_former_packages(context: Context<'_>, job: &Job, host: Uuid) -
 
 /// Whether the server on this machine has ended with an error, or keeps crashing.
 pub(crate) fn has_failed_server(context: Context<'_>, host: Uuid) -> bool {
-    let Some(Inspection { mishap: Some(failure), service, .. }) = context.inspection(host) else {
+    let Some(Inspection { start_failure: Some(failure), service, .. }) = context.inspection(host)
+    else {
         return false;
     };
 

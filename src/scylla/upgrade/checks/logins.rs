@@ -9,7 +9,7 @@ use crate::scylla::{
         placement::{AUTH, Replication, WHOLE_CLUSTER},
     },
     request::Goal,
-    stop_check::{Gate, answer::Ground},
+    stop_check::{StopCheck, answer::Ground},
     upgrade::context::{ActiveRoll, Context},
 };
 use std::collections::BTreeMap;
@@ -17,7 +17,8 @@ use uuid::Uuid;
 
 /// Whether the run must care for `system_auth` before this roll.
 pub(crate) fn are_at_stake(context: Context<'_>, goal: Goal) -> bool {
-    if !context.covers(Check::Logins) || !context.policy.mandate.may_replicate_auth(context, goal) {
+    if !context.covers(Check::Logins) || !context.policy.approval.may_replicate_auth(context, goal)
+    {
         return false;
     }
 
@@ -55,7 +56,7 @@ pub(crate) fn needed_replication(context: Context<'_>, goal: Goal) -> Option<Rep
     }
 
     // Without any level of the clients, only the logins count.
-    let gate = Gate { view, findings: &[], levels: &[], ignored: &[], allowed: &[] };
+    let gate = StopCheck { view, findings: &[], levels: &[], ignored: &[], allowed: &[] };
     let locks_out = |host: Uuid| {
         let objections = gate.stop(&[host].into()).objections;
         objections.iter().any(|objection| objection.code == Ground::Replicas)
@@ -73,7 +74,7 @@ pub(crate) fn with_needed_replicas<T>(
 ) -> T {
     if let Some(replication) = needed_replication(active.context, active.job.goal)
         && let Ok(placement) = active.view.placement
-        && let Some(view) = View::of(active.view.survey)
+        && let Some(view) = View::of(active.view.cluster_facts)
     {
         let mut placement = placement.clone();
         placement.keyspaces.insert(AUTH.into(), replication);

@@ -282,7 +282,7 @@ impl Machine<'_> {
         let facts = view.facts().find(|facts| facts.host_id == self.host)?;
         let mut start = Start::next(view, &self.context.node(self.host)?.name, facts)?;
 
-        let running = view.survey.vitals.get(&self.host)?.options.as_ref();
+        let running = view.cluster_facts.vitals.get(&self.host)?.options.as_ref();
         if let Some(running) = running {
             let file = self.inspection.file().and_then(FileOptions::of_file);
             start.options = running.on_machine(file.as_ref());

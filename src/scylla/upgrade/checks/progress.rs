@@ -33,16 +33,16 @@ pub(crate) fn update(context: Context<'_>) -> (RunState, Vec<Returning>) {
     let Some(options) = &context.roll_options(job.goal) else {
         return (run, Vec::new());
     };
-    job.watch = clients::counted_watch(ActiveRoll { context, view, job, roll: before, options });
-    if job.watch.has_empty_baseline() {
+    job.canary = clients::counted_canary(ActiveRoll { context, view, job, roll: before, options });
+    if job.canary.has_empty_baseline() {
         // The clients have left before they were counted.
-        job.watch.trial = None;
-        job.watch.is_late = false;
+        job.canary.bake_time = None;
+        job.canary.is_late = false;
         run.clients = ClientPresence::Idle;
     }
 
     // A rollback takes the roll that it undoes as the last run has left it.
-    if context.is_rollback() && !context.policy.mandate.continues(context, job) {
+    if context.is_rollback() && !context.policy.approval.continues(context, job) {
         return (run, Vec::new());
     }
 
@@ -68,7 +68,7 @@ fn follow(active: ActiveRoll<'_>) -> (Roll, Vec<Returning>) {
             context.policy.supervisor.retry(active, turn);
         } else if turn.stage == TurnStage::Done && were_away.contains(&turn.host) {
             let missed_writes = roll::missed_writes(view, turn);
-            turn.remark = missed_writes.or(job.watch.figures(turn.host));
+            turn.remark = missed_writes.or(job.canary.figures(turn.host));
         }
     }
 
@@ -83,7 +83,7 @@ pub(crate) fn is_current(context: Context<'_>, job: &Job) -> bool {
         Goal::Restart | Goal::Release(_) => false,
     };
 
-    !has_move_begun && context.policy.mandate.continues(context, job)
+    !has_move_begun && context.policy.approval.continues(context, job)
 }
 
 /// Says whether a node has the change, and whether that works.
@@ -100,8 +100,8 @@ fn after_restart(active: ActiveRoll<'_>, turn: &Turn) -> Effect {
 
     match bake_time::of(active, turn) {
         Err(fault) => effect.fault = Some(fault),
-        Ok(None) if crashes::has_gone(active, turn) => effect.trial = Some(Lack::Inspection),
-        Ok(lack) => effect.trial = lack,
+        Ok(None) if crashes::has_gone(active, turn) => effect.bake_time = Some(Lack::Inspection),
+        Ok(lack) => effect.bake_time = lack,
     }
 
     effect

@@ -46,7 +46,9 @@ pub(crate) fn has_failed(context: Context<'_>, name: &PodName) -> bool {
 
     match pod.state {
         PodState::Broken(_) => true,
-        PodState::Running => inspection.is_some_and(|inspection| inspection.mishap.is_some()),
+        PodState::Running => {
+            inspection.is_some_and(|inspection| inspection.start_failure.is_some())
+        }
         _ => pod.state.has_crashed(),
     }
 }
@@ -61,7 +63,7 @@ pub(crate) fn is_emptied(context: Context<'_>, name: &PodName) -> bool {
     view.members.iter().any(|member| {
         let is_wiped = places.is_some_and(|places| places.wiped.contains(&HostId(member.host_id)));
         (is_wiped && member.node == name.name)
-            || view.survey.emptied_pods(&member.node, member.heard).contains(&&name.name)
+            || view.cluster_facts.emptied_pods(&member.node, member.heard).contains(&&name.name)
     })
 }
 
@@ -142,7 +144,7 @@ pub(crate) fn of_others(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wai
     let (next_host, next) = context.first_of(batch)?;
 
     let is_ready = failure(context, next_host).is_none();
-    let is_cure = context.is_rollback()
+    let is_fix = context.is_rollback()
         || !active.serves(next_host)
         || active.roll.turns.iter().any(|turn| turn.is_suspect && turn.host == next_host);
     let outdated = context.nodes(active.order());
@@ -154,7 +156,7 @@ pub(crate) fn of_others(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wai
 
         // A pod that has the change may be unready because of it.
         let has_change = !outdated.contains(&pod.name) && !awaits_predecessor(context, &pod.name);
-        if is_ready || (!is_cure && has_change) {
+        if is_ready || (!is_fix && has_change) {
             return Err(Wait::held(PodObstacle::Unready(pod)));
         }
     }

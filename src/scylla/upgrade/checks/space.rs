@@ -56,7 +56,7 @@ fn of_host(context: Context<'_>, job: &Job, host: Uuid) -> Result<(), Wait> {
         Some(Ok(space)) => space,
     };
 
-    let pvc = context.view.and_then(|view| storage::data_pvc(view.survey, &pod.name, host));
+    let pvc = context.view.and_then(|view| storage::data_pvc(view.cluster_facts, &pod.name, host));
     let replaced = replaced_tags(context, job);
     let Some(free) = room(space, pvc, &replaced) else {
         return Err(unknown("the server does not report it, and the data is on no PVC"));

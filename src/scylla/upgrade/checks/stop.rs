@@ -96,7 +96,7 @@ pub(crate) fn refusal(view: &View<'_>, objections: Vec<Objection>) -> Wait {
     let is_whole =
         view.members.iter().all(|member| member.state == State::Up && member.unseen_by.is_empty());
 
-    Wait::on_all(objections.into_iter().map(|objection| Reason::Gate {
+    Wait::on_all(objections.into_iter().map(|objection| Reason::StopCheck {
         is_lasting: is_whole && matches!(objection.code, Ground::Replicas | Ground::Voters),
         objection,
     }))

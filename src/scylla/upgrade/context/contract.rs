@@ -22,7 +22,7 @@ use uuid::Uuid;
 pub(crate) struct Policy {
     pub restarter: &'static dyn Restarter,
     pub supervisor: &'static dyn Supervisor,
-    pub mandate: &'static dyn Mandate,
+    pub approval: &'static dyn ApprovalPolicy,
     /// Its column in the table of checks.
     pub platform: Platform,
 }
@@ -60,7 +60,7 @@ pub(crate) trait Supervisor {
 }
 
 /// Says who approves the run, and what they have asked for.
-pub(crate) trait Mandate {
+pub(crate) trait ApprovalPolicy {
     /// Fails until this is approved.
     fn approve(&self, context: Context<'_>, subject: Subject) -> Result<(), Wait>;
 

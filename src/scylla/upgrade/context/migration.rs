@@ -135,7 +135,7 @@ impl Context<'_> {
     }
 
     fn rule(self) -> Option<Rule> {
-        releases::rule(self.view?.survey)
+        releases::rule(self.view?.cluster_facts)
     }
 
     /// Whether topology, roles or views are still to move on this release.

@@ -69,7 +69,7 @@ impl<'a> Context<'a> {
 
     /// Fails until the run has the approval for this.
     pub fn approve(self, subject: Subject) -> Result<(), Wait> {
-        self.policy.mandate.approve(self, subject)
+        self.policy.approval.approve(self, subject)
     }
 
     pub const fn hosting(self) -> &'a Hosting {
@@ -168,7 +168,7 @@ impl<'a> Context<'a> {
 
     /// Returns `None` if no node may be restarted.
     pub fn roll_options(self, goal: Goal) -> Option<RollOptions> {
-        if !self.policy.mandate.may_restart(self) {
+        if !self.policy.approval.may_restart(self) {
             return None;
         }
 
@@ -219,7 +219,7 @@ impl ActiveRoll<'_> {
 
     /// Whether the next restart brings a failed node back.
     pub fn revives_node(self) -> bool {
-        !self.options.stranded.is_empty()
+        !self.options.restarts_first.is_empty()
     }
 
     /// Returns the hosts that are still to stop, in their order.

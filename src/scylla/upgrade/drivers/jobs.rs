@@ -53,7 +53,7 @@ pub(crate) fn requested(context: Context<'_>, goal: Goal) -> Job {
     {
         job.former.clone_from(&wrong.former);
         job.early = &wrong.early | &joined_since(context, wrong);
-        job.watch = wrong.watch.inherited();
+        job.canary = wrong.canary.inherited();
         job.corrected.clone_from(&wrong.corrected);
         job.corrected.push(wrong.changes.settings.clone());
     }
@@ -64,12 +64,12 @@ pub(crate) fn requested(context: Context<'_>, goal: Goal) -> Job {
 /// Returns the hosts that have joined after the baseline of this roll. They may be copies of a
 /// machine with its change.
 fn joined_since(context: Context<'_>, job: &Job) -> BTreeSet<Uuid> {
-    if !job.watch.has_baseline() {
+    if !job.canary.has_baseline() {
         return BTreeSet::new();
     }
 
     let mut hosts: BTreeSet<_> = context.facts().map(|facts| facts.host_id).collect();
-    hosts.retain(|host| !job.watch.before.contains_key(host));
+    hosts.retain(|host| !job.canary.before.contains_key(host));
     for turn in context.run.turns() {
         hosts.remove(&turn.host);
     }

@@ -29,8 +29,8 @@ pub(crate) fn decide(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
         return plan;
     }
 
-    let survey = answers::survey(input);
-    let view = answers::view(input, &survey);
+    let cluster_facts = answers::cluster_facts(input);
+    let view = answers::view(input, &cluster_facts);
     let (request, policy) = match &input.journal.maintenance {
         Some(stored) => (command::request(input, stored), command::policy()),
         None => (object::request(input), raft_move::policy(input)),

@@ -78,7 +78,7 @@ impl Supervisor for Kubelet {
         }
 
         if turn.was_unwell && turn.alarm != Some(Risk::ClientErrors) {
-            return HaltRemedy::Cure;
+            return HaltRemedy::Fix;
         }
 
         let is_commit = !active.job.goal.lifts_gossip() && !context.is_rollback();

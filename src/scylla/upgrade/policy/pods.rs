@@ -19,7 +19,7 @@ use crate::{
             },
             context::{
                 ActiveRoll, Context,
-                contract::{Mandate, Policy, Restarter, Subject},
+                contract::{ApprovalPolicy, Policy, Restarter, Subject},
             },
             reason::{
                 Pending,
@@ -38,14 +38,14 @@ use uuid::Uuid;
 /// waits for load balancers.
 const SIGNAL_WITHIN: SignedDuration = SignedDuration::from_mins(1);
 
-pub(crate) fn policy(input: &PlanInput<'_>, mandate: &'static dyn Mandate) -> Policy {
+pub(crate) fn policy(input: &PlanInput<'_>, approval: &'static dyn ApprovalPolicy) -> Policy {
     let platform = if input.enabled_rollout().is_some() {
         Platform::Pods
     } else {
         Platform::PodsWithoutRollout
     };
 
-    Policy { restarter: &Eviction, supervisor: &Kubelet, mandate, platform }
+    Policy { restarter: &Eviction, supervisor: &Kubelet, approval, platform }
 }
 
 /// Returns the new release, if these are the last pods that lack it, or the last with the oldest one.
@@ -97,7 +97,7 @@ impl Restarter for Eviction {
         unready.sort_by_key(|host| context.node(*host));
         options.preference.unready = unready;
 
-        options.stranded = restarts_first::in_pods(ActiveRoll { options, ..active });
+        options.restarts_first = restarts_first::in_pods(ActiveRoll { options, ..active });
 
         let (exposed, newer) = (with_present_file(active), on_newer_release(active));
         if newer.is_empty() {
@@ -176,12 +176,12 @@ impl Restarter for Eviction {
         // The node of a deleted pod still answers for a while.
         let evicted = context.nodes(active.roll.hosts_in(TurnStage::Restarting));
         let awaits_pod = evicted.iter().any(|name| is_in_transit(context, name))
-            && !roll::cures_node_that_is_down(active.view, active.options);
+            && !roll::fixes_node_that_is_down(active.view, active.options);
         if awaits_pod || matches!(next, Next::Wait | Next::Failed | Next::Done) {
             return Err(progress::wait(active));
         }
 
-        context.policy.mandate.preconditions(context)?;
+        context.policy.approval.preconditions(context)?;
         if let Next::Prepare(batch) | Next::Stop(batch) = &next {
             permit(active, batch)?;
         }
@@ -219,7 +219,7 @@ fn with_present_file(active: ActiveRoll<'_>) -> Batch {
     }
 
     let may_have_file =
-        |host: &Uuid| context.node(*host).is_some_and(|pod| rollout.ledger.may_have_file(pod));
+        |host: &Uuid| context.node(*host).is_some_and(|pod| rollout.history.may_have_file(pod));
     let (hosts, others): (Batch, Batch) = active.roll.hosts().partition(may_have_file);
 
     if others.is_empty() { Batch::new() } else { hosts }

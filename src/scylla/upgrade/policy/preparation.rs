@@ -74,7 +74,7 @@ fn snapshot_keyspaces(active: ActiveRoll<'_>) -> Vec<String> {
 /// Returns the peers of this host, if its next release may not read its hints for them.
 fn hinted_peers(active: ActiveRoll<'_>, host: Uuid) -> Vec<std::net::IpAddr> {
     let ActiveRoll { context, view, job, options, .. } = active;
-    if options.stranded.contains(&host) || context.accepts(Risk::LostHints) {
+    if options.restarts_first.contains(&host) || context.accepts(Risk::LostHints) {
         return Vec::new();
     }
 

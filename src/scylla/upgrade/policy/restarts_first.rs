@@ -21,7 +21,7 @@ fn open_turns(active: ActiveRoll<'_>) -> impl Iterator<Item = &Turn> {
 }
 
 pub(crate) fn on_machines(active: ActiveRoll<'_>) -> Batch {
-    let hosts = down(active, active.job.installs(), |host| needs_cure_on_machine(active, host));
+    let hosts = down(active, active.job.installs(), |host| needs_fix_on_server(active, host));
     if hosts.is_empty() { suspect_of_rollback(active).into_iter().collect() } else { hosts }
 }
 
@@ -49,7 +49,7 @@ pub(crate) fn in_pods(active: ActiveRoll<'_>) -> Batch {
 /// Returns the nodes that do not serve, and that the change may cure: in a rollback, after a
 /// preparation that has drained them, or by the rule of their platform. If a restart
 /// `replaces_server`, it is also another attempt for a node that has failed.
-fn down(active: ActiveRoll<'_>, replaces_server: bool, needs_cure: impl Fn(Uuid) -> bool) -> Batch {
+fn down(active: ActiveRoll<'_>, replaces_server: bool, needs_fix: impl Fn(Uuid) -> bool) -> Batch {
     let is_rollback = active.job.undoes.is_some();
 
     let mut hosts = Batch::new();
@@ -58,7 +58,7 @@ fn down(active: ActiveRoll<'_>, replaces_server: bool, needs_cure: impl Fn(Uuid)
         if is_rollback
             || is_retry
             || effect::is_drained(active.view, active.job, turn.host)
-            || needs_cure(turn.host)
+            || needs_fix(turn.host)
         {
             hosts.insert(turn.host);
         }
@@ -84,12 +84,12 @@ fn stays_down(context: Context<'_>, turn: &Turn) -> bool {
 
     // Without a view of the service, the failure in the journal is the last word.
     matches!(inspection.service, None | Some(Service::Ended(_)))
-        || inspection.mishap.as_ref().is_some_and(|failure| failure.is_crash)
+        || inspection.start_failure.as_ref().is_some_and(|failure| failure.is_crash)
 }
 
 /// A failed server gets a change. Somebody may have stopped or drained another one on purpose, so
 /// that one restarts only if the user names it.
-fn needs_cure_on_machine(active: ActiveRoll<'_>, host: Uuid) -> bool {
+fn needs_fix_on_server(active: ActiveRoll<'_>, host: Uuid) -> bool {
     let ActiveRoll { context, view, job, .. } = active;
     let (Some(member), Some(inspection)) = (view.member(host), context.inspection(host)) else {
         return false;

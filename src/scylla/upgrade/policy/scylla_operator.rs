@@ -15,7 +15,7 @@ use crate::{
             checks::{progress, readiness},
             context::{
                 ActiveRoll, Context,
-                contract::{Mandate, Policy, Restarter, Subject},
+                contract::{ApprovalPolicy, Policy, Restarter, Subject},
             },
             reason::{Pending, Reason, pod::SetupFault, wait::Wait},
             roll::options::RollOptions,
@@ -24,11 +24,11 @@ use crate::{
     stored::journal::{Action, Job, MaintenanceTask, RunState, TurnStage},
 };
 
-pub(crate) fn policy(mandate: &'static dyn Mandate) -> Policy {
+pub(crate) fn policy(approval: &'static dyn ApprovalPolicy) -> Policy {
     Policy {
         restarter: &ReadinessGate,
         supervisor: &Kubelet,
-        mandate,
+        approval,
         platform: Platform::ScyllaOperator,
     }
 }

@@ -15,7 +15,7 @@ use crate::{
             },
             context::{
                 ActiveRoll,
-                contract::{Mandate, Policy, Restarter},
+                contract::{ApprovalPolicy, Policy, Restarter},
             },
             reason::{Reason, command::CommandObstacle, wait::Wait},
             roll::{self, Batch, options::RollOptions},
@@ -28,11 +28,11 @@ use uuid::Uuid;
 /// A node that ignores so many requests to stop ends the run.
 const REQUESTS_MAX: u8 = 5;
 
-pub(crate) fn policy(mandate: &'static dyn Mandate) -> Policy {
+pub(crate) fn policy(approval: &'static dyn ApprovalPolicy) -> Policy {
     Policy {
         restarter: &ServiceRestart,
         supervisor: &ServiceManager,
-        mandate,
+        approval,
         platform: Platform::Machines,
     }
 }
@@ -41,11 +41,11 @@ struct ServiceRestart;
 
 impl Restarter for ServiceRestart {
     fn arrange(&self, active: ActiveRoll<'_>, options: &mut RollOptions) {
-        options.stranded = restarts_first::on_machines(active);
+        options.restarts_first = restarts_first::on_machines(active);
 
         // One request installs one release, and these nodes return to different patch levels.
         if active.job.undoes.is_some() && !active.job.former_releases.is_empty() {
-            options.stranded = options.stranded.pop_first().into_iter().collect();
+            options.restarts_first = options.restarts_first.pop_first().into_iter().collect();
             options.is_parallel = false;
         }
     }
@@ -106,11 +106,14 @@ fn require_idle_servers(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wai
     let ActiveRoll { context, job, roll, options, .. } = active;
 
     // A stranded node may be in a start. It only needs a machine on which no other stop runs.
-    let stranded = context.nodes(options.stranded.iter().copied());
-    let locked = stranded.iter().filter(|node| {
-        context.hosting().inspection(node).is_none_or(|inspection| inspection.claim.is_none())
+    let restarts_first = context.nodes(options.restarts_first.iter().copied());
+    let locked = restarts_first.iter().filter(|node| {
+        context
+            .hosting()
+            .inspection(node)
+            .is_none_or(|inspection| inspection.process_token.is_none())
     });
-    let busy = inspections::busy(context).filter(|node| !stranded.contains(node));
+    let busy = inspections::busy(context).filter(|node| !restarts_first.contains(node));
 
     let reasons = busy
         .chain(locked)
@@ -123,10 +126,12 @@ fn require_idle_servers(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wai
 
 /// Returns the state that the machine must still have at the stop.
 fn precondition(active: ActiveRoll<'_>, host: Uuid) -> String {
-    let is_stranded = active.options.stranded.contains(&host);
+    let must_restart_first = active.options.restarts_first.contains(&host);
 
     match active.context.inspection(host) {
-        Some(Inspection { claim: Some(claim), .. }) if is_stranded => claim.clone(),
+        Some(Inspection { process_token: Some(process_token), .. }) if must_restart_first => {
+            process_token.clone()
+        }
         Some(Inspection { service: Some(Service::Runs(process)), .. }) => process.clone(),
         // The user's hooks show no process, and take no precondition.
         _ => String::new(),

@@ -57,7 +57,7 @@ impl Supervisor for ServiceManager {
 
         let is_new_attempt = context.run.approved_plan.is_none()
             && !turn.is_retried
-            && context.policy.mandate.continues(context, job);
+            && context.policy.approval.continues(context, job);
         if !is_new_attempt || context.inspection(turn.host).is_none() {
             return;
         }

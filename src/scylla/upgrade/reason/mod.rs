@@ -37,7 +37,7 @@ pub(crate) enum Reason {
     /// It ends by itself.
     Pending(Pending),
     /// The gate forbids the next stop. If it `is_lasting`, all nodes are up already.
-    Gate {
+    StopCheck {
         objection: Objection,
         is_lasting: bool,
     },
@@ -129,7 +129,7 @@ pub(crate) enum HaltRemedy {
     Revert,
     Correct,
     /// The node was not well before the change either.
-    Cure,
+    Fix,
     /// scylla-operator cannot go back.
     DeletePod,
     PinTag(ReleaseChange),

@@ -63,7 +63,7 @@ impl Wait {
     pub fn has_obstacle(&self) -> bool {
         matches!(
             self.reasons.first(),
-            Some(Reason::Gate { .. } | Reason::Held(_) | Reason::Refused(_))
+            Some(Reason::StopCheck { .. } | Reason::Held(_) | Reason::Refused(_))
         )
     }
 

@@ -51,7 +51,7 @@ impl Lack {
 
         let is_read =
             view.facts().any(|facts| facts.host_id == turn.host && facts.unread.is_empty());
-        let vitals = match view.survey.vitals.get(&turn.host) {
+        let vitals = match view.cluster_facts.vitals.get(&turn.host) {
             Some(vitals) if is_read && vitals.started.is_some() => vitals,
             _ if matches!(member.failure, Some(ReadFailure::Other(_))) => {
                 return Some(Self::Cql(None));
@@ -89,7 +89,7 @@ fn has_caught_up(vitals: &Vitals, view: &View<'_>) -> bool {
     match vitals.barrier.known() {
         Some(barrier) => *barrier == Barrier::Passed,
         // Releases before 6.1 have no read barrier.
-        None => view.survey.vitals.values().all(|peer| peer.changed() <= vitals.changed()),
+        None => view.cluster_facts.vitals.values().all(|peer| peer.changed() <= vitals.changed()),
     }
 }
 

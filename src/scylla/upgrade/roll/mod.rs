@@ -70,8 +70,8 @@ pub(crate) fn unstopped(roll: &Roll, view: &View<'_>) -> Batch {
 }
 
 /// Whether the next stop is that of nodes that do not serve anyway.
-pub(crate) fn cures_node_that_is_down(view: &View<'_>, options: &RollOptions) -> bool {
-    let hosts = &options.stranded;
+pub(crate) fn fixes_node_that_is_down(view: &View<'_>, options: &RollOptions) -> bool {
+    let hosts = &options.restarts_first;
     !hosts.is_empty() && hosts.iter().all(|host| process(view, *host).is_none())
 }
 
@@ -94,7 +94,7 @@ pub(crate) fn next(roll: &Roll, view: &View<'_>, options: &RollOptions) -> Next 
         }
 
         // The last node may need the vote of another that is down, so that one need not wait.
-        if !cures_node_that_is_down(view, options) {
+        if !fixes_node_that_is_down(view, options) {
             return Next::Wait;
         }
     }
@@ -123,7 +123,7 @@ pub(crate) fn begin(
         levels: &options.levels,
         ignored: &options.ignored,
         is_parallel: options.is_parallel,
-        stranded: &options.stranded,
+        restarts_first: &options.restarts_first,
     };
     audit::roll::stop(roll, view, &limits, batch)?;
 
@@ -136,8 +136,8 @@ pub(crate) fn begin(
 
         turn.stage = TurnStage::Restarting;
         turn.process = process(view, turn.host);
-        turn.requested_at = Some(view.survey.at);
-        turn.watched_from.get_or_insert(view.survey.at);
+        turn.requested_at = Some(view.cluster_facts.at);
+        turn.watched_from.get_or_insert(view.cluster_facts.at);
         turn.release = release(view, turn.host).map(|release| release.to_string());
         turn.was_reverted = false;
     }
@@ -155,7 +155,7 @@ pub(crate) fn preview(
     let mut chooser = Chooser::new(roll, view, options);
     let mut batches = Vec::new();
 
-    if options.stranded.is_empty() {
+    if options.restarts_first.is_empty() {
         while chooser.has_more() {
             batches.push(chooser.batch()?);
         }
@@ -165,7 +165,7 @@ pub(crate) fn preview(
     // The gate can judge the others only when the stranded nodes are back.
     batches.push(chooser.batch()?);
     for member in upcoming(roll, view, options) {
-        if !options.stranded.contains(&member.host_id) {
+        if !options.restarts_first.contains(&member.host_id) {
             batches.push([member.host_id].into());
         }
     }

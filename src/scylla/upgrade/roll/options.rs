@@ -10,7 +10,7 @@ use crate::{
         },
         findings::finding::ExplainedFinding,
         request::{Goal, Request},
-        stop_check::{Gate, answer::Consistency},
+        stop_check::{StopCheck, answer::Consistency},
     },
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -78,7 +78,7 @@ pub(crate) struct RollOptions {
     /// No batch may bring the finished nodes above this number.
     pub limit: Option<usize>,
     /// The failed nodes that restart first, in whatever state they are.
-    pub stranded: BTreeSet<Uuid>,
+    pub restarts_first: BTreeSet<Uuid>,
 }
 
 /// The hosts that go before others in a new order. Each field counts more than the next.
@@ -117,7 +117,7 @@ impl RollOptions {
             order: Vec::new(),
             preference: Preference::default(),
             limit: None,
-            stranded: BTreeSet::new(),
+            restarts_first: BTreeSet::new(),
         }
     }
 
@@ -148,8 +148,12 @@ impl RollOptions {
         }
     }
 
-    pub fn gate<'a>(&'a self, view: &'a View<'a>, findings: &'a [ExplainedFinding]) -> Gate<'a> {
-        Gate {
+    pub fn gate<'a>(
+        &'a self,
+        view: &'a View<'a>,
+        findings: &'a [ExplainedFinding],
+    ) -> StopCheck<'a> {
+        StopCheck {
             view,
             findings,
             levels: &self.levels,
@@ -161,16 +165,17 @@ impl RollOptions {
 
 #[test]
 fn only_an_approved_roll_restarts_the_last_pod_without_raft() {
-    use crate::scylla::facts::{cluster::Survey, pod::NextFile, recorded::recorded};
+    use crate::scylla::facts::{cluster::ClusterFacts, pod::NextFile, recorded::recorded};
     let is_refused = |without_raft, flag, goal| {
-        let mut survey = Survey::of(recorded("a-legacy-healthy"));
-        for (number, node) in survey.nodes.iter_mut().enumerate() {
+        let mut cluster_facts = ClusterFacts::of(recorded("a-legacy-healthy"));
+        for (number, node) in cluster_facts.nodes.iter_mut().enumerate() {
             let facts = node.answer.as_mut().unwrap();
             (facts.version, facts.disables_raft) = ("5.4.9".into(), number < without_raft);
-            survey.pods.entry(node.name.clone()).or_default().file =
+            cluster_facts.pods.entry(node.name.clone()).or_default().file =
                 Some(NextFile { enables_raft: Some(flag), ..NextFile::default() });
         }
-        let (view, hosts) = (View::of(&survey).unwrap(), [survey.nodes[0].host_id.unwrap()].into());
+        let (view, hosts) =
+            (View::of(&cluster_facts).unwrap(), [cluster_facts.nodes[0].host_id.unwrap()].into());
         let ruling = RollOptions::new(goal).gate(&view, &[]).stop(&hosts);
         ruling.objections.iter().any(|it| it.message.contains("would begin the move"))
     };

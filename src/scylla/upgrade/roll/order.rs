@@ -119,9 +119,9 @@ impl<'a> Chooser<'a> {
 
     /// Takes the next hosts that may stop together.
     pub fn batch(&mut self) -> Result<Batch, Vec<Objection>> {
-        if !self.options.stranded.is_empty() {
-            self.permit_stranded()?;
-            return Ok(self.options.stranded.clone());
+        if !self.options.restarts_first.is_empty() {
+            self.permit_first_restart()?;
+            return Ok(self.options.restarts_first.clone());
         }
 
         let first = self.left.first().copied();
@@ -157,8 +157,8 @@ impl<'a> Chooser<'a> {
 
     /// A node that its peers see down serves nobody. Of any other, only votes and replicas count,
     /// because its findings are the reason for the restart.
-    fn permit_stranded(&self) -> Result<(), Vec<Objection>> {
-        let hosts = &self.options.stranded;
+    fn permit_first_restart(&self) -> Result<(), Vec<Objection>> {
+        let hosts = &self.options.restarts_first;
         let witnesses = self.view.those(|member| member.is_witness).len().max(1);
         let is_down = |member: &Member| {
             member.failure.is_some()

@@ -24,7 +24,7 @@ const REFUSAL_MAX: SignedDuration = SignedDuration::from_mins(1);
 
 /// Returns the start of the process that serves CQL for this host. ScyllaDB never uses one twice.
 pub(crate) fn process(view: &View<'_>, host: Uuid) -> Option<Timestamp> {
-    view.survey.vitals.get(&host)?.started
+    view.cluster_facts.vitals.get(&host)?.started
 }
 
 /// Returns the release that this host runs.
@@ -70,7 +70,7 @@ pub(crate) struct Effect {
     pub ended: Option<String>,
     pub fault: Option<Fault>,
     /// The trial that it must still pass once it is back.
-    pub trial: Option<Lack>,
+    pub bake_time: Option<Lack>,
     /// Changes while its start advances.
     pub advance: Option<String>,
     /// Whether it is done without a restart.
@@ -108,7 +108,7 @@ pub(crate) fn follow(
                     returning.push(Returning { node: turn.node.clone(), lack });
                 }
             }
-            TurnStage::Done => observed.after_trial(turn),
+            TurnStage::Done => observed.after_bake_time(turn),
             TurnStage::Failed => {}
         }
     }
@@ -153,7 +153,7 @@ impl Observed<'_> {
             turn.stage = TurnStage::Failed;
             turn.requested_at = turn.watched_from;
         } else if turn.is_suspect {
-            turn.watch_again(self.view.survey.at);
+            turn.watch_again(self.view.cluster_facts.at);
         } else {
             turn.stage = TurnStage::Done;
         }
@@ -185,12 +185,12 @@ impl Observed<'_> {
             return None;
         }
 
-        let back_at = *turn.back_at.get_or_insert(self.view.survey.at);
+        let back_at = *turn.back_at.get_or_insert(self.view.cluster_facts.at);
         if self.view.age(back_at).abs() < self.options.pause {
             return Some(Lack::BakeTime(self.options.pause));
         }
-        if let Some(trial) = &self.effect.trial {
-            return Some(trial.clone());
+        if let Some(bake_time) = &self.effect.bake_time {
+            return Some(bake_time.clone());
         }
 
         turn.stage = TurnStage::Done;
@@ -198,7 +198,7 @@ impl Observed<'_> {
         None
     }
 
-    fn after_trial(&self, turn: &mut Turn) {
+    fn after_bake_time(&self, turn: &mut Turn) {
         if let Some(fault) = &self.effect.fault {
             fault.halt(turn);
         } else if self.needs_another_turn(turn) {
@@ -242,7 +242,7 @@ impl Observed<'_> {
             && view.age(requested_at) < ADVANCE_MAX
             && turn.advance.as_ref().is_none_or(|(known, _)| *known != sign)
         {
-            turn.advance = Some((sign, view.survey.at));
+            turn.advance = Some((sign, view.cluster_facts.at));
         }
 
         let mut waited = view.age(turn.advance.as_ref().map_or(requested_at, |(_, at)| *at));

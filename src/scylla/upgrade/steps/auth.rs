@@ -19,7 +19,7 @@ use crate::{
 
 /// Demands the approval of the roll, unless that could not run anyway.
 fn permit(context: Context<'_>, forecast: &Result<(), Wait>) -> Result<(), Wait> {
-    context.policy.mandate.preconditions(context)?;
+    context.policy.approval.preconditions(context)?;
     forecast.clone()?;
     context.approve(Subject::Restart)
 }

@@ -38,11 +38,11 @@ impl<'a> Restarts<'a> {
     pub fn of(context: Context<'a>, goal: Goal, ahead: usize) -> Option<Self> {
         let view = context.view?;
         let options = context.roll_options(goal)?;
-        let job = context.policy.mandate.job(context, goal);
+        let job = context.policy.approval.job(context, goal);
 
         let stored = context.stored_roll(&job);
         let mut roll = stored.cloned().unwrap_or_default();
-        roll::include(&mut roll, view, &context.policy.mandate.hosts(context, view, &job));
+        roll::include(&mut roll, view, &context.policy.approval.hosts(context, view, &job));
 
         // A new rollback begins with the nodes that have failed in the roll that it undoes.
         if stored.is_none() && job.undoes.is_some() {
@@ -60,7 +60,7 @@ impl<'a> Restarts<'a> {
 
         // Its peers may know an unresponsive node by another name.
         for turn in &mut step.roll.turns {
-            if step.options.stranded.contains(&turn.host) {
+            if step.options.restarts_first.contains(&turn.host) {
                 turn.node = view.name(turn.host);
             }
         }

@@ -47,7 +47,7 @@ impl Audience<'_> {
                 "To roll back, revert the commit. A corrected one reaches this pod first"
             }
             HaltRemedy::Correct => "Commit a correction, or remove the cause and delete the pod",
-            HaltRemedy::Cure => {
+            HaltRemedy::Fix => {
                 "The pod was not well before this change either, so a revert may not help. Commit \
                  the cure, or remove the cause"
             }

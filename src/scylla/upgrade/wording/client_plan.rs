@@ -20,7 +20,7 @@ pub(crate) fn section(active: ActiveRoll<'_>) -> Option<Section> {
         let text = format!(
             "CQL clients must use the first changed node of each data centre for {:#}. The run \
              halts if they keep getting more errors on any node, or stay away from a changed one.",
-            context.request.watch
+            context.request.bake_time
         );
         let short = "The run halts if clients get more errors, or avoid a changed node.";
         Section::new(text, []).in_short(Short::As(short.into()))

@@ -127,7 +127,7 @@ fn batches(active: ActiveRoll<'_>, order: &[Batch]) -> Vec<Entry> {
         entries.push(Entry::item(text).in_short(Short::As(text.into())));
     }
 
-    for host in &active.options.stranded {
+    for host in &active.options.restarts_first {
         let state =
             if active.serves(*host) { "has not passed its checks" } else { "does not serve" };
         entries.push(Entry::Item(format!(

@@ -48,10 +48,10 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
                 blockers.extend(of_pending(&event, has_rollout));
                 continue;
             }
-            Reason::Gate { objection, is_lasting: true } => {
+            Reason::StopCheck { objection, is_lasting: true } => {
                 Blocker::StopNeedsChange { why: objection.in_status() }
             }
-            Reason::Gate { objection, is_lasting: false } => {
+            Reason::StopCheck { objection, is_lasting: false } => {
                 Blocker::StopRefused { why: objection.in_status() }
             }
             Reason::Held(cause) => {
@@ -95,7 +95,7 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
 
 /// Whether this wait can be one for a node that is down.
 const fn needs_nodes(reason: &Reason) -> bool {
-    matches!(reason, Reason::Gate { .. } | Reason::Blocker(Blocker::ClusterNotReady { .. }))
+    matches!(reason, Reason::StopCheck { .. } | Reason::Blocker(Blocker::ClusterNotReady { .. }))
 }
 
 /// Names a pod that `OrderedReady` holds back. The gate and the findings only know that its node is
@@ -188,7 +188,7 @@ pub(crate) fn without_clients(context: Context<'_>) -> Option<String> {
     if context.accepts(Risk::Urgent) {
         return Some("the run is urgent".into());
     }
-    if context.request.watch.is_zero() {
+    if context.request.bake_time.is_zero() {
         return Some("spec.rollout.watchSeconds is 0".into());
     }
 
@@ -198,7 +198,7 @@ pub(crate) fn without_clients(context: Context<'_>) -> Option<String> {
 
 /// Says why no client has tested the change of this job, unless some have.
 pub(crate) fn unwatched(context: Context<'_>, job: &Job) -> Option<String> {
-    if job.undoes.is_some() || job.watch.has_tested() {
+    if job.undoes.is_some() || job.canary.has_tested() {
         return None;
     }
 

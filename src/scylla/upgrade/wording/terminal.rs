@@ -38,7 +38,7 @@ pub(crate) fn word(wait: Wait, waits: bool) -> Worded {
                 notices.push(Notice::Returning(vec![text]));
             }
             Reason::Pending(event) => notices.push(Notice::Returning(pending::texts(&event))),
-            Reason::Gate { objection, .. } => {
+            Reason::StopCheck { objection, .. } => {
                 let text = if waits { objection.while_waiting() } else { objection.message };
                 notices.push(Notice::Held(vec![Entry::Item(text)]));
             }

@@ -9,7 +9,7 @@ use crate::sim::{
     world::World,
 };
 use group0_operator::testing::{
-    observation::{Claim, Fence, Home, HostId, Inspection, Part, Pod, Reach, Seeding},
+    observation::{Fence, Home, HostId, Inspection, Part, Pod, Pvc, Reach, Seeding},
     plan::act::{Failure, Stored},
     reconcile::database::Observed,
     stored::journal::{Action, DatabaseTask},
@@ -100,7 +100,7 @@ impl Story for Advice {
             (of, Pod { template_hash, ..world.api.pod(of) }, node)
         });
         let home = |of: usize| Home {
-            claims: vec![world.claim(of)],
+            pvcs: vec![world.pvc(of)],
             fence: (!story.fenced.contains(&of)).then_some(Fence::Policy),
             is_own_seed: story.seed == Some(of),
             seeding: (story.seed == Some(of)).then_some(Seeding::InTemplate),
@@ -136,7 +136,7 @@ impl Story for Advice {
                 world.recreate(of);
                 world.cluster.restart(of, true, 10 * SECOND, now);
             }
-            DatabaseTask::AddNode { claims } if *claims == [world.claim(of)] => world.wipe(of),
+            DatabaseTask::AddNode { pvcs } if *pvcs == [world.pvc(of)] => world.wipe(of),
             DatabaseTask::Repair { .. } => drop(world.story.repaired.insert(of)),
             _ => return None,
         }
@@ -146,8 +146,8 @@ impl Story for Advice {
 }
 
 impl World<Advice> {
-    fn claim(&self, of: usize) -> Claim {
-        Claim { name: format!("data-db-{of}"), uid: self.cluster.hosts[of].id.to_string() }
+    fn pvc(&self, of: usize) -> Pvc {
+        Pvc { name: format!("data-db-{of}"), uid: self.cluster.hosts[of].id.to_string() }
     }
 
     fn lacks_topology(&self) -> bool {

@@ -4,7 +4,7 @@
 use super::Turn;
 use crate::{
     crd::Phase,
-    observation::{Claim, NodeFacts, PodName},
+    observation::{NodeFacts, PodName, Pvc},
     plan::{Plan, finding::Code},
     scylla::{
         facts::{
@@ -81,7 +81,7 @@ pub(in crate::scylla::recovery::run) fn plan(
 
     let mut work = completion::wanted(Some(stored), situation);
     work.repairs |= gives_up;
-    let health = assess(&answers::survey(members), None, STUCK_AFTER);
+    let health = assess(&answers::cluster_facts(members), None, STUCK_AFTER);
     let context = Context { input, state: &state };
     let verdict = &health.readiness_to_move;
     let cluster =
@@ -270,7 +270,7 @@ impl Cluster<'_> {
 impl Cluster<'_> {
     /// Returns the first pod that still needs its node, with the claims that may be deleted. Pods may start only in
     /// the order of their ordinals. One that its StatefulSet no longer has needs nothing.
-    fn vacant_pod(&self) -> Option<(&PodName, &Vec<Claim>)> {
+    fn vacant_pod(&self) -> Option<(&PodName, &Vec<Pvc>)> {
         let mut pods =
             self.context.input.observed.nodes.keys().filter(|pod| self.members.node(pod).is_none());
         pods.find_map(|pod| Some((pod, self.work.pods.get(&pod.name)?)))
@@ -302,31 +302,27 @@ impl Cluster<'_> {
         }
 
         // A kill between the two deletions leaves a pod that holds its claims. The task leaves a later pod alone.
-        let claims: Vec<_> =
-            approved.iter().filter(|claim| home.claims.contains(claim)).cloned().collect();
-        let is_former = input.pod(pod).is_some() && home.claims.is_empty() && !approved.is_empty();
-        if claims.is_empty() && !is_former {
+        let pvcs: Vec<_> = approved.iter().filter(|pvc| home.pvcs.contains(pvc)).cloned().collect();
+        let is_former = input.pod(pod).is_some() && home.pvcs.is_empty() && !approved.is_empty();
+        if pvcs.is_empty() && !is_former {
             return Err(running(format!(
                 "a new node starts in {pod}. If that lasts, read its events and its log. Its \
                  seeds must lead to a survivor. {FIRST_NODE}"
             )));
         }
 
-        if self.context.powers().deletes_claims {
+        if self.context.powers().deletes_pvcs {
             return pacing::paced(
                 self.context,
                 pod,
-                &DatabaseTask::AddNode { claims: approved.clone() },
+                &DatabaseTask::AddNode { pvcs: approved.clone() },
                 None,
             );
         }
-        if claims.is_empty() {
+        if pvcs.is_empty() {
             return Err(running(format!("the former pod {pod} must end")));
         }
-        Err(by_a_person(
-            waits::BY_A_PERSON,
-            Some(due::deletion_with_pod(input, &pod.name, &claims)),
-        ))
+        Err(by_a_person(waits::BY_A_PERSON, Some(due::deletion_with_pod(input, &pod.name, &pvcs))))
     }
 
     fn await_machine(&self) -> Wait {

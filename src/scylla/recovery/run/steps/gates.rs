@@ -2,7 +2,7 @@
 
 use crate::{
     observation::{HostId, PodName, Shared},
-    plan::{blocker::Blocker, finding::RefusalCode, step_failure::Setback},
+    plan::{blocker::Blocker, finding::RefusalCode, step_failure::StepFailure},
     scylla::{
         cluster::view::View,
         facts::placement::Placement,
@@ -188,8 +188,8 @@ pub(super) fn has_room(
     host: HostId,
     advance: Option<&Advance>,
 ) -> Result<(), Wait> {
-    let survey = answers::survey(context.input);
-    let view = View::of(&survey);
+    let cluster_facts = answers::cluster_facts(context.input);
+    let view = View::of(&cluster_facts);
     let placement = context.placement();
 
     let was_requested = context
@@ -222,7 +222,7 @@ pub(super) fn has_room(
     };
 
     match lack {
-        Some(why) => Err(waits::failed(Setback::NoRoom { host, why })),
+        Some(why) => Err(waits::failed(StepFailure::NoRoom { host, why })),
         None => Ok(()),
     }
 }

@@ -4,7 +4,7 @@ use super::gates;
 use crate::{
     crd::Phase,
     observation::{Copied, HostId, PodName},
-    plan::{blocker::Blocker, step_failure::Setback},
+    plan::{blocker::Blocker, step_failure::StepFailure},
     scylla::{
         findings::finding::Remedy,
         observation,
@@ -50,8 +50,10 @@ impl Step<RecoveryState> for Planned<'_> {
 
     fn next(&self) -> Result<Action, Wait> {
         let Self { context, step } = *self;
-        if let Some(setback) = &step.setback {
-            return Err(waits::failed(setback.clone()).until(due::after(context.input, setback)));
+        if let Some(step_failure) = &step.step_failure {
+            return Err(
+                waits::failed(step_failure.clone()).until(due::after(context.input, step_failure))
+            );
         }
 
         let order = self.order().ok_or_else(|| self.pending())?;
@@ -237,7 +239,7 @@ impl<'a> Planned<'a> {
         }
 
         if deleted.len() >= RESTARTS_MAX && !deleted.contains(&next) {
-            return Err(waits::failed(Setback::SettingIgnored { pod: node.name.clone() }));
+            return Err(waits::failed(StepFailure::SettingIgnored { pod: node.name.clone() }));
         }
         Ok(())
     }

@@ -3,7 +3,7 @@
 use super::Supervisor;
 use crate::{
     crd::PERSON,
-    observation::{Claim, HostId, Part, PodName},
+    observation::{HostId, Part, PodName, Pvc},
     scylla::{
         node::PlanInput,
         observation,
@@ -73,17 +73,17 @@ impl Supervisor for Pods {
         node: &PodName,
         host: HostId,
     ) -> Result<Option<DatabaseTask>, Wait> {
-        let claims = claims_to_delete(context, node)?;
+        let pvcs = pvcs_to_delete(context, node)?;
 
         // Without a claim to delete, nothing else ends a pod that began without the lost host's id.
-        if claims.is_empty()
+        if pvcs.is_empty()
             && let Some(pod) = context.input.pod(node)
             && context.state.restarted.get(node) == Some(&pod.uid)
         {
             return Ok(Some(DatabaseTask::RestartPod { uid: pod.uid.clone() }));
         }
 
-        Ok(Some(DatabaseTask::Replace { host, claims }))
+        Ok(Some(DatabaseTask::Replace { host, pvcs }))
     }
 
     fn to_undo(&self, input: &PlanInput<'_>) -> Vec<Section> {
@@ -92,29 +92,27 @@ impl Supervisor for Pods {
 }
 
 /// Returns the approved claims of a lost pod, unless they are gone. Fails if a person must act first.
-pub(super) fn claims_to_delete(context: Context<'_>, pod: &PodName) -> Result<Vec<Claim>, Wait> {
+pub(super) fn pvcs_to_delete(context: Context<'_>, pod: &PodName) -> Result<Vec<Pvc>, Wait> {
     let Context { input, state } = context;
     let home = due::fenced_home(input, pod)?;
     let mut fates = state.led.iter().flat_map(|led| led.fates.values());
 
-    let Some(fate) = fates.find(|fate| fate.claims.iter().any(|claim| home.claims.contains(claim)))
-    else {
+    let Some(fate) = fates.find(|fate| fate.pvcs.iter().any(|pvc| home.pvcs.contains(pvc))) else {
         // Release 0.2 named no claims of a pod that it had never seen. Such a claim is older than the plan.
         if home.emptied_at.is_some_and(|at| at + SignedDuration::from_mins(1) < state.began_at) {
             return Err(by_a_person(
                 waits::UNAPPROVED,
-                Some(due::deletion(input, &pod.name, &home.claims)),
+                Some(due::deletion(input, &pod.name, &home.pvcs)),
             ));
         }
         return Ok(Vec::new());
     };
 
-    if context.powers().deletes_claims {
-        return Ok(fate.claims.clone());
+    if context.powers().deletes_pvcs {
+        return Ok(fate.pvcs.clone());
     }
 
-    let left: Vec<_> =
-        home.claims.iter().filter(|claim| fate.claims.contains(claim)).cloned().collect();
+    let left: Vec<_> = home.pvcs.iter().filter(|pvc| fate.pvcs.contains(pvc)).cloned().collect();
     Err(by_a_person(waits::BY_A_PERSON, Some(due::deletion(input, &pod.name, &left))))
 }
 

@@ -2,7 +2,7 @@
 
 use super::{
     Supervisor,
-    pods::{Pods, claims_to_delete},
+    pods::{Pods, pvcs_to_delete},
 };
 use crate::{
     observation::{HostId, PodName},
@@ -34,7 +34,7 @@ impl Supervisor for ScyllaOperator {
 
     /// A pod at the bootstrap barrier then starts the replacement at once, and no person may delete it.
     fn before_replace_key(&self, context: Context<'_>, node: &PodName) -> Result<(), Wait> {
-        claims_to_delete(context, node).map(drop)
+        pvcs_to_delete(context, node).map(drop)
     }
 
     fn can_inspect(&self, context: Context<'_>, node: &PodName) -> bool {

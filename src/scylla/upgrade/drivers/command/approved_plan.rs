@@ -10,7 +10,7 @@ use crate::{
             checks::effect,
             context::{
                 ActiveRoll, Context,
-                contract::{Mandate, Subject},
+                contract::{ApprovalPolicy, Subject},
             },
             drivers::jobs,
             reason::wait::Wait,
@@ -23,7 +23,7 @@ use uuid::Uuid;
 
 pub(crate) struct ApprovedPlan;
 
-impl Mandate for ApprovedPlan {
+impl ApprovalPolicy for ApprovedPlan {
     /// The driver lets no step act that the approved plan lacks.
     fn approve(&self, _: Context<'_>, _: Subject) -> Result<(), Wait> {
         Ok(())

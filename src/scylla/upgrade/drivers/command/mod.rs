@@ -39,7 +39,7 @@ pub(crate) fn request(input: &PlanInput<'_>, stored: &Maintenance) -> Request {
 
     // Saved facts have no clients to count.
     if !input.observed.reach.hosting.inspects_on_demand {
-        request.watch = SignedDuration::ZERO;
+        request.bake_time = SignedDuration::ZERO;
     }
 
     request

@@ -83,7 +83,7 @@ pub(crate) fn complete(context: Context<'_>, view: &View<'_>) -> Notice {
     let has_changed = |job: &&Job| job.undoes.is_none() && !job.changes.is_empty();
     if let Some(job) = context.run.job.as_ref().filter(has_changed)
         && context.run.own_restarts > 0
-        && !job.watch.has_tested()
+        && !job.canary.has_tested()
     {
         text += " No client has tested the change.";
     }

@@ -127,7 +127,7 @@ fn of_rest_api(view: &View<'_>) -> Option<CommandObstacle> {
 
     let nodes = closed.iter().map(|member| member.node.clone()).collect();
     let complaint = view
-        .survey
+        .cluster_facts
         .nodes
         .iter()
         .find_map(|node| Some((node.name.clone(), node.api.complaint.clone()?)));
@@ -241,7 +241,8 @@ pub(crate) fn down_nodes(context: Context<'_>, wait: &Wait) -> Vec<Reason> {
     let is_about_nodes = wait.reasons.iter().any(|reason| {
         matches!(
             reason,
-            Reason::Gate { .. } | Reason::Held(Obstacle::Command(CommandObstacle::Finding { .. }))
+            Reason::StopCheck { .. }
+                | Reason::Held(Obstacle::Command(CommandObstacle::Finding { .. }))
         )
     });
     let Some(view) = context.view.filter(|_| is_about_nodes) else {

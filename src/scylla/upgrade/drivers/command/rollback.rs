@@ -82,7 +82,7 @@ fn reversed(context: Context<'_>, mut job: Job) -> Job {
         former: job.former,
         corrected: job.corrected,
         early: job.early,
-        watch: job.watch,
+        canary: job.canary,
         former_release: job.former_release,
         former_features: job.former_features,
         former_releases: job.former_releases,
@@ -223,7 +223,7 @@ fn is_in_time(context: Context<'_>, view: &View<'_>, job: &Job) -> bool {
             let inspection = context.inspection(member.host_id);
             member.failure.is_some()
                 && effect::has_former_packages(context, job, member.host_id) == Some(true)
-                && inspection.is_some_and(|inspection| inspection.claim.is_some())
+                && inspection.is_some_and(|inspection| inspection.process_token.is_some())
         };
 
         return staying.any(runs_former) || view.members.iter().any(would_start_former);

@@ -14,7 +14,7 @@ use crate::{
             checks::preconditions,
             context::{
                 ActiveRoll, Context,
-                contract::{Mandate, Subject},
+                contract::{ApprovalPolicy, Subject},
             },
             drivers::{jobs, object},
             reason::{pod::SetupFault, wait::Wait},
@@ -33,7 +33,7 @@ pub(crate) fn only_moves_schema(context: Context<'_>) -> bool {
     context.gossip_key() == GossipKey::Schema && (is_wanted || context.run.roll.is_some())
 }
 
-impl Mandate for ApprovedRun {
+impl ApprovalPolicy for ApprovedRun {
     fn approve(&self, context: Context<'_>, subject: Subject) -> Result<(), Wait> {
         let of_roll = |run_id| match context.gossip_key() {
             GossipKey::Schema => Approval::Schema { run_id },
@@ -64,12 +64,12 @@ impl Mandate for ApprovedRun {
 
     /// Nothing but the key that the roll removes may prevent the move.
     fn preconditions(&self, context: Context<'_>) -> Result<(), Wait> {
-        let cured =
+        let fixed =
             if only_moves_schema(context) { Code::SchemaNotOnRaft } else { Code::GossipForced };
 
         let mut blockers = preconditions::unmet(context);
         blockers.retain(|blocker| match blocker {
-            Blocker::ClusterNotReady { finding } => finding.code != cured,
+            Blocker::ClusterNotReady { finding } => finding.code != fixed,
             _ => true,
         });
 

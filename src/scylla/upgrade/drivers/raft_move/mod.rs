@@ -183,9 +183,9 @@ fn whole_outlook(context: Context<'_>, steps: &Steps<'_>) -> Vec<String> {
     let mut lines = Vec::new();
 
     for finding in judge(&answers::nodes(input)).findings {
-        let is_cured_by_roll = input.enabled_roll().is_some()
+        let is_fixed_by_roll = input.enabled_roll().is_some()
             && matches!(finding.code, Code::GossipForced | Code::SchemaNotOnRaft);
-        if !is_cured_by_roll {
+        if !is_fixed_by_roll {
             lines.push(format!("{:?}: {}", finding.code, finding.message));
         }
     }

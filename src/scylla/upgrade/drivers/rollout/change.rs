@@ -21,7 +21,7 @@ use crate::{
             wording::status,
         },
     },
-    stored::journal::{Action, Ended, Job, Ledger, Turn, TurnStage, Work},
+    stored::journal::{Action, Ended, Job, RolloutHistory, Turn, TurnStage, Work},
 };
 use k8s_openapi::jiff::SignedDuration;
 
@@ -32,7 +32,7 @@ pub(crate) fn decide(
     context: Context<'_>,
     view: &View<'_>,
     drift: &Drift,
-    ledger: &mut Ledger,
+    history: &mut RolloutHistory,
 ) -> Result<Plan, Wait> {
     let job = context.run.job.as_ref().ok_or_else(Wait::default)?;
 
@@ -43,10 +43,10 @@ pub(crate) fn decide(
     if is_recent && job.undoes.is_none() {
         return Err(Wait::on(Pending::RestOfCommit));
     }
-    if let Some(fault) = review::fault(context, view, drift, ledger) {
+    if let Some(fault) = review::fault(context, view, drift, history) {
         return Err(Wait::refused(fault));
     }
-    settings::review(context, view, drift, ledger)?;
+    settings::review(context, view, drift, history)?;
 
     // Each move is a run of its own, with its own approval.
     let request = Request {
@@ -71,17 +71,17 @@ pub(crate) fn decide(
         && run.turns().any(|turn| turn.stage == TurnStage::Done)
     {
         // A baseline that is counted late may still lead to a test.
-        ledger.unwatched =
+        history.unwatched =
             status::unwatched(context, job).filter(|_| !is_awaiting_test(context, job));
     }
 
-    let compared = ledger.compared.clone();
-    let unread = settings::compare(context, view, drift, ledger);
-    let has_compared = ledger.compared != compared;
+    let compared = history.compared.clone();
+    let unread = settings::compare(context, view, drift, history);
+    let has_compared = history.compared != compared;
 
     let mut plan = match before_move(context, drift) {
         Some(wait) => object::wait(context, Phase::Rolling, wait),
-        None => next(context, job.goal, drift, ledger),
+        None => next(context, job.goal, drift, history),
     };
 
     // Each reconcile reads the files that the steps ask for, so only these pods need a reading.
@@ -95,17 +95,17 @@ pub(crate) fn decide(
 fn is_awaiting_test(context: Context<'_>, job: &Job) -> bool {
     let has_open_turn = context.run.turns().any(|turn| turn.stage != TurnStage::Done);
     has_open_turn
-        && job.watch.accepted.unjudged.is_empty()
+        && job.canary.accepted.unjudged.is_empty()
         && status::without_clients(context).is_none()
 }
 
 /// Keeps the next pod from stopping once a changed one has shown that the change ends gossip. After
 /// the trial of that pod, the next reconcile begins a move.
 fn before_move(context: Context<'_>, drift: &Drift) -> Option<Wait> {
-    let is_on_trial = |turn: &Turn| matches!(turn.stage, TurnStage::Restarting | TurnStage::Failed);
+    let is_baking = |turn: &Turn| matches!(turn.stage, TurnStage::Restarting | TurnStage::Failed);
     if drift.is_managed
         || !reports::ends_gossip(context, drift)
-        || context.run.turns().any(is_on_trial)
+        || context.run.turns().any(is_baking)
     {
         return None;
     }
@@ -118,7 +118,7 @@ fn before_move(context: Context<'_>, drift: &Drift) -> Option<Wait> {
     Some(Wait::default().lasting(SignedDuration::ZERO))
 }
 
-fn next(context: Context<'_>, goal: Goal, drift: &Drift, ledger: &mut Ledger) -> Plan {
+fn next(context: Context<'_>, goal: Goal, drift: &Drift, history: &mut RolloutHistory) -> Plan {
     let mut steps = object::steps(context);
     steps.add_roll(goal);
     if context.request.target.is_some() {
@@ -126,7 +126,7 @@ fn next(context: Context<'_>, goal: Goal, drift: &Drift, ledger: &mut Ledger) ->
     }
     steps.add(Verify::files(context));
 
-    let mut lines = outlook::of_change(context, drift, ledger);
+    let mut lines = outlook::of_change(context, drift, history);
     if !drift.is_managed {
         lines.extend(steps.outlook());
     }
@@ -139,7 +139,7 @@ fn next(context: Context<'_>, goal: Goal, drift: &Drift, ledger: &mut Ledger) ->
             object::wait(context, Phase::Rolling, wait)
         }
         Some(step) => object::take(context, step),
-        None if drift.outdated.is_empty() && unready.is_empty() => finish(context, drift, ledger),
+        None if drift.outdated.is_empty() && unready.is_empty() => finish(context, drift, history),
         None => {
             let wait = Wait::on_all(unready.into_iter().map(Pending::Readiness));
             object::wait(context, Phase::Rolling, wait)
@@ -165,17 +165,17 @@ fn ends_rollback(context: Context<'_>, drift: &Drift, plan: &Plan) -> bool {
     context.request.target.is_some() && drift.current.len() == context.hosting().homes.len()
 }
 
-fn finish(context: Context<'_>, drift: &Drift, ledger: &mut Ledger) -> Plan {
-    ledger.work = Work::Nothing;
-    ledger.ended = Some(Ended {
+fn finish(context: Context<'_>, drift: &Drift, history: &mut RolloutHistory) -> Plan {
+    history.work = Work::Nothing;
+    history.ended = Some(Ended {
         run_id: context.input.journal.run_id.clone(),
         started_at: context.run.started_at.unwrap_or(context.now()),
         at: context.now(),
         is_rollback: context.is_rollback(),
         unwatched: context.run.job.as_ref().and_then(|job| status::unwatched(context, job)),
     });
-    drift.record_as_former(ledger);
-    ledger.forget_run();
+    drift.record_as_former(history);
+    history.forget_run();
 
     let mut run = context.run.clone();
     if let Some(job) = run.job.take()

@@ -9,24 +9,24 @@ use crate::{
         upgrade::{
             context::{
                 ActiveRoll, Context,
-                contract::{Mandate, Subject},
+                contract::{ApprovalPolicy, Subject},
             },
             drivers::{jobs, object},
             reason::{Reason, wait::Wait},
             roll::{Batch, Effect},
         },
     },
-    stored::journal::{Job, Ledger, Turn, TurnStage},
+    stored::journal::{Job, RolloutHistory, Turn, TurnStage},
 };
 
 pub(crate) struct Commit;
 
-impl Mandate for Commit {
+impl ApprovalPolicy for Commit {
     fn approve(&self, context: Context<'_>, subject: Subject) -> Result<(), Wait> {
         match subject {
             Subject::Restart => {
                 // The commit has not asked for this release, so it approves no pod.
-                if let Some(target) = ledger(context).and_then(|ledger| ledger.reported) {
+                if let Some(target) = history(context).and_then(|history| history.reported) {
                     approve_release(context, target)?;
                 }
                 object::require_window(context)
@@ -74,11 +74,14 @@ impl Mandate for Commit {
         // The driver compares each restarted server with the baseline of its rack.
         if matches!(turn.stage, TurnStage::Restarting | TurnStage::Failed)
             && active.context.covers(Check::SettingsInEffect)
-            && let Some(ledger) = ledger(active.context)
-            && active.context.node(turn.host).is_some_and(|pod| ledger.baseline(pod.rack).is_some())
+            && let Some(history) = history(active.context)
+            && active
+                .context
+                .node(turn.host)
+                .is_some_and(|pod| history.baseline(pod.rack).is_some())
             && let Some(process) = active.process(turn.host)
         {
-            match ledger.comparison(turn.host, process) {
+            match history.comparison(turn.host, process) {
                 Some(compared) => effect.miss = effect.miss.take().or(compared.miss.clone()),
                 None => effect.is_unread = true,
             }
@@ -87,12 +90,12 @@ impl Mandate for Commit {
 }
 
 /// Returns the ledger as the last reconcile has left it.
-fn ledger(context: Context<'_>) -> Option<&Ledger> {
-    Some(&context.input.journal.rollout.as_ref()?.ledger)
+fn history(context: Context<'_>) -> Option<&RolloutHistory> {
+    Some(&context.input.journal.rollout.as_ref()?.history)
 }
 
 fn approve_release(context: Context<'_>, target: Target) -> Result<(), Wait> {
-    let is_reported = ledger(context).is_some_and(|ledger| ledger.reported.is_some());
+    let is_reported = history(context).is_some_and(|history| history.reported.is_some());
     let release = target.to_string();
 
     object::require_approval(context, |run_id| Approval::Release { run_id, release }).map_err(

@@ -15,7 +15,7 @@ use crate::{
             roll::{self, Batch},
         },
     },
-    stored::journal::Ledger,
+    stored::journal::RolloutHistory,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
@@ -51,25 +51,25 @@ pub(crate) enum ImageChange {
 
 impl Drift {
     /// Records that all pods have the wanted state, so that a return to it is a rollback.
-    pub fn record_as_former(&self, ledger: &mut Ledger) {
-        ledger.former.clone_from(&self.wanted);
-        ledger.former_keys.clone_from(&self.keys);
+    pub fn record_as_former(&self, history: &mut RolloutHistory) {
+        history.former.clone_from(&self.wanted);
+        history.former_keys.clone_from(&self.keys);
     }
 
     /// Whether a rack had no file that we could see, when all pods last had the wanted state.
-    pub fn had_unseen_file(ledger: &Ledger) -> bool {
-        !ledger.former.is_empty()
-            && ledger.former.split(' ').any(|hash| hash == Ledger::UNSEEN_FILE)
+    pub fn had_unseen_file(history: &RolloutHistory) -> bool {
+        !history.former.is_empty()
+            && history.former.split(' ').any(|hash| hash == RolloutHistory::UNSEEN_FILE)
     }
 
     /// Returns the keys of this file that the pods lack, and those that no file has any more.
-    pub fn changed_keys(&self, file: &Configuration, ledger: &Ledger) -> Settings {
+    pub fn changed_keys(&self, file: &Configuration, history: &RolloutHistory) -> Settings {
         let mut keys = Vec::new();
-        for hashed in ledger.former_keys.difference(&self.keys) {
+        for hashed in history.former_keys.difference(&self.keys) {
             keys.extend(hashed.rsplit_once('=').map(|(key, _)| key));
         }
         for (key, hashed) in file.hashed_keys() {
-            if !ledger.former_keys.contains(&hashed) {
+            if !history.former_keys.contains(&hashed) {
                 keys.push(key);
             }
         }
@@ -89,7 +89,7 @@ impl Drift {
 }
 
 /// Also records which file each new server has read.
-pub(crate) fn read(context: Context<'_>, ledger: &mut Ledger) -> Result<Drift, Wait> {
+pub(crate) fn read(context: Context<'_>, history: &mut RolloutHistory) -> Result<Drift, Wait> {
     let input = context.input;
     let homes = &context.hosting().homes;
 
@@ -117,23 +117,23 @@ pub(crate) fn read(context: Context<'_>, ledger: &mut Ledger) -> Result<Drift, W
             hashes.push(file.fingerprint());
             drift.keys.extend(file.hashed_keys().map(|(_, hashed)| hashed));
         } else {
-            hashes.push(Ledger::UNSEEN_FILE.into());
+            hashes.push(RolloutHistory::UNSEEN_FILE.into());
         }
     }
     drift.wanted = format!("{} {}", input.template_hash(), hashes.join(" "));
 
-    if has_same_effect(context, &drift, &hashes, ledger) {
-        ledger.rename_file(&hashes[0]);
+    if has_same_effect(context, &drift, &hashes, history) {
+        history.rename_file(&hashes[0]);
     }
-    record_pods(context, &hashes, ledger)?;
-    ledger.files = hashes;
+    record_pods(context, &hashes, history)?;
+    history.files = hashes;
 
     let mut hosts = BTreeMap::new();
     for member in context.view.iter().flat_map(|view| &view.members) {
         hosts.extend(context.node(member.host_id).map(|name| (name, member.host_id)));
     }
 
-    for (name, loaded) in &ledger.loaded {
+    for (name, loaded) in &history.loaded {
         let pod = input.pod(name);
         let Some(pod) =
             pod.filter(|pod| !matches!(pod.state, PodState::Ending | PodState::Hanging(_)))
@@ -142,7 +142,7 @@ pub(crate) fn read(context: Context<'_>, ledger: &mut Ledger) -> Result<Drift, W
         };
 
         let has_template = pod.template_hash == sets[name.rack].template_hash;
-        let is_current = has_template && loaded.file.as_ref() == Some(&ledger.files[name.rack]);
+        let is_current = has_template && loaded.file.as_ref() == Some(&history.files[name.rack]);
         drift.changes_template |= !has_template;
 
         match hosts.get(name) {
@@ -161,33 +161,39 @@ fn has_same_effect(
     context: Context<'_>,
     drift: &Drift,
     hashes: &[String],
-    ledger: &Ledger,
+    history: &RolloutHistory,
 ) -> bool {
-    let is_shared =
-        |all: &[String]| all.iter().all(|hash| *hash == all[0] && hash != Ledger::UNSEEN_FILE);
+    let is_shared = |all: &[String]| {
+        all.iter().all(|hash| *hash == all[0] && hash != RolloutHistory::UNSEEN_FILE)
+    };
     let has_last_file =
-        !ledger.files.is_empty() && ledger.former.ends_with(&ledger.files.join(" "));
-    if hashes == ledger.files || !has_last_file || !is_shared(hashes) || !is_shared(&ledger.files) {
+        !history.files.is_empty() && history.former.ends_with(&history.files.join(" "));
+    if hashes == history.files || !has_last_file || !is_shared(hashes) || !is_shared(&history.files)
+    {
         return false;
     }
 
     let oldest = context.releases().min();
-    let mut changed = ledger.former_keys.symmetric_difference(&drift.keys);
+    let mut changed = history.former_keys.symmetric_difference(&drift.keys);
     changed.all(|hashed| hashed.rsplit_once('=').is_some_and(|(key, _)| is_ignored(key, oldest)))
 }
 
 /// Records the file and the release with which the server of each pod has started.
-fn record_pods(context: Context<'_>, hashes: &[String], ledger: &mut Ledger) -> Result<(), Wait> {
+fn record_pods(
+    context: Context<'_>,
+    hashes: &[String],
+    history: &mut RolloutHistory,
+) -> Result<(), Wait> {
     let input = context.input;
     let homes = &context.hosting().homes;
-    let compared = first_sight::compare(context, ledger)?;
+    let compared = first_sight::compare(context, history)?;
 
-    ledger.loaded.retain(|name, _| homes.contains_key(name));
+    history.loaded.retain(|name, _| homes.contains_key(name));
     for (name, home) in homes {
         let Some(pod) = input.pod(name) else { continue };
         let host = input.journal.node(name).host;
         let process = context.view.zip(host).and_then(|(view, host)| roll::process(view, host.0));
-        let loaded = ledger.record_server(name, &pod.uid, process, &hashes[name.rack]);
+        let loaded = history.record_server(name, &pod.uid, process, &hashes[name.rack]);
 
         let may_have_started = pod.state == PodState::Running || pod.state.has_crashed();
         match answers::running_release(input, name) {
@@ -199,7 +205,7 @@ fn record_pods(context: Context<'_>, hashes: &[String], ledger: &mut Ledger) -> 
         }
 
         if let Some(keys) = compared.get(name) {
-            ledger.record_check(name, &hashes[name.rack], keys.clone());
+            history.record_check(name, &hashes[name.rack], keys.clone());
         }
     }
 

@@ -11,7 +11,7 @@ use crate::{
             reason::{Pending, wait::Wait},
         },
     },
-    stored::journal::Ledger,
+    stored::journal::RolloutHistory,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,14 +19,14 @@ use std::collections::{BTreeMap, BTreeSet};
 /// until their `system.config` is read.
 pub(crate) fn compare(
     context: Context<'_>,
-    ledger: &Ledger,
+    history: &RolloutHistory,
 ) -> Result<BTreeMap<PodName, BTreeSet<String>>, Wait> {
     let is_due = |name: &PodName| {
-        let is_unchecked = match ledger.loaded.get(name) {
+        let is_unchecked = match history.loaded.get(name) {
             Some(loaded) if context.input.pod(name).is_some_and(|pod| pod.uid == loaded.pod) => {
                 loaded.is_unchecked
             }
-            Some(_) => ledger.guesses_files(),
+            Some(_) => history.guesses_files(),
             // A pod of a new rack has run before it was listed.
             None => true,
         };
@@ -45,7 +45,7 @@ pub(crate) fn compare(
         };
 
         let differences = values.differences(file, answers::running_release(context.input, name));
-        results.insert(name.clone(), &differences - &ledger.ineffective);
+        results.insert(name.clone(), &differences - &history.ineffective);
     }
 
     // A script that copies the file may change it, too. Only a server without the difference shows

@@ -35,7 +35,7 @@ use crate::{
             steps::auth::RepairAuth,
         },
     },
-    stored::journal::{Ledger, RunState, Work},
+    stored::journal::{RolloutHistory, RunState, Work},
 };
 use drift::Drift;
 use k8s_openapi::jiff::SignedDuration;
@@ -63,7 +63,7 @@ pub(crate) fn decide(context: Context<'_>, field: &RolloutSpec) -> Plan {
     }
 
     let mut journal = context.input.journal.clone();
-    let mut ledger = journal.rollout.get_or_insert_default().ledger.clone();
+    let mut history = journal.rollout.get_or_insert_default().history.clone();
     let context = Context {
         input: &context.input.with(&journal),
         request: &request(context, field),
@@ -72,12 +72,12 @@ pub(crate) fn decide(context: Context<'_>, field: &RolloutSpec) -> Plan {
 
     // A wait keeps what this reconcile has recorded so far.
     let mut run = context.run.clone();
-    let mut plan = match next(context, &mut ledger, &mut run) {
+    let mut plan = match next(context, &mut history, &mut run) {
         Ok(plan) => plan,
         Err(wait) => object::wait(Context { run: &run, ..context }, Phase::Preflight, wait),
     };
 
-    plan.journal.rollout.get_or_insert_default().ledger = ledger;
+    plan.journal.rollout.get_or_insert_default().history = history;
     plan
 }
 
@@ -99,12 +99,12 @@ fn request(context: Context<'_>, field: &RolloutSpec) -> Request {
 
     // The clients of a member without a pod cannot be counted.
     if context.facts().all(|facts| context.node(facts.host_id).is_some()) {
-        request.watch = seconds(field.watch_seconds.unwrap_or(WATCH_SECONDS));
+        request.bake_time = seconds(field.watch_seconds.unwrap_or(WATCH_SECONDS));
     }
 
     // No run may wait for clients that it does not count, unless the user asks for that.
     let is_new_object = context.input.journal.rollout_default.is_some();
-    let by_default = is_new_object && !request.watch.is_zero();
+    let by_default = is_new_object && !request.bake_time.is_zero();
     request.requires_clients = field.require_clients.unwrap_or(by_default);
 
     let access = spec.cluster_ref.scylla.clone().unwrap_or_default();
@@ -121,65 +121,69 @@ fn request(context: Context<'_>, field: &RolloutSpec) -> Request {
     request.with_urgency()
 }
 
-fn next(context: Context<'_>, ledger: &mut Ledger, run: &mut RunState) -> Result<Plan, Wait> {
+fn next(
+    context: Context<'_>,
+    history: &mut RolloutHistory,
+    run: &mut RunState,
+) -> Result<Plan, Wait> {
     if let Some(repair) = RepairAuth::owed(context) {
         return Ok(object::take(context, &repair));
     }
 
     let Some(view) = context.view else {
-        return Err(without_answer(context, ledger));
+        return Err(without_answer(context, history));
     };
-    let mut drift = drift::read(context, ledger)?;
-    runs::record_features(view, ledger);
-    reports::add_release(context, &mut drift, ledger);
-    runs::notice_spec(context, &drift, ledger, run);
+    let mut drift = drift::read(context, history)?;
+    runs::record_features(view, history);
+    reports::add_release(context, &mut drift, history);
+    runs::notice_spec(context, &drift, history, run);
 
-    let stage = Stage::of(ledger.work, context.input.journal);
-    let due = runs::due(context, &drift, ledger);
-    let transition = stage.transition(runs::is_new_commit(context, &drift, ledger, due), due);
+    let stage = Stage::of(history.work, context.input.journal);
+    let due = runs::due(context, &drift, history);
+    let transition = stage.transition(runs::is_new_commit(context, &drift, history, due), due);
     if transition == Transition::FinishMove {
         return Ok(continue_move(Context { run, ..context }));
     }
 
     review::require_revision(context)?;
     if !transition.leads_to_change() && drift.outdated.is_empty() {
-        drift.record_as_former(ledger);
+        drift.record_as_former(history);
     }
     review::setup(context, &drift)?;
 
     match transition {
         Transition::Idle => {
-            ledger.work = Work::Nothing;
-            ledger.wanted.clone_from(&drift.wanted);
-            ledger.forget_run();
+            history.work = Work::Nothing;
+            history.wanted.clone_from(&drift.wanted);
+            history.forget_run();
             run.job = None;
 
             Ok(idle(Context { run, ..context }, &drift))
         }
         Transition::Begin(work) => {
-            runs::begin(context, &drift, work, ledger, run)?;
+            runs::begin(context, &drift, work, history, run)?;
 
             let context = Context { run, ..context };
             let mut plan = object::next_run(context);
-            plan.report.outlook = outlook::of_change(context, &drift, ledger);
+            plan.report.outlook = outlook::of_change(context, &drift, history);
             Ok(plan)
         }
         Transition::ContinueMove | Transition::FinishMove => {
-            settings::review(context, view, &drift, ledger)?;
+            settings::review(context, view, &drift, history)?;
             Ok(continue_move(Context { run, ..context }))
         }
         Transition::ContinueChange => {
-            turns::update(context, view, &drift, ledger, run);
-            change::decide(Context { run, ..context }, view, &drift, ledger)
+            turns::update(context, view, &drift, history, run);
+            change::decide(Context { run, ..context }, view, &drift, history)
         }
     }
 }
 
 /// Returns the findings, after the deletion that may bring the first node back.
-fn without_answer(context: Context<'_>, ledger: &mut Ledger) -> Wait {
+fn without_answer(context: Context<'_>, history: &mut RolloutHistory) -> Wait {
     let mut wait = object::findings(context);
 
-    if let Ok(drift) = drift::read(context, ledger)
+    if let Ok(drift) = drift::read(context, history)
         && let Err(stray) = strays::check(context, &drift)
     {
         wait.reasons.splice(0..0, stray.reasons);

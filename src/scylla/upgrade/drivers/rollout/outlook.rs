@@ -7,21 +7,26 @@ use crate::{
         release::caveats,
         upgrade::{checks::space, context::Context, wording::status},
     },
-    stored::journal::{Job, Ledger, RunState},
+    stored::journal::{Job, RolloutHistory, RunState},
     text::listed,
 };
 use std::collections::BTreeSet;
 
-fn changed_keys(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Vec<String> {
-    let files = (0..ledger.files.len()).filter_map(|rack| context.file_of_rack(rack));
+fn changed_keys(context: Context<'_>, drift: &Drift, history: &RolloutHistory) -> Vec<String> {
+    let files = (0..history.files.len()).filter_map(|rack| context.file_of_rack(rack));
     let keys: BTreeSet<_> =
-        files.flat_map(|file| drift.changed_keys(file, ledger).into_keys()).collect();
+        files.flat_map(|file| drift.changed_keys(file, history).into_keys()).collect();
 
     keys.into_iter().collect()
 }
 
 /// Names the change of a run in a few words. It quotes no value, which may be a secret.
-pub(crate) fn summary(context: Context<'_>, drift: &Drift, ledger: &Ledger, job: &Job) -> String {
+pub(crate) fn summary(
+    context: Context<'_>,
+    drift: &Drift,
+    history: &RolloutHistory,
+    job: &Job,
+) -> String {
     let mut parts = Vec::new();
     match drift.image {
         ImageChange::To(target) => parts.push(format!("the image of {target}")),
@@ -29,12 +34,12 @@ pub(crate) fn summary(context: Context<'_>, drift: &Drift, ledger: &Ledger, job:
         ImageChange::Same | ImageChange::ToUnknown => {}
     }
 
-    let keys = changed_keys(context, drift, ledger);
+    let keys = changed_keys(context, drift, history);
     if !keys.is_empty() {
         parts.push(format!("{} in scylla.yaml", listed(&keys)));
     }
     if parts.is_empty() {
-        parts.push(match Vec::from_iter(ledger.differing_keys()).as_slice() {
+        parts.push(match Vec::from_iter(history.differing_keys()).as_slice() {
             [] => "the present scylla.yaml".into(),
             keys => format!("{} of the present scylla.yaml", listed(keys)),
         });
@@ -45,7 +50,11 @@ pub(crate) fn summary(context: Context<'_>, drift: &Drift, ledger: &Ledger, job:
 }
 
 /// Says what changes, what cannot be undone, and what is not covered.
-pub(crate) fn of_change(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Vec<String> {
+pub(crate) fn of_change(
+    context: Context<'_>,
+    drift: &Drift,
+    history: &RolloutHistory,
+) -> Vec<String> {
     let Some(job) = &context.run.job else {
         return Vec::new();
     };
@@ -62,12 +71,12 @@ pub(crate) fn of_change(context: Context<'_>, drift: &Drift, ledger: &Ledger) ->
     }
 
     let mut lines = Vec::new();
-    let keys = changed_keys(context, drift, ledger);
+    let keys = changed_keys(context, drift, history);
     if !keys.is_empty() {
         lines.push(format!("scylla.yaml changes in {}", listed(&keys)));
     }
-    if !ledger.other_keys.is_empty() {
-        let keys = listed(&Vec::from_iter(&ledger.other_keys));
+    if !history.other_keys.is_empty() {
+        let keys = listed(&Vec::from_iter(&history.other_keys));
         lines.push(format!("system.config of the restarted pods differs in {keys}"));
     }
 
@@ -88,7 +97,7 @@ pub(crate) fn of_change(context: Context<'_>, drift: &Drift, ledger: &Ledger) ->
     }
 
     lines.extend(Platform::Pods.gaps(job.installs()));
-    if !job.watch.has_tested()
+    if !job.canary.has_tested()
         && let Some(why) = status::without_clients(context)
     {
         lines.push(format!("not covered: the errors of clients, because {why}"));

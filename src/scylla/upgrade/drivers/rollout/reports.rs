@@ -9,7 +9,7 @@ use crate::{
         facts::node::Facts, observation::answers, release::Release, request::Target,
         upgrade::context::Context,
     },
-    stored::journal::Ledger,
+    stored::journal::RolloutHistory,
 };
 use uuid::Uuid;
 
@@ -18,8 +18,8 @@ fn release(context: Context<'_>, host: Uuid) -> Option<Release> {
 }
 
 /// Makes the drift one of a new release, if the changed pods report one that no image names.
-pub(crate) fn add_release(context: Context<'_>, drift: &mut Drift, ledger: &Ledger) {
-    let Some(target) = unnamed_release(context, drift, ledger) else {
+pub(crate) fn add_release(context: Context<'_>, drift: &mut Drift, history: &RolloutHistory) {
+    let Some(target) = unnamed_release(context, drift, history) else {
         return;
     };
     drift.image = ImageChange::To(target);
@@ -35,12 +35,16 @@ pub(crate) fn add_release(context: Context<'_>, drift: &mut Drift, ledger: &Ledg
     }
 }
 
-fn unnamed_release(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Option<Target> {
+fn unnamed_release(
+    context: Context<'_>,
+    drift: &Drift,
+    history: &RolloutHistory,
+) -> Option<Target> {
     let newest = drift.current.iter().filter_map(|host| release(context, *host)).max();
 
     // The run keeps its release while the nodes that have reported it are down.
-    if let Some(known) = ledger.reported
-        && ledger.wanted == drift.wanted
+    if let Some(known) = history.reported
+        && history.wanted == drift.wanted
         && newest <= Some(known.release())
         && (!context.every_member_answers() || context.releases().any(|release| known.is(release)))
     {

@@ -21,7 +21,7 @@ use crate::{
             roll,
         },
     },
-    stored::journal::Ledger,
+    stored::journal::RolloutHistory,
 };
 
 /// Fails if Kubernetes or scylla-operator would spread a change without asking.
@@ -76,8 +76,8 @@ pub(crate) fn is_new_series(context: Context<'_>, drift: &Drift) -> bool {
 }
 
 /// A node that is down keeps the rollback open, if it has never had a later release.
-pub(crate) fn oldest_release(context: Context<'_>, ledger: &Ledger) -> Option<Release> {
-    let recorded = ledger.loaded.values().filter_map(|pod| pod.release.as_ref()?.parse().ok());
+pub(crate) fn oldest_release(context: Context<'_>, history: &RolloutHistory) -> Option<Release> {
+    let recorded = history.loaded.values().filter_map(|pod| pod.release.as_ref()?.parse().ok());
     context.releases().chain(recorded).min()
 }
 
@@ -85,16 +85,16 @@ pub(crate) fn oldest_release(context: Context<'_>, ledger: &Ledger) -> Option<Re
 pub(crate) fn image_fault(
     context: Context<'_>,
     drift: &Drift,
-    ledger: &Ledger,
+    history: &RolloutHistory,
 ) -> Option<CommitFault> {
-    let oldest = oldest_release(context, ledger)?;
+    let oldest = oldest_release(context, history)?;
     let target = match drift.image {
         ImageChange::Same => return None,
         ImageChange::ToUnknown => return Some(CommitFault::UnknownRelease),
         ImageChange::To(target) => target,
     };
 
-    let former_features = ledger.features.get(&target.to_string()).copied();
+    let former_features = history.features.get(&target.to_string()).copied();
     if let Some(downgrade) = Downgrade::of(target, oldest, former_features, context.view?) {
         let has_consent = downgrade.is_open_to_consent() && context.accepts(Risk::EarlierPatch);
         return (!has_consent).then_some(CommitFault::Downgrade { target, oldest, downgrade });
@@ -112,7 +112,7 @@ pub(crate) fn image_fault(
     }
 
     // The former release of a revert has started before.
-    if drift.wanted == ledger.former || context.accepts(Risk::RiskySetting) {
+    if drift.wanted == history.former || context.accepts(Risk::RiskySetting) {
         return None;
     }
 
@@ -127,9 +127,9 @@ pub(crate) fn fault(
     context: Context<'_>,
     view: &View<'_>,
     drift: &Drift,
-    ledger: &Ledger,
+    history: &RolloutHistory,
 ) -> Option<CommitFault> {
-    if let Some(fault) = image_fault(context, drift, ledger) {
+    if let Some(fault) = image_fault(context, drift, history) {
         return Some(with_spread(context, drift, fault));
     }
     if context.input.spec.cancel {
@@ -155,7 +155,7 @@ pub(crate) fn fault(
     }
 
     // The former user has had the files before.
-    let is_revert = drift.wanted == ledger.former && drift.reported.is_none();
+    let is_revert = drift.wanted == history.former && drift.reported.is_none();
     if is_revert { None } else { owner::change(context, drift).map(CommitFault::OtherOwner) }
 }
 

@@ -18,7 +18,7 @@ use crate::{
         },
     },
     stored::journal::{
-        ClientPresence, Former, Job, Ledger, RunState, Turn, TurnStage, Watch, Work,
+        Canary, ClientPresence, Former, Job, RolloutHistory, RunState, Turn, TurnStage, Work,
     },
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -33,9 +33,9 @@ fn touched(context: Context<'_>) -> Vec<&Turn> {
 }
 
 /// Returns the hosts that have failed, or are on trial.
-fn suspects(context: Context<'_>, ledger: &Ledger) -> Batch {
+fn suspects(context: Context<'_>, history: &RolloutHistory) -> Batch {
     let unproven = touched(context).into_iter().filter(|turn| turn.stage != TurnStage::Done);
-    unproven.map(|turn| turn.host).chain(ledger.suspects.clone()).collect()
+    unproven.map(|turn| turn.host).chain(history.suspects.clone()).collect()
 }
 
 /// Returns the age of this turn's eviction, if its pod is still there.
@@ -51,42 +51,42 @@ pub(super) fn pending_eviction(context: Context<'_>, turn: &Turn) -> Option<Sign
 }
 
 /// Records the features of the oldest release, for a later return to that patch level.
-pub(crate) fn record_features(view: &View<'_>, ledger: &mut Ledger) {
+pub(crate) fn record_features(view: &View<'_>, history: &mut RolloutHistory) {
     let Some((oldest, count)) = downgrade::features_of_oldest(view) else {
         return;
     };
 
     let is_of_series =
         |text: &str| text.parse::<Release>().is_ok_and(|it| it.series() == oldest.series());
-    ledger.features.retain(|release, _| is_of_series(release));
-    ledger.features.insert(oldest.to_string(), count);
+    history.features.retain(|release, _| is_of_series(release));
+    history.features.insert(oldest.to_string(), count);
 }
 
 /// Reacts to a new generation of the spec.
 pub(crate) fn notice_spec(
     context: Context<'_>,
     drift: &Drift,
-    ledger: &mut Ledger,
+    history: &mut RolloutHistory,
     run: &mut RunState,
 ) {
     // The field is new, and the object may be in the middle of an approved move. Outdated pods
     // count as a new commit.
-    if ledger.generation == 0 {
-        ledger.work = Work::Move;
-        ledger.wanted =
+    if history.generation == 0 {
+        history.work = Work::Move;
+        history.wanted =
             if drift.outdated.is_empty() { drift.wanted.clone() } else { String::new() };
-        ledger.former_keys.clone_from(&drift.keys);
+        history.former_keys.clone_from(&drift.keys);
     }
 
     let generation = context.input.observed.object.generation;
-    if ledger.generation == generation {
+    if history.generation == generation {
         return;
     }
-    ledger.generation = generation;
+    history.generation = generation;
 
     // The clients of a halted pod are counted again, and an accepted crash is forgiven.
     if let Some(job) = &mut run.job {
-        job.watch.trial = None;
+        job.canary.bake_time = None;
     }
     for turn in run.roll.iter_mut().flat_map(|roll| &mut roll.turns) {
         let is_forgiven =
@@ -99,8 +99,8 @@ pub(crate) fn notice_spec(
 
 /// A move comes before a new series. Any other change comes first, because it may be what the move
 /// needs.
-pub(crate) fn due(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Work {
-    if !suspects(context, ledger).is_empty() {
+pub(crate) fn due(context: Context<'_>, drift: &Drift, history: &RolloutHistory) -> Work {
+    if !suspects(context, history).is_empty() {
         return Work::Change;
     }
 
@@ -114,7 +114,7 @@ pub(crate) fn due(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Work 
         review::is_new_series(context, drift)
             && !needs_restarts
             && !drift.is_managed
-            && review::image_fault(context, drift, ledger).is_none()
+            && review::image_fault(context, drift, history).is_none()
     };
 
     if moves_first && review::has_move_left(context) {
@@ -131,13 +131,13 @@ pub(crate) fn due(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Work 
 pub(crate) fn is_new_commit(
     context: Context<'_>,
     drift: &Drift,
-    ledger: &Ledger,
+    history: &RolloutHistory,
     due: Work,
 ) -> bool {
     let becomes_move =
-        ledger.work == Work::Change && due == Work::Move && reports::ends_gossip(context, drift);
+        history.work == Work::Change && due == Work::Move && reports::ends_gossip(context, drift);
 
-    drift.wanted != ledger.wanted || drift.reported != ledger.reported || becomes_move
+    drift.wanted != history.wanted || drift.reported != history.reported || becomes_move
 }
 
 /// Prepares the next run.
@@ -145,7 +145,7 @@ pub(crate) fn begin(
     context: Context<'_>,
     drift: &Drift,
     work: Work,
-    ledger: &mut Ledger,
+    history: &mut RolloutHistory,
     run: &mut RunState,
 ) -> Result<(), Wait> {
     for turn in touched(context) {
@@ -154,33 +154,33 @@ pub(crate) fn begin(
         }
     }
 
-    run.job = if work == Work::Change { Some(new_job(context, drift, ledger)) } else { None };
+    run.job = if work == Work::Change { Some(new_job(context, drift, history)) } else { None };
     run.clients = ClientPresence::Uncounted;
     run.probe.clear();
 
-    ledger.suspects = suspects(context, ledger);
-    ledger.work = work;
-    ledger.wanted.clone_from(&drift.wanted);
-    ledger.has_checked_settings = false;
-    ledger.forget_run();
-    ledger.reported = drift.reported;
-    ledger.change = run.job.as_ref().map(|job| outlook::summary(context, drift, ledger, job));
+    history.suspects = suspects(context, history);
+    history.work = work;
+    history.wanted.clone_from(&drift.wanted);
+    history.has_checked_settings = false;
+    history.forget_run();
+    history.reported = drift.reported;
+    history.change = run.job.as_ref().map(|job| outlook::summary(context, drift, history, job));
 
     Ok(())
 }
 
-fn new_job(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Job {
+fn new_job(context: Context<'_>, drift: &Drift, history: &RolloutHistory) -> Job {
     let mut job = Job::new(Goal::Restart, Changes::default(), context.now());
     if let Some(earlier) = &context.run.job
         && context.input.journal.completed_at.is_none()
     {
-        inherit(context, earlier, ledger, &mut job);
+        inherit(context, earlier, history, &mut job);
     }
 
     if drift.image != ImageChange::Same {
-        job.former_release = review::oldest_release(context, ledger).map(|it| it.to_string());
+        job.former_release = review::oldest_release(context, history).map(|it| it.to_string());
     }
-    if drift.wanted == ledger.former && !drift.is_managed && drift.reported.is_none() {
+    if drift.wanted == history.former && !drift.is_managed && drift.reported.is_none() {
         job.undoes = match drift.image {
             ImageChange::To(target) => Some(Goal::Release(target)),
             ImageChange::Same | ImageChange::ToUnknown => Some(Goal::Restart),
@@ -188,7 +188,7 @@ fn new_job(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Job {
 
         // With a consent, a revert leads to a patch level that no node has any more.
         if let ImageChange::To(target) = drift.image
-            && review::oldest_release(context, ledger).is_some_and(|it| target.release() < it)
+            && review::oldest_release(context, history).is_some_and(|it| target.release() < it)
             && target.to_string().parse::<Release>().is_ok_and(|it| it == target.release())
         {
             job.former_release = Some(target.to_string());
@@ -199,7 +199,7 @@ fn new_job(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Job {
 }
 
 /// A correction is compared with the time before the change that it corrects.
-fn inherit(context: Context<'_>, earlier: &Job, ledger: &Ledger, job: &mut Job) {
+fn inherit(context: Context<'_>, earlier: &Job, history: &RolloutHistory, job: &mut Job) {
     // An entry without a process marks a pod that some earlier commit has reached.
     job.former.clone_from(&earlier.former);
     job.former.retain(|_, former| former.process.is_none());
@@ -210,17 +210,17 @@ fn inherit(context: Context<'_>, earlier: &Job, ledger: &Ledger, job: &mut Job) 
     }
 
     job.former.extend(
-        with_unknown_file(context, ledger).into_iter().map(|host| (host, Former::default())),
+        with_unknown_file(context, history).into_iter().map(|host| (host, Former::default())),
     );
 
     job.began_at = earlier.began_at;
-    job.watch = Watch { trial: None, ..earlier.watch.inherited() };
+    job.canary = Canary { bake_time: None, ..earlier.canary.inherited() };
     job.snapshots =
         earlier.snapshots.iter().copied().filter(|host| job.former.contains_key(host)).collect();
 }
 
 /// Returns the hosts whose pod has started while the file changed, so that they may have that commit.
-pub(super) fn with_unknown_file(context: Context<'_>, ledger: &Ledger) -> Batch {
-    let pods = ledger.loaded.iter().filter(|(_, loaded)| loaded.file.is_none());
+pub(super) fn with_unknown_file(context: Context<'_>, history: &RolloutHistory) -> Batch {
+    let pods = history.loaded.iter().filter(|(_, loaded)| loaded.file.is_none());
     pods.filter_map(|(name, _)| Some(context.input.journal.node(name).host?.0)).collect()
 }

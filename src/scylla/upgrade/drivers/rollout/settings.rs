@@ -20,7 +20,7 @@ use crate::{
             },
         },
     },
-    stored::journal::{Compared, Ledger, TurnStage, Work},
+    stored::journal::{Compared, RolloutHistory, TurnStage, Work},
 };
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,10 +31,10 @@ pub(crate) fn review(
     context: Context<'_>,
     view: &View<'_>,
     drift: &Drift,
-    ledger: &mut Ledger,
+    history: &mut RolloutHistory,
 ) -> Result<(), Wait> {
     // The former values of a revert have worked before.
-    if ledger.has_checked_settings || drift.is_managed || drift.wanted == ledger.former {
+    if history.has_checked_settings || drift.is_managed || drift.wanted == history.former {
         return Ok(());
     }
 
@@ -53,17 +53,17 @@ pub(crate) fn review(
                 .needing(samples.clone()));
         };
 
-        if let Some(fault) = fault(context, drift, ledger, pod, server) {
+        if let Some(fault) = fault(context, drift, history, pod, server) {
             return Err(Wait::refused(fault).needing(samples.clone()));
         }
         baselines.insert(pod.clone(), server.hashed_keys());
     }
 
     // Each node of a move shows the one key that changes.
-    if ledger.work == Work::Change {
-        ledger.baselines = baselines;
+    if history.work == Work::Change {
+        history.baselines = baselines;
     }
-    ledger.has_checked_settings = true;
+    history.has_checked_settings = true;
     Ok(())
 }
 
@@ -84,7 +84,7 @@ fn samples(context: Context<'_>, view: &View<'_>, drift: &Drift) -> BTreeSet<Pod
 fn fault(
     context: Context<'_>,
     drift: &Drift,
-    ledger: &Ledger,
+    history: &RolloutHistory,
     pod: &PodName,
     server: &InEffect,
 ) -> Option<CommitFault> {
@@ -94,7 +94,7 @@ fn fault(
 
     // A file that cannot be found must not keep a new template from the pods.
     if let Some(file) = context.hosting().inspection(pod)?.file()
-        && let Some(hazard) = of_file(context, drift, ledger, file, server)
+        && let Some(hazard) = of_file(context, drift, history, file, server)
     {
         return Some(CommitFault::Hazard { hazard, file: Some(file.place.clone()) });
     }
@@ -106,15 +106,15 @@ fn fault(
 fn of_file(
     context: Context<'_>,
     drift: &Drift,
-    ledger: &Ledger,
+    history: &RolloutHistory,
     file: &Configuration,
     server: &InEffect,
 ) -> Option<Hazard> {
-    let mut changed = drift.changed_keys(file, ledger);
+    let mut changed = drift.changed_keys(file, history);
     let mut before = file.keys.clone();
 
     // A file that is mounted for the first time mostly repeats that of the image.
-    if Drift::had_unseen_file(ledger) {
+    if Drift::had_unseen_file(history) {
         changed.retain(|key, value| {
             let source = server.rows.get(key).map(|[source, ..]| source.as_str());
             let differs = server.miss(&[(key.clone(), value.clone())].into()).is_some();
@@ -173,7 +173,7 @@ pub(crate) fn compare(
     context: Context<'_>,
     view: &View<'_>,
     drift: &Drift,
-    ledger: &mut Ledger,
+    history: &mut RolloutHistory,
 ) -> BTreeSet<PodName> {
     let mut unread = BTreeSet::new();
 
@@ -184,8 +184,8 @@ pub(crate) fn compare(
         };
         let is_back = matches!(turn.stage, TurnStage::Restarting | TurnStage::Failed)
             && turn.process != Some(process);
-        let Some(baseline) = ledger.baseline(pod.rack) else { continue };
-        if !is_back || ledger.comparison(turn.host, process).is_some() {
+        let Some(baseline) = history.baseline(pod.rack) else { continue };
+        if !is_back || history.comparison(turn.host, process).is_some() {
             continue;
         }
 
@@ -196,9 +196,9 @@ pub(crate) fn compare(
         };
 
         let other_keys = differing_keys(baseline, &values.hashed_keys());
-        let miss = miss(context, drift, ledger, turn.host, values);
-        ledger.other_keys.extend(other_keys);
-        ledger.compared.insert(turn.host, Compared { process, miss });
+        let miss = miss(context, drift, history, turn.host, values);
+        history.other_keys.extend(other_keys);
+        history.compared.insert(turn.host, Compared { process, miss });
     }
 
     unread
@@ -213,7 +213,7 @@ fn differing_keys(before: &BTreeSet<String>, after: &BTreeSet<String>) -> Vec<St
 fn miss(
     context: Context<'_>,
     drift: &Drift,
-    ledger: &Ledger,
+    history: &RolloutHistory,
     host: Uuid,
     values: &InEffect,
 ) -> Option<String> {
@@ -222,7 +222,7 @@ fn miss(
     }
 
     // The review has refused each change that an argument overrides.
-    let mut changed = drift.changed_keys(context.file(host)?, ledger);
+    let mut changed = drift.changed_keys(context.file(host)?, history);
     changed.retain(|key, _| values.rows.get(key).is_some_and(|[source, ..]| source != "cli"));
 
     let release = context.view.and_then(|view| roll::release(view, host));

@@ -15,7 +15,7 @@ use crate::{
             roll::{self, Batch},
         },
     },
-    stored::journal::{Job, Ledger, Roll, RunState, Turn, TurnStage},
+    stored::journal::{Job, Roll, RolloutHistory, RunState, Turn, TurnStage},
 };
 
 /// Gives each outdated pod a turn, and lets each pod that has got the change by other means prove
@@ -24,7 +24,7 @@ pub(crate) fn update(
     context: Context<'_>,
     view: &View<'_>,
     drift: &Drift,
-    ledger: &mut Ledger,
+    history: &mut RolloutHistory,
     run: &mut RunState,
 ) {
     let roll = run.roll.get_or_insert_default();
@@ -33,14 +33,14 @@ pub(crate) fn update(
     };
 
     if let ImageChange::To(target) = drift.image
-        && has_older_node(context, ledger, target)
+        && has_older_node(context, history, target)
     {
         job.goal = Goal::Release(target);
         job.undoes = None;
     }
     job.chosen.clone_from(&drift.outdated);
 
-    let suspects = std::mem::take(&mut ledger.suspects);
+    let suspects = std::mem::take(&mut history.suspects);
     roll::include(roll, view, &(&drift.outdated | &suspects));
     roll::include(roll, view, &changed_by_others(view, drift, job));
 
@@ -54,19 +54,19 @@ pub(crate) fn update(
         }
     }
 
-    let early = begin_trials(context, view, drift, roll, awaits_baseline);
+    let early = begin_baking(context, view, drift, roll, awaits_baseline);
     job.early.extend(early);
     if is_watched {
-        job.early.extend(with_uncertain_commit(context, drift, ledger, job));
+        job.early.extend(with_uncertain_commit(context, drift, history, job));
     }
 }
 
 /// The last node with the former release may be down. Its pod or the ledger then shows that release.
-fn has_older_node(context: Context<'_>, ledger: &Ledger, target: Target) -> bool {
+fn has_older_node(context: Context<'_>, history: &RolloutHistory, target: Target) -> bool {
     let mut releases: Vec<_> = context.releases().collect();
     for (name, home) in &context.hosting().homes {
         if answers::of_present_pod(context.input, name).is_none() {
-            let recorded = ledger.loaded.get(name).and_then(|pod| pod.release.as_ref());
+            let recorded = history.loaded.get(name).and_then(|pod| pod.release.as_ref());
             let texts = recorded.into_iter().chain(&home.image.release);
             releases.extend(texts.filter_map(|text| text.parse::<Release>().ok()));
         }
@@ -83,7 +83,7 @@ fn changed_by_others(view: &View<'_>, drift: &Drift, job: &Job) -> Batch {
 
     // A join may take longer than any trial.
     let mut changed = &drift.current - &job.early;
-    if job.watch.has_baseline() {
+    if job.canary.has_baseline() {
         changed.retain(|host| roll::process(view, *host).is_some());
     }
 
@@ -101,16 +101,16 @@ fn needs_new_eviction(context: Context<'_>, drift: &Drift, turn: &Turn) -> bool 
         && pending_eviction(context, turn).is_some_and(|age| age >= roll::REPEAT_AFTER);
 
     // A pod that has failed before its eviction, and was forgiven, still lacks the change.
-    let is_on_trial_in_vain = turn.stage == TurnStage::Restarting
+    let is_baking_in_vain = turn.stage == TurnStage::Restarting
         && turn.pod.is_none()
         && drift.outdated.contains(&turn.host);
 
-    is_overdue || (is_on_trial_in_vain && !drift.is_managed)
+    is_overdue || (is_baking_in_vain && !drift.is_managed)
 }
 
 /// Puts each pod on trial that has got the change before its turn. A trial would end the count of
 /// the baseline, so until then such a pod loses its turn instead. Returns the latter.
-fn begin_trials(
+fn begin_baking(
     context: Context<'_>,
     view: &View<'_>,
     drift: &Drift,
@@ -136,10 +136,15 @@ fn begin_trials(
 
 /// An outdated pod may have an earlier commit if its file is unknown, or if it is newer than the
 /// baseline. Its errors then say nothing about the untouched nodes.
-fn with_uncertain_commit(context: Context<'_>, drift: &Drift, ledger: &Ledger, job: &Job) -> Batch {
-    let mut hosts = with_unknown_file(context, ledger);
-    if job.watch.has_baseline() {
-        hosts.extend(drift.outdated.iter().filter(|host| !job.watch.before.contains_key(host)));
+fn with_uncertain_commit(
+    context: Context<'_>,
+    drift: &Drift,
+    history: &RolloutHistory,
+    job: &Job,
+) -> Batch {
+    let mut hosts = with_unknown_file(context, history);
+    if job.canary.has_baseline() {
+        hosts.extend(drift.outdated.iter().filter(|host| !job.canary.before.contains_key(host)));
     }
 
     hosts

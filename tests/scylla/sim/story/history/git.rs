@@ -96,7 +96,7 @@ impl Git {
             Change::Patch => head.release = head.release.max(Release::Patch),
             Change::Series => head.release = Release::Series,
             Change::Harm(flaw) => drop(head.flaws.insert(flaw)),
-            Change::Cure => {
+            Change::Fix => {
                 head.flaws.clear();
                 head.setting = self.commits;
                 head.memory = head.memory.max(needed_memory);

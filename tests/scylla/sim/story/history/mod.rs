@@ -134,7 +134,7 @@ impl World<Team> {
         if !head.flaws.is_empty() || head.memory < self.needed_memory() {
             self.note("the team commits the cure");
             let memory = self.needed_memory();
-            self.story.git.commit(Change::Cure, memory);
+            self.story.git.commit(Change::Fix, memory);
         }
     }
 }

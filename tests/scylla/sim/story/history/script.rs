@@ -54,7 +54,7 @@ pub enum Change {
     Series,
     Harm(Flaw),
     /// Removes every flaw, and gives a starved node more memory. It is no revert.
-    Cure,
+    Fix,
 }
 
 /// A number is the ordinal of a node. `machines` says what each event means without Kubernetes.
@@ -203,7 +203,7 @@ impl History {
 }
 
 fn draw_change(dice: &mut Dice) -> Change {
-    use Change::{Cure, Harm, Label, Patch, Series, Setting};
+    use Change::{Fix, Harm, Label, Patch, Series, Setting};
 
     dice.pick(&[
         Setting,
@@ -211,8 +211,8 @@ fn draw_change(dice: &mut Dice) -> Change {
         Label,
         Patch,
         Series,
-        Cure,
-        Cure,
+        Fix,
+        Fix,
         Harm(Flaw::FailingWrites),
         Harm(Flaw::FailingWrites),
         Harm(Flaw::CrashingSidecar),

@@ -301,13 +301,13 @@ impl Story for Leader {
             (of, pod, world.shown(of).map_or_else(refused, known))
         });
         let home = |(of, host): (usize, &Host)| {
-            let claims = vec![tasks::claim(of, host.id)];
+            let pvcs = vec![tasks::pvc(of, host.id)];
             let mut inspection = inspection(&world.file());
             inspection.last_error =
                 world.story.logged.clone().filter(|_| world.story.ending == Some(of));
             let own = host.machine.release.unwrap_or(world.cluster.family);
             let mut home = Home {
-                claims,
+                pvcs,
                 inspection: Some(inspection),
                 traces: Traces {
                     noted: Some(HostId(host.id)),

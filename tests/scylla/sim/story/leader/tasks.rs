@@ -7,7 +7,7 @@ use crate::sim::{
     world::World,
 };
 use group0_operator::testing::{
-    observation::Claim,
+    observation::Pvc,
     plan::act::Failure,
     stored::journal::{DatabaseTask, Exposure, Write},
 };
@@ -97,7 +97,7 @@ impl World<Leader> {
                 self.take_template(of);
                 self.cluster.renew(of, true, takes, self.now);
             }
-            DatabaseTask::Replace { claims, .. } if *claims == [claim(of, node.id)] => {
+            DatabaseTask::Replace { pvcs, .. } if *pvcs == [pvc(of, node.id)] => {
                 if !self.lost.contains(&node.id) {
                     self.cluster.harm.push(format!("the disk of the living node {of} is deleted"));
                 }
@@ -139,6 +139,6 @@ impl World<Leader> {
     }
 }
 
-pub fn claim(of: usize, host: Uuid) -> Claim {
-    Claim { name: format!("data-db-{of}"), uid: host.to_string() }
+pub fn pvc(of: usize, host: Uuid) -> Pvc {
+    Pvc { name: format!("data-db-{of}"), uid: host.to_string() }
 }

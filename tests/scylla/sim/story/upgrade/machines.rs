@@ -42,9 +42,9 @@ impl simulation::World for World<Upgrade> {
 
     fn look(&mut self) -> BTreeMap<PodName, (Part<ScyllaNode>, Home)> {
         self.note_returns();
-        let is_stranded =
+        let must_restart_first =
             self.survivors().any(|it| it.group().is_none() && it.machine.error.is_some());
-        self.arm([(Trap::Stranded, is_stranded)]);
+        self.arm([(Trap::Stranded, must_restart_first)]);
         let home = |host: &Host| {
             let traffic = self.story.errors.map(|errors| {
                 let errors = if host.machine.loaded.contains_key(SETTING) { errors } else { 2 };
@@ -83,9 +83,9 @@ impl simulation::World for World<Upgrade> {
             .map_or(["default", "float", "0"], |it| ["config", "float", it]);
         let mut inspection = Inspection {
             service: Some(service),
-            mishap: self.crashed_at(host).map(crash),
+            start_failure: self.crashed_at(host).map(crash),
             shows_crashes_since: Some(machine.booted_at.unwrap_or(Timestamp::MIN)),
-            claim: self.claim(of).into(),
+            process_token: self.process_token(of).into(),
             ..machine::inspection(&machine.file)
         };
         if host.is_normal(self.now) {

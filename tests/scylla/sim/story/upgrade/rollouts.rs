@@ -87,7 +87,7 @@ impl World<Upgrade> {
             };
             let inspection = home.inspection.as_mut().unwrap();
             add_setting(inspection, self.started(of), SETTING, row);
-            inspection.mishap = self.crashed_at(host).map(crash);
+            inspection.start_failure = self.crashed_at(host).map(crash);
             probes.push(if is_unready { Err("its probe fails".into()) } else { Ok(()) });
             home.image = observations::image(own, next);
             home.traffic = Some(Ok(traffic));

@@ -18,7 +18,7 @@ impl World<Upgrade> {
         }
     }
 
-    pub(super) fn claim(&self, of: usize) -> String {
+    pub(super) fn process_token(&self, of: usize) -> String {
         format!("any {}", self.api.pod(of).uid)
     }
 
@@ -36,7 +36,7 @@ impl World<Upgrade> {
     }
 
     pub(super) fn arrive(&mut self, of: usize, precondition: &str, installs: Option<Family>) {
-        if precondition != self.precondition(of) && precondition != self.claim(of) {
+        if precondition != self.precondition(of) && precondition != self.process_token(of) {
             return self.arm([(Trap::RequestLate, true)]);
         }
         let machine = &mut self.cluster.hosts[of].machine;

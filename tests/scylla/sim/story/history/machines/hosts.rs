@@ -18,7 +18,7 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     cli::simulation,
-    observation::{Home, HostId, Inspection, Mishap, Part, PodName, Service},
+    observation::{Home, HostId, Inspection, Part, PodName, Service, StartFailure},
     plan::act::Failure,
     reconcile::act::Platform as _,
     scylla::ScyllaNode,
@@ -222,15 +222,15 @@ impl simulation::World for World<Team> {
 
         let mut inspection = Inspection {
             service: Some(service),
-            claim: self.claim_of(of).into(),
+            pvc: self.claim_of(of).into(),
             release: Some(machine.installed.version().to_owned()),
             shows_crashes_since: Some(Timestamp::MIN),
-            mishap: self.story.servers[of].crashed_at.map(timestamp).map(crash),
+            start_failure: self.story.servers[of].crashed_at.map(timestamp).map(crash),
             ..inspection(&machine.file)
         };
         if let Some((at, error)) = machine.failure {
-            inspection.mishap =
-                Some(Mishap { at: timestamp(at), is_crash: false, text: error.into() });
+            inspection.start_failure =
+                Some(StartFailure { at: timestamp(at), is_crash: false, text: error.into() });
         }
         if self.serves(of) {
             self.add_settings(&mut inspection, of, &machine.loaded);

@@ -17,7 +17,7 @@ use crate::sim::{
 use group0_operator::testing::{
     cli::simulation::Volumes,
     crd::{ConfirmedDead, Group0UpgradeStatus, Phase},
-    observation::Claim,
+    observation::Pvc,
     stored::journal::DatabaseTask,
 };
 
@@ -39,17 +39,17 @@ impl World<Team> {
         self.api.object.spec.cluster_ref.stateful_sets.iter().any(|name| name == RACK)
     }
 
-    pub(super) fn live_claim(&self, of: usize) -> Option<Claim> {
-        let claim = self.story.set.claims.get(&of).filter(|claim| !claim.is_deleted)?;
+    pub(super) fn live_claim(&self, of: usize) -> Option<Pvc> {
+        let pvc = self.story.set.pvcs.get(&of).filter(|pvc| !pvc.is_deleted)?;
         let name = format!("data-{}", self.story.set.name(of).name);
 
-        Some(Claim { name, uid: claim.uid.to_string() })
+        Some(Pvc { name, uid: pvc.uid.to_string() })
     }
 
     pub(super) fn change_members(&mut self, event: Event) {
         let set = &self.story.set;
-        let is_fourth_free = set.replicas == FOUNDERS && !set.claims.contains_key(&FOUNDERS);
-        let may_lose_data = self.has_all_data() && set.claims.values().all(|it| !it.is_deleted);
+        let is_fourth_free = set.replicas == FOUNDERS && !set.pvcs.contains_key(&FOUNDERS);
+        let may_lose_data = self.has_all_data() && set.pvcs.values().all(|it| !it.is_deleted);
 
         match event {
             Event::ScaleUp if !set.has_rack => self.story.set.replicas = FOUNDERS + 1,
@@ -134,8 +134,8 @@ impl World<Team> {
     }
 
     fn delete_claim(&mut self, of: usize) {
-        if let Some(claim) = self.story.set.claims.get_mut(&of) {
-            claim.is_deleted = true;
+        if let Some(pvc) = self.story.set.pvcs.get_mut(&of) {
+            pvc.is_deleted = true;
         }
     }
 
@@ -211,8 +211,8 @@ impl World<Team> {
                 let host = value.iter().map(|host| (key.clone(), host.parse().unwrap()));
                 self.cluster.settings = host.collect();
             }
-            DatabaseTask::Replace { claims, .. } => {
-                if self.live_claim(of).is_some_and(|claim| claims.contains(&claim)) {
+            DatabaseTask::Replace { pvcs, .. } => {
+                if self.live_claim(of).is_some_and(|pvc| pvcs.contains(&pvc)) {
                     let is_empty = self.story.servers[of].data == Data::Lost;
                     self.demand(Rule::KeepsData, is_empty, || format!("db-{of} loses its data"));
 
@@ -318,7 +318,7 @@ impl World<Team> {
         }
 
         self.note(format!("person: keeps the volume of db-{of}"));
-        self.story.set.claims.get_mut(&of).unwrap().is_deleted = false;
+        self.story.set.pvcs.get_mut(&of).unwrap().is_deleted = false;
         self.story.has_overruled = true;
         self.delete_pod(of);
         true

@@ -13,7 +13,7 @@ use crate::sim::{
     world::World,
 };
 use group0_operator::testing::{
-    cli::simulation::{BoundClaim, Volumes},
+    cli::simulation::{BoundPvc, Volumes},
     crd::Group0Upgrade,
     observation::{self, Home, HostId, Part, PodState, Reach, RemoteNode, Set, Space},
     plan::act::Failure,
@@ -80,11 +80,11 @@ impl World<Team> {
         let set = &self.story.set;
         let mut volumes = Volumes::default();
 
-        for (of, claim) in &set.claims {
-            let volume = format!("volume-{}", claim.uid);
-            volumes.claims.insert(
+        for (of, pvc) in &set.pvcs {
+            let volume = format!("volume-{}", pvc.uid);
+            volumes.pvcs.insert(
                 set.name(*of).name,
-                BoundClaim { volume, is_deleted: claim.is_deleted, created_at: None },
+                BoundPvc { volume, is_deleted: pvc.is_deleted, created_at: None },
             );
         }
         if set.has_rack && !lists_rack {
@@ -134,12 +134,12 @@ impl World<Team> {
             let is_final = pod.is_some_and(Pod::is_given_up);
             let is_shown = |at: &Millis| is_final || self.now - at <= CRASH_SHOWS_FOR;
             let crashed_at = team.servers[of].crashed_at.filter(is_shown);
-            inspection.mishap = crashed_at.map(timestamp).map(crash);
+            inspection.start_failure = crashed_at.map(timestamp).map(crash);
         }
 
         Home {
-            claims: Vec::from_iter(self.live_claim(of)),
-            emptied_at: team.set.claims.get(&of).map(|claim| timestamp(claim.since)),
+            pvcs: Vec::from_iter(self.live_claim(of)),
+            emptied_at: team.set.pvcs.get(&of).map(|pvc| timestamp(pvc.since)),
             image: image(pod.map_or(head, |pod| &pod.revision).tag(), head.tag()),
             traffic: team.counted.map(|length| self.traffic(of, length)),
             inspection: Some(inspection),

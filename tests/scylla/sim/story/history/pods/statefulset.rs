@@ -47,7 +47,7 @@ impl Pod {
 }
 
 /// A claim with its volume.
-pub struct Claim {
+pub struct Pvc {
     pub uid: u64,
     pub since: Millis,
     /// Whether only its pod still keeps it.
@@ -61,7 +61,7 @@ pub struct StatefulSet {
     /// Whether the StatefulSet of a further rack exists, with one replica.
     pub has_rack: bool,
     pub pods: BTreeMap<usize, Pod>,
-    pub claims: BTreeMap<usize, Claim>,
+    pub pvcs: BTreeMap<usize, Pvc>,
     /// The ordinals that fail a probe, for a cause outside of Git.
     pub unready: BTreeSet<usize>,
     created: u64,
@@ -97,7 +97,7 @@ impl StatefulSet {
 
     fn create(&mut self, of: usize, revision: &Revision, now: Millis) -> &mut Pod {
         self.created += 1;
-        self.claims.entry(of).or_insert(Claim { uid: self.created, since: now, is_deleted: false });
+        self.pvcs.entry(of).or_insert(Pvc { uid: self.created, since: now, is_deleted: false });
 
         self.pods.entry(of).or_insert(Pod {
             uid: self.created,
@@ -184,7 +184,7 @@ impl World<Team> {
                     self.delete_pod(of);
                 }
                 self.run_kubelet(of);
-            } else if self.story.set.claims.get(&of).is_some_and(|claim| claim.is_deleted) {
+            } else if self.story.set.pvcs.get(&of).is_some_and(|pvc| pvc.is_deleted) {
                 self.remove_claim(of);
             } else if is_wanted && self.would_create(of) {
                 let pod = self.story.set.create(of, &self.story.git.head, self.now);
@@ -197,7 +197,7 @@ impl World<Team> {
     pub(super) fn remove_claim(&mut self, of: usize) {
         let is_member = of < self.cluster.hosts.len();
 
-        self.story.set.claims.remove(&of);
+        self.story.set.pvcs.remove(&of);
         self.story.servers[of].data = if is_member { Data::Lost } else { Data::Own };
     }
 
