@@ -222,7 +222,7 @@ impl simulation::World for World<Team> {
 
         let mut inspection = Inspection {
             service: Some(service),
-            pvc: self.claim_of(of).into(),
+            process_token: self.claim_of(of).into(),
             release: Some(machine.installed.version().to_owned()),
             shows_crashes_since: Some(Timestamp::MIN),
             start_failure: self.story.servers[of].crashed_at.map(timestamp).map(crash),
