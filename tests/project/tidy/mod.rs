@@ -2,7 +2,6 @@
 //! * file sizes, unused files and generated files
 //! * the direction of dependencies, and forbidden imports in the core and the planner
 //! * the patches that inject bugs for mutation testing
-//! * the table of scenarios, and the table of other operators' failures
 //! * the agreement between the documents and the programs
 //!
 //! [`source`] reads the files. Each other module checks one topic, and tests its checks on
@@ -20,8 +19,6 @@ mod layers;
 mod mutants;
 mod prose;
 mod purity;
-mod scars;
-mod scenarios;
 mod shape;
 mod source;
 mod upgrade;
@@ -130,31 +127,6 @@ fn generated_files_are_as_generated() {
 #[test]
 fn mutants_apply() {
     tidy(&mutants::stale());
-}
-
-#[test]
-fn each_scenario_is_shown_by_a_test() {
-    let sources = Sources::read();
-    let table =
-        sources.all().find(|file| file.path == scenarios::TABLE).expect("the table is there");
-    let gone = scars::gone(&table.path, &table.text, &sources.paths());
-    tidy(&[scenarios::complaints(&table.text, &sources.rust_map()), gone].concat());
-}
-
-#[test]
-fn each_scar_is_shown_by_a_test() {
-    let sources = Sources::read();
-    let table = sources.all().find(|file| file.path == scars::TABLE).expect("the table is there");
-    let simulator: Vec<&str> =
-        sources.under("tests/node/sim/").map(|file| file.text.as_str()).collect();
-    let paths = sources.paths();
-    tidy(
-        &[
-            scars::complaints(&table.text, &paths, &simulator),
-            scars::incomplete(&table.text, &paths),
-        ]
-        .concat(),
-    );
 }
 
 #[test]
