@@ -90,7 +90,7 @@ needs:
 	@tests/support/needs
 shellcheck:
 	@if command -v shellcheck >/dev/null; then \
-	shellcheck $$(git grep -lE '^(#!.*bash|# shellcheck shell=)' -- .ci charts examples images packaging src tests) tests/kubernetes/e2e/stories/* packaging/install/*; \
+	shellcheck $$(git grep -lE '^(#!.*bash|# shellcheck shell=)' -- .ci charts examples images packaging src tests) packaging/install/*; \
 	else echo 'skipped: shellcheck, it is not installed'; fi
 python:
 	@tests/project/lint-python
@@ -155,9 +155,10 @@ reverts: build
 	GROUP0_OWN_NETWORK=1 unshare --map-root-user --net sh -c 'ip link set lo up && exec "$$@"' - tests/scylla/gitops/run.py $(BUILT)/group0-operator $(or $(STORIES),revert_through)
 
 .PHONY: qualify
-# Each story that the real servers in the folder SERVERS permit. STORIES chooses among them, and AGAIN=1 repeats those that have failed.
+# Each test that the real servers in the folder SERVERS permit. TESTS chooses among them as pytest's -k does, and AGAIN=1 repeats those that have failed.
 qualify: build
-	set -f; tests/scylla/qualify/run --binaries $(BUILT) $(if $(AGAIN),--again) $(if $(AT_ONCE),--at-once $(AT_ONCE)) "$(or $(SERVERS),$(error name the folder of the servers in SERVERS))" $(STORIES)
+	PATH="$(or $(GROUP0_CACHE),$(HOME)/.cache/group0)/python/bin:$$PATH" PYTHONPATH=tests python3 -B -m scylla.qualify --bin $(BUILT) -k '$(TESTS)' \
+	$(if $(AGAIN),--again) $(if $(AT_ONCE),--at-once $(AT_ONCE)) "$(or $(SERVERS),$(error name the folder of the servers in SERVERS))"
 
 .PHONY: crash
 # Kill a node at each persisted step, before and after, those of the upgrade ROUNDS times each.
@@ -221,15 +222,14 @@ kind: images ## start a Kubernetes cluster with both images
 kind-down: ## remove that cluster
 	tests/support/cluster/down
 
-# make e2e-all is every story. STORIES='paused drained' chooses.
 .PHONY: e2e e2e-all
-# A cluster of pods in kind is upgraded by the charts, under a client; STORIES=… for other stories than the plain one.
+# A cluster of pods in kind is upgraded by the charts, under a client; TESTS='test_paused or test_node_drained' chooses other tests than the plain one.
 e2e: images
 	CARGO_TARGET_DIR=$(abspath $(IMAGES)/..)/e2e-client $(CARGO) build --profile $(PROFILE) --manifest-path tests/kubernetes/e2e/client/Cargo.toml
 	images/archive $(IMAGES)/../e2e-client/$(FOLDER)/group0-e2e-client group0-e2e-client:$(VERSION) $(IMAGES)/group0-e2e-client.tar
-	IMAGES=$(IMAGES) tests/kubernetes/e2e/run $(STORIES)
-e2e-all: STORIES = all
-# The same with everything in between that tests/kubernetes/e2e/stories has.
+	tests/pytest tests/kubernetes/e2e/node --verbose --archives=$(IMAGES) -k '$(or $(TESTS),test_plain)'
+# The same with all tests.
+e2e-all: TESTS = test_
 e2e-all: e2e
 
 .PHONY: kind-scylla e2e-scylla
@@ -239,10 +239,11 @@ kind-scylla: images
 	tests/support/cluster/tools gitops
 	tests/support/cluster/up $(IMAGES)/group0-operator.tar $(ARCHIVES)
 
-# Real ScyllaDB pods in kind are moved, drained and recovered. OPTIONS names the images: see tests/kubernetes/e2e/scylla/run --help.
+# Real ScyllaDB pods in kind are moved, drained and recovered. OPTIONS names the images: see tests/pytest tests/kubernetes/e2e/scylla --help.
 e2e-scylla: PROFILE = release
 e2e-scylla: kind-scylla
-	tests/support/cluster/engine run tests/kubernetes/e2e/scylla/run --program $(BUILT)/group0-operator $(OPTIONS) $(or $(STORIES),usual usual-lost managed again plain synced routed drains lost)
+	tests/pytest tests/kubernetes/e2e/scylla --verbose --capture=no --exitfirst --bin=$(BUILT) $(OPTIONS) \
+	-k '$(or $(TESTS),TestEntryPoint or test_lost_seed or TestManaged or TestBesideFlux)'
 
 .PHONY: clean
 clean: ## remove build output and what the demo left

@@ -6,7 +6,7 @@ metadata:
 spec:
   automountServiceAccountToken: false
   terminationGracePeriodSeconds: 0
-  # Stories make the Kubernetes node of db-0 fail, so the client should run elsewhere. It may still
+  # Tests make the Kubernetes node of db-0 fail, so the client should run elsewhere. It may still
   # move there when no other node is left.
   affinity:
     podAntiAffinity:

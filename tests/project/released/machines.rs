@@ -1,6 +1,6 @@
-//! Tests that this release opens the saved facts and the journals of former ones. The story
-//! `journals` of `tests/scylla/real` recorded them on real ScyllaDB clusters, in `machines`. The folder
-//! `simulated` has the journals and objects that the release stored in the simulator.
+//! Tests that this release opens the saved facts and the journals of former ones.
+//! `tests/scylla/real/tools/record_journals.py` recorded them on real ScyllaDB clusters, in `machines`.
+//! The folder `simulated` has the journals and objects that the release stored in the simulator.
 
 use crate::released::release::{Programs, Release};
 use flate2::read::GzDecoder;

@@ -1,20 +1,20 @@
-"""The real stories that qualify a commit, and the servers that each needs."""
-from collections.abc import Iterator
-from dataclasses import dataclass
+"""The tests that qualify a commit, and the servers that each needs. A test says so with the marker `qualifies`."""
+import contextlib
+import io
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass, field
 from enum import Enum
 from itertools import pairwise
+
+import pytest
+
+from support.paths import TESTS
 
 # The first two numbers of a release, such as (2026, 1).
 Series = tuple[int, int]
 
-S5_4, S6_0, S6_1, S6_2 = (5, 4), (6, 0), (6, 1), (6, 2)
-S2025_1, S2025_2, S2026_1, S2026_2, S2026_3 = (2025, 1), (2025, 2), (2026, 1), (2026, 2), (2026, 3)
-ROUTE = [S5_4, S6_0, S6_1, S6_2, S2025_1, S2026_1, S2026_2]
-
-# Begins the name of a story in kind. A plus joins the stories that continue with one cluster.
-KIND = "kind:"
-# These need the whole machine.
-HEAVY = {"far", "large"}
+ROUTE = [(5, 4), (6, 0), (6, 1), (6, 2), (2025, 1), (2026, 1), (2026, 2)]
+SUITES = [TESTS / "scylla/real", TESTS / "kubernetes/e2e/scylla"]
 
 
 class Job(Enum):
@@ -28,7 +28,7 @@ class Job(Enum):
 
 
 class Next(Enum):
-    """The further servers of a story."""
+    """The further servers of a test."""
 
     NONE = "none"
     PATCH = "a later patch level"
@@ -38,83 +38,66 @@ class Next(Enum):
 
 
 @dataclass(frozen=True)
-class Story:
-    name: str
+class Needs:
     job: Job
     # The cluster is founded on a series from `first` to `last`.
     first: Series
     last: Series
     further: Next
-    needs_scylla_operator: bool = False
+    scylla_operator: bool
+
+
+def qualifies(job: Job, first: str, last: str | None = None, further: Next = Next.NONE, scylla_operator: bool = False,
+              seeds: Collection[int] | None = None) -> pytest.MarkDecorator:
+    """Marks a test, or a class whose tests share one cluster. `seeds` narrows the usual seeds of a test."""
+    needs = Needs(job, Release.parse(first).series, Release.parse(last or first).series, further, scylla_operator)
+    return pytest.mark.qualifies(needs, seeds=seeds)
+
+
+@dataclass(frozen=True)
+class Entry:
+    # The argument with which pytest runs it, from the root of the repository.
+    test: str
+    needs: Needs
+    is_heavy: bool
 
     @property
     def is_in_kind(self) -> bool:
-        return self.job is Job.KIND
-
-    @property
-    def is_heavy(self) -> bool:
-        return self.name in HEAVY
+        return self.needs.job is Job.KIND
 
 
-def group(job: Job, first: Series, last: Series, names: str, further: Next = Next.NONE) -> Iterator[Story]:
-    return (Story(name, job, first, last, further) for name in names.split())
+def entries_of(item: pytest.Item) -> Iterator[Entry]:
+    for node, marker in item.iter_markers_with_node("qualifies"):
+        seeds = marker.kwargs["seeds"]
+        if seeds is None or (isinstance(item, pytest.Function) and item.callspec.params["seed"] in seeds):
+            yield Entry(f"tests/{node.nodeid}", marker.args[0], item.get_closest_marker("heavy") is not None)
 
 
-def in_kind(first: Series, last: Series, names: str, further: Next = Next.NONE, is_managed: bool = False) -> Iterator[Story]:
-    return (Story(KIND + name, Job.KIND, first, last, further, is_managed) for name in names.split())
+@dataclass(eq=False)
+class Catalogue:
+    """A plugin of pytest, which calls the two methods."""
+
+    entries: list[Entry] = field(default_factory=list)
+    chosen: list[Entry] = field(default_factory=list)
+
+    def pytest_itemcollected(self, item: pytest.Item) -> None:
+        self.entries += entries_of(item)
+
+    def pytest_collection_finish(self, session: pytest.Session) -> None:
+        # An interrupted qualification should have covered each job.
+        items = sorted(session.items, key=lambda item: item.get_closest_marker("smoke") is None)
+        self.chosen = list(dict.fromkeys(entry for item in items for entry in entries_of(item)))
 
 
-def seeds(name: str, numbers: range) -> str:
-    return " ".join(f"{name}-{number}" for number in numbers)
+def collect(expression: str = "") -> Catalogue:
+    """`expression` chooses among the tests, as pytest's -k does."""
+    catalogue = Catalogue()
+    with contextlib.redirect_stdout(io.StringIO()) as report:
+        code = pytest.main(["--collect-only", "-qq", "-k", expression, *map(str, SUITES)], plugins=[catalogue])
 
-
-CRASHES = [f"crash-{role}-{point}" for role in ("leader", "follower")
-           for point in ("forgotten", "discovered", "bootstrapped", "started", "joined", "synchronizing")]
-
-# An interrupted qualification should have covered each job, so the short and central stories come first.
-STORIES = [
-    *group(Job.HEALTH, S6_0, S2026_3, "gates"),
-    *group(Job.RECOVERY, S2025_2, S2026_3, "one-of-three"),
-    *group(Job.MOVE, S6_0, S2026_1, "ssh-move"),
-    *group(Job.ROLL, S2026_1, S2026_1, "bad-settings"),
-    *group(Job.RECOVERY, S6_0, S2026_1, "on-gossip"),
-    *group(Job.RECOVERY, S6_0, S2025_1, "snapshot dc-given-up dc-rebuilt"),
-    *group(Job.RECOVERY, S2025_2, S2026_3, "two-of-five"),
-    *group(Job.RECOVERY, S6_0, S6_2, "new-cluster"),
-    *group(Job.RECOVERY, S2026_1, S2026_1, "new-cluster left-rows minority-dropped object-storage"),
-    *group(Job.RECOVERY, S2026_1, S2026_1, "replace-3 replace-3-quiet replace-5 replace-rf5 kill-new-1 pods-replace-3 pods-kill-new-1 leaving-survivor lost-roles"),
-    *group(Job.RECOVERY, S2026_1, S2026_1, "minority minority-on-gossip pods kill-command kill-survivor on-survivor cql-only recovery"),
-    *group(Job.RECOVERY, S2026_1, S2026_1, "four-of-seven one-of-two-dcs dc-removed setbacks twice empty false-word"),
-    *group(Job.RECOVERY, S2026_1, S2026_1, "waiting-alter failed-start arbiter cdc join-follower join-leader join-no-start"),
-    *group(Job.HEALTH, S2026_1, S2026_1, f"firewall halted troubles leaving waiting full absence starts-on-gossip calm {seeds('gate', range(1, 7))}"),
-    *group(Job.HEALTH, S2025_1, S2026_1, "starts"),
-    *group(Job.HEALTH, S2026_1, S2026_1, "conditions", Next.SERIES),
-    *group(Job.MOVE, S2026_1, S2026_1, "ssh-jump move move-two-dcs obstacles hang changed-roles"),
-    *group(Job.MOVE, S5_4, S5_4, "schema-losses", Next.SERIES),
-    *group(Job.ROLL, S2026_1, S2026_1, "harmless takeover"),
-    *group(Job.ROLL, S2026_1, S2026_1, "upgrade upgrade-troubles upgrade-loss lost-between bad-releases far", Next.SERIES),
-    *group(Job.ROLL, S2026_1, S2026_1, "upgrade-patch patch-back patch-feature", Next.PATCH),
-    *group(Job.ROLL, S5_4, S5_4, "runbooks", Next.SERIES),
-    *group(Job.ROLL, S5_4, S5_4, "journey journey-late", Next.ROUTE),
-    *group(Job.RECOVERY, S2025_1, S2025_1, "jump jump-moved jump-snapshot jump-index jump-halfway jump-lost-dc", Next.SERIES),
-    *group(Job.RECOVERY, S2025_1, S2025_1, seeds("faults", range(3)), Next.SERIES),
-    *group(Job.RECOVERY, S2026_1, S2026_1, " ".join([seeds("faults", range(10)), seeds("in-flight", range(20)), *CRASHES, "crash-follower-log"])),
-    *group(Job.RECOVERY, S2026_1, S2026_1, "large", Next.SERIES),
-
-    *in_kind(S2026_1, S2026_3, "plain"),
-    *in_kind(S6_0, S2026_1, "usual+usual-lost+usual-stable"),
-    *in_kind(S2026_1, S2026_1, "members+members-upkeep+members-seed+members-halted+members-rack seeded usual+usual-alone usual+usual-emptied"),
-    *in_kind(S5_4, S5_4, "old+old-drains+old-lost"),
-    *in_kind(S5_4, S2026_1, "lasting", Next.SERIES),
-    *in_kind(S2025_1, S2025_1, "jump jump5 foreign+foreign-jump+foreign-lost", Next.SERIES),
-    *in_kind(S2026_1, S2026_1, "histories", Next.PATCH_AND_SERIES),
-    *in_kind(S2026_1, S2026_1, "managed+again synced+routed+drains+lost racks five", is_managed=True),
-    *in_kind(S2026_1, S2026_1, "held", Next.SERIES, is_managed=True),
-]
-
-# These measure or record, or need a former release of this project.
-OTHERS = ["bench-roll", "bench-recover", "bench-pods", "journals", "roll-journals", "handover",
-          "replace-3-patient", "replace-5-patient", "replace-5-quiet", "pods-replace-3-quiet", "pods-replace-5-quiet"]
+    if code not in (pytest.ExitCode.OK, pytest.ExitCode.NO_TESTS_COLLECTED):
+        raise SystemExit(f"{report.getvalue()}pytest cannot list the tests.")
+    return catalogue
 
 
 @dataclass(frozen=True, order=True)
@@ -135,7 +118,7 @@ class Release:
 
 @dataclass(frozen=True)
 class Run:
-    story: Story
+    entry: Entry
     # The cluster begins with the first.
     releases: tuple[Release, ...]
 
@@ -144,17 +127,18 @@ class Run:
         return " ".join(map(str, self.releases))
 
 
-def runs(programs: list[Release], images: list[Release], has_scylla_operator: bool) -> list[Run]:
+def runs(entries: list[Entry], programs: list[Release], images: list[Release], has_scylla_operator: bool) -> list[Run]:
     """Returns each run that these servers permit."""
-    stories = [story for story in STORIES if has_scylla_operator or not story.needs_scylla_operator]
-    return [run for story in stories for run in runs_of(story, images if story.is_in_kind else programs)]
+    possible = [entry for entry in entries if has_scylla_operator or not entry.needs.scylla_operator]
+    return [run for entry in possible for run in runs_of(entry, images if entry.is_in_kind else programs)]
 
 
-def runs_of(story: Story, releases: list[Release]) -> list[Run]:
+def runs_of(entry: Entry, releases: list[Release]) -> list[Run]:
     """A series takes part with its latest patch level."""
+    needs = entry.needs
     latest = {release.series: release for release in sorted(releases)}
-    chains = [chain_of(story.further, release, releases) for series, release in latest.items() if story.first <= series <= story.last]
-    return [Run(story, chain) for chain in chains if chain]
+    chains = [chain_of(needs.further, release, releases) for series, release in latest.items() if needs.first <= series <= needs.last]
+    return [Run(entry, chain) for chain in chains if chain]
 
 
 def chain_of(further: Next, release: Release, releases: list[Release]) -> tuple[Release, ...]:

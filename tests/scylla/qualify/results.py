@@ -1,4 +1,4 @@
-"""The file of results: the last outcome of each story on each chain of releases."""
+"""The file of results: the last outcome of each test on each chain of releases."""
 import csv
 from dataclasses import astuple, dataclass, fields
 from pathlib import Path
@@ -9,14 +9,14 @@ PASSED, FAILED = "passed", "failed"
 
 @dataclass(frozen=True)
 class Result:
-    story: str
+    test: str
     # Separated by blanks. The cluster began with the first.
     releases: str
     commit: str
     # A hash of the product's sources at that commit. A commit that changes only tests or pages keeps it.
     code: str
     outcome: str
-    # How often the story has run on this code.
+    # How often the test has run on this code.
     tries: int
     seconds: int
 
@@ -28,18 +28,18 @@ def load(file: Path) -> list[Result]:
 
     with file.open(newline="") as text:
         _, *rows = csv.reader(text, delimiter="\t")
-    return [Result(story, releases, commit, code, outcome, int(tries), int(seconds))
-            for story, releases, commit, code, outcome, tries, seconds in rows]
+    return [Result(test, releases, commit, code, outcome, int(tries), int(seconds))
+            for test, releases, commit, code, outcome, tries, seconds in rows]
 
 
-def find(results: list[Result], story: str, releases: str) -> Result | None:
-    return next((it for it in results if (it.story, it.releases) == (story, releases)), None)
+def find(results: list[Result], test: str, releases: str) -> Result | None:
+    return next((it for it in results if (it.test, it.releases) == (test, releases)), None)
 
 
 def store(file: Path, result: Result) -> None:
     """Replaces the former result of that run. An interruption leaves the file whole."""
     results = load(file)
-    former = find(results, result.story, result.releases)
+    former = find(results, result.test, result.releases)
     rows = [astuple(it) for it in [*results, result] if it is not former]
 
     draft = file.with_suffix(".draft")

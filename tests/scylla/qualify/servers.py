@@ -5,7 +5,7 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from catalogue import Release
+from scylla.qualify.catalogue import Release
 
 OPERATOR, AGENT = "scylla-operator", "scylla-manager-agent"
 

@@ -1,5 +1,5 @@
-//! Compares `ok-to-stop` with what failed on a real ScyllaDB when those nodes stopped. The stories
-//! `gate-SEED` of `tests/scylla/real` write each file in `stops`: saved facts, with the results of the stops.
+//! Compares `ok-to-stop` with what failed on a real ScyllaDB when those nodes stopped.
+//! `test_real_stops` of `tests/scylla/real` writes each file in `stops`: saved facts, with the results of the stops.
 
 use crate::scenes::{
     facts::{Facts, items, texts},

@@ -80,7 +80,7 @@ JOBS = [
     computes("tidy", CI, Tests("project", ["tidy::"]), "build-project"),
     computes("lint-scripts", CI, "make --keep-going format shellcheck python"),
     computes("runner", CI, "tests/support/runner/test.py"),
-    computes("qualify", CI, "tests/scylla/qualify/test.py"),
+    computes("qualify", CI, Pytest("tests/scylla/qualify")),
     computes("charts", CI, "make charts"),
     replace(computes("deny", CI, "make deny"), needs="deny", is_optional=True),
     computes("clippy", CI, "make lint", "build", slots=[DEV]),

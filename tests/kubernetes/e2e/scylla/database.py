@@ -3,15 +3,12 @@ import contextlib
 import json
 import re
 import subprocess
-import sys
-import time
-from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[4]
-sys.path.append(str(ROOT / "tests/scylla/real"))
-from cluster import SALTED, SUPERUSER, record, until  # noqa: E402
-from loss import ROWS, await_rest, exposure, read, write  # noqa: E402
-from settings import SMALL, WITHOUT_RAFT, changed  # noqa: E402
+from kubernetes.e2e.kind import kubectl, run, say
+from scylla.real.harness.cluster import SALTED, SUPERUSER, until
+from scylla.real.harness.loss import ROWS, await_rest, exposure, read, write
+from scylla.real.harness.settings import SMALL, WITHOUT_RAFT, changed
+from scylla.scenes import record
 
 SETTINGS = SMALL | {"authenticator": "PasswordAuthenticator", "authorizer": "CassandraAuthorizer",
                     "auth_superuser_name": SUPERUSER[0], "auth_superuser_salted_password": SALTED}
@@ -25,17 +22,6 @@ SPREAD = {"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution":
 # The layouts that a recovery refuses at first.
 AWKWARD = {"automaticOrphanedNodeCleanup": True, "exposeOptions": {
     "nodeService": {"type": "Headless"}, "broadcastOptions": {"nodes": {"type": "PodIP"}, "clients": {"type": "PodIP"}}}}
-
-
-def say(text):
-    print(time.strftime("%T"), text, flush=True)
-
-
-def run(*line, given=None):
-    result = subprocess.run(line, input=given, capture_output=True, text=True)
-    if result.returncode:
-        raise OSError(f"{line}: {result.stdout}{result.stderr}")
-    return result.stdout
 
 
 class Database:
@@ -55,7 +41,7 @@ class Database:
         self.is_old = namespace.endswith("old")
 
     def kubectl(self, *words, given=None):
-        return run("kubectl", "-n", self.namespace, *words, given=given and json.dumps(given))
+        return kubectl(self.namespace, *words, given=given)
 
     def get(self, name):
         return json.loads(self.kubectl("get", name, "-o", "json"))

@@ -5,8 +5,10 @@ import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from database import record, run, say, until
-from synced import flux
+from kubernetes.e2e.kind import run, say
+from kubernetes.e2e.scylla.synced import flux
+from scylla.real.harness.cluster import until
+from scylla.scenes import record
 
 UNAVAILABLE = 0x1000
 RETRIED = "Unavailable from a node that has just started"

@@ -5,13 +5,11 @@ import subprocess
 import time
 from typing import Any
 
-import drains
-import lasting
-import outages
-import usual
-import writes
-from database import OPTIONS, SPREAD, Database, run, say, until
-from settings import SMALL
+from kubernetes.e2e.kind import run, say
+from kubernetes.e2e.scylla import drains, lasting, outages, usual, writes
+from kubernetes.e2e.scylla.database import OPTIONS, SPREAD, Database
+from scylla.real.harness.cluster import until
+from scylla.real.harness.settings import SMALL
 
 HOOK = {"preStop": {"exec": {"command": ["bash", "-c", "nodetool decommission"]}}}
 
@@ -95,6 +93,6 @@ def recover(database: Database) -> None:
 
     with database.client() as client:
         client.cql("DROP KEYSPACE IF EXISTS shop")
-    outages.lose_machines(database)
+    outages.lose_nodes(database)
     usual.obey(database)
     usual.verify(database)

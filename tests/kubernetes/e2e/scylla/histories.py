@@ -2,20 +2,21 @@
 import contextlib
 import json
 import subprocess
-import sys
 import threading
 import time
 import traceback
 from concurrent.futures import ThreadPoolExecutor
 
-import outages
-from database import OPTIONS, ROOT, SMALL, Client, changed, record, run, say, until
+from kubernetes.e2e.kind import kubectl, run, say
+from kubernetes.e2e.scylla import outages
+from kubernetes.e2e.scylla.database import OPTIONS, Client
+from scylla.histories import history
+from scylla.histories.player import LABELS, Player
+from scylla.real.harness.cluster import until
+from scylla.real.harness.settings import SMALL, changed
+from scylla.scenes import record
 
-sys.path.append(str(ROOT / "tests/scylla/histories"))
-import history  # noqa: E402
-from player import LABELS, Player  # noqa: E402
-
-# members.py has the stories with racks and volumes.
+# members.py has the histories with racks and volumes.
 ELSEWHERE = {"AddRack", "Decommission", "Shrink", "LoseVolume", "DeleteClaim"}
 ALL = {name: it for name, it in history.load().items() if not ELSEWHERE & {history.parts(event)[0] for _, event in it["events"]}}
 GATE = "test.group0.dev/well"
@@ -80,7 +81,7 @@ class Stage(contextlib.ExitStack):
         self.background(follow)
 
     def kubectl(self, *words, given=None):
-        return run("kubectl", "-n", self.namespace, *words, given=given and json.dumps(given))
+        return kubectl(self.namespace, *words, given=given)
 
     def refusal(self, *words):
         try:

@@ -5,15 +5,14 @@ import subprocess
 import tempfile
 import time
 
-import outages
-import usual
-from database import run, say
+from kubernetes.e2e.kind import say, worker
+from kubernetes.e2e.scylla import outages, usual
 
 # The image, its user, the seed, the order of the pods and the fence each end one run at most.
 RUNS_MAX = 7
 
 
-def lose_machines(database):
+def lose_nodes(database):
     """Only the machine of the last pod is left."""
     database.fill(has_tablets=True)
     machines = {pod: database.get(f"pod/{pod}")["spec"]["nodeName"] for pod in database.pods}
@@ -22,7 +21,7 @@ def lose_machines(database):
 
     database.lost = [pod for pod, machine in machines.items() if machine != left]
     for machine in counts.keys() - {left}:
-        run(outages.MACHINE, "lose", machine)
+        worker("lose", machine)
     time.sleep(30)
 
 
@@ -34,7 +33,7 @@ def commit(database, image):
 
 
 def recover(database, image):
-    lose_machines(database)
+    lose_nodes(database)
 
     options = []
     for _ in range(RUNS_MAX):

@@ -2,11 +2,11 @@
 import json
 import time
 
-import drains
-import synced
-import usual
-import writes
-from database import ROOT, WITHOUT_RAFT, changed, run, say, until
+from kubernetes.e2e.kind import run, say
+from kubernetes.e2e.scylla import drains, synced, usual, writes
+from scylla.real.harness.cluster import until
+from scylla.real.harness.settings import WITHOUT_RAFT, changed
+from support.paths import ROOT
 
 SPEC = {"rollout": {"enabled": True, "requireClients": False}, "pacing": {"bakeSeconds": 15}}
 RAFT_KEY = "consistent_cluster_management"
@@ -24,7 +24,7 @@ def create(database):
     database.kubectl("apply", "-f", ROOT / "examples/stable-addresses/services.yaml")
     plain = {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"}, "spec": usual.template(database, None, seed="db-0")}
     if release(database.image).startswith("2025.1."):
-        # The next image has another user than root. The story foreign-jump follows the operator's refusal of that change.
+        # The next image has another user than root. TestForeignChart follows the operator's refusal of that change.
         plain["spec"]["template"]["spec"]["securityContext"] = {"runAsUser": 0}
 
     patched = database.kubectl("patch", "--local", "-f", "-", "-o", "json", "--patch-file", ROOT / "examples/stable-addresses/patch.yaml", given=plain)

@@ -5,11 +5,10 @@ import re
 import shlex
 import subprocess
 
-import lasting
-import outages
-import usual
-import writes
-from database import ROOT, run, say, until
+from kubernetes.e2e.kind import run, say
+from kubernetes.e2e.scylla import lasting, outages, usual, writes
+from scylla.real.harness.cluster import until
+from support.paths import ROOT
 
 RUNBOOK = (ROOT / "docs/scylladb/members.md").read_text()
 

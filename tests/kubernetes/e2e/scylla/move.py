@@ -2,7 +2,9 @@
 import json
 import time
 
-from database import FORCED, run, say, until
+from kubernetes.e2e.kind import run, say
+from kubernetes.e2e.scylla.database import FORCED
+from scylla.real.harness.cluster import until
 
 
 def watch_roll_and_move(database):

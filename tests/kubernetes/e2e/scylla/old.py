@@ -1,8 +1,10 @@
 """A plain StatefulSet of 5.2 or 5.4 without Raft. The administrator follows the three runbooks for Kubernetes."""
 import re
 
-import outages
-from database import ROWS, run, say, until
+from kubernetes.e2e.kind import run, say
+from kubernetes.e2e.scylla import outages
+from scylla.real.harness.cluster import until
+from scylla.real.harness.loss import ROWS
 
 
 def create(database):
@@ -78,7 +80,7 @@ def move(database):
 
 
 def recover(database):
-    outages.lose_machines(database)
+    outages.lose_nodes(database)
     # One node is too few for a QUORUM of three replicas.
     code, text = outages.recover(database, "--shrink")
     assert code == 1 and "NOT complete" in " ".join(text.split())

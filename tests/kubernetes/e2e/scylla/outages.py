@@ -6,9 +6,9 @@ import re
 import subprocess
 import time
 
-from database import ROOT, run, say, until
+from kubernetes.e2e.kind import run, say, worker
+from scylla.real.harness.cluster import until
 
-MACHINE = ROOT / "tests/support/cluster/machine"
 CRASH = "pkill -KILL -x scylla"
 
 
@@ -40,20 +40,20 @@ def printed(screen):
     return re.findall(r"(?:: |^    )(kubectl (?!group0).*)", last, re.MULTILINE)
 
 
-def lose_machines(database):
+def lose_nodes(database):
     """The machines of the pods 0 and 1 are lost, and no Group0Upgrade exists."""
     database.fill()
     machines = [database.get(f"pod/{pod}")["spec"]["nodeName"] for pod in database.pods]
     assert len(set(machines)) == 3, machines
     for machine in machines[:2]:
-        run(MACHINE, "lose", machine)
+        worker("lose", machine)
     time.sleep(30)
     return machines[:2]
 
 
 def one_command(database):
     """The user runs the fence, and gives one answer. The command is interrupted once."""
-    machines = lose_machines(database)
+    machines = lose_nodes(database)
     code, text = recover(database)
     fence = re.findall(r"^    (kubectl .*)", text, re.MULTILINE)
     assert code == 3 and sorted(fence) == sorted(f"kubectl delete node {it}" for it in machines), fence
@@ -79,7 +79,7 @@ def two_survivors(database):
     database.lost = [pod for pod, machine in machines.items() if machine != left]
     say(f"lost: {database.lost}")
     for machine in set(machines.values()) - {left}:
-        run(MACHINE, "lose", machine)
+        worker("lose", machine)
     time.sleep(30)
     code, text = recover(database)
     fence = re.findall(r"^    (kubectl .*)", text, re.MULTILINE)
@@ -115,7 +115,7 @@ def crash_the_seed(database):
 
 def refusals(database):
     """The cluster has orphan cleanup, PodIP broadcast and a leftover label. Each refusal has the command that clears it."""
-    lose_machines(database)
+    lose_nodes(database)
     database.kubectl("label", "service", database.pods[0], "scylla/replace=")
     obeyed = ""
     for _ in range(10):
@@ -135,7 +135,7 @@ def refusals(database):
 def seed_in_template(database):
     """The template names the lost pod 0 as the seed, and a quota allows only the Service of the advice."""
     database.apply("v1", "ResourceQuota", "few", spec={"hard": {"services": "2"}})
-    machines = lose_machines(database)
+    machines = lose_nodes(database)
 
     def refused():
         code, text = recover(database)

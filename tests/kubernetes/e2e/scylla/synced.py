@@ -6,8 +6,10 @@ import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-import outages
-from database import FORCED, run, say, until
+from kubernetes.e2e.kind import run, say
+from kubernetes.e2e.scylla import outages
+from kubernetes.e2e.scylla.database import FORCED
+from scylla.real.harness.cluster import until
 
 
 @contextlib.contextmanager
@@ -89,7 +91,7 @@ def recovery(database):
     """Git has the object that only watches. The person overlooks the plan's advice, and suspends Flux when the recovery stalls."""
     with flux(database, dryRun=True):
         verdict(database, "Current")
-        outages.lose_machines(database)
+        outages.lose_nodes(database)
         code, text = outages.recover(database)
         assert code == 3
         run("bash", "-ec", "\n".join(re.findall(r"^    (kubectl delete .*)", text, re.MULTILINE)))

@@ -5,10 +5,11 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-import lasting
-import membership
-import writes
-from database import Database, changed, run, say, until
+from kubernetes.e2e.kind import run, say
+from kubernetes.e2e.scylla import lasting, membership, writes
+from kubernetes.e2e.scylla.database import Database
+from scylla.real.harness.cluster import until
+from scylla.real.harness.settings import changed
 
 # The operator and the API server run on this machine.
 CONTROL_PLANE = "group0-control-plane"
@@ -17,7 +18,7 @@ WEBHOOK_PORT = "8443"
 CALM_SECONDS = 45
 
 
-def story(database: Database) -> None:
+def change_without_restarts(database: Database) -> None:
     before = lasting.uids(database)
 
     with writes.application(database):

@@ -4,9 +4,13 @@ import re
 import subprocess
 import tempfile
 
-import drains
-import outages
-from database import OPTIONS, ROOT, ROWS, SPREAD, changed, exposure, run, say, until
+from kubernetes.e2e.kind import run, say
+from kubernetes.e2e.scylla import drains, outages
+from kubernetes.e2e.scylla.database import OPTIONS, SPREAD
+from scylla.real.harness.cluster import until
+from scylla.real.harness.loss import ROWS, exposure
+from scylla.real.harness.settings import changed
+from support.paths import ROOT
 
 # The place in the image of each file under dist/ in ScyllaDB's source. Housekeeping is left out, because it calls home.
 ENTRY_POINT = {f"docker/{it}": f"/{it}" for it in (
@@ -72,7 +76,7 @@ def read(database):
     until("the end of each relay", lambda: "relay" not in database.inside("db-0", "cat /proc/*/cmdline; true"), 30)
     database.kubectl("create", "role", "reader", "--verb=get,list,create", "--resource=statefulsets,pods,pods/portforward,secrets,services")
     database.kubectl("create", "rolebinding", "reader", "--role=reader", "--user=reader")
-    assert "pods/exec" in (screen := health(database, "--as", "reader")), screen
+    assert "pods/exec" in health(database, "--as", "reader")
     database.inside("db-1", "echo 'SCYLLA_DOCKER_ARGS=--no-such-option' >/etc/scylla.d/z.conf; " + outages.CRASH)
     # An earlier login would audit itself on db-1, and that write would hold every barrier for an hour.
     for pod in "db-0", "db-2":
@@ -84,16 +88,16 @@ def read(database):
 
 def recover(database):
     """The machines of the pods 0 and 1 are lost. The administrator runs only what is printed."""
-    outages.lose_machines(database)
+    outages.lose_nodes(database)
     obey(database)
     verify(database)
 
 
 def recover_alone(database):
-    """No operator has ever known this cluster, because `usual` creates no Group0Upgrade."""
+    """No operator has ever known this cluster, because `create` makes no Group0Upgrade."""
     run("helm", "uninstall", "group0-operator", "-n", "group0-system", "--wait")
     run("kubectl", "delete", "crd", "group0upgrades.group0.dev")
-    outages.lose_machines(database)
+    outages.lose_nodes(database)
 
     outages.recover(database, "--dry-run")
     assert subprocess.run(["kubectl", "get", "crd", "group0upgrades.group0.dev"], check=False).returncode, "a dry run installs no CRD"

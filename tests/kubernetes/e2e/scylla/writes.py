@@ -5,7 +5,9 @@ import itertools
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from database import Client, record, run, say
+from kubernetes.e2e.kind import run, say
+from kubernetes.e2e.scylla.database import Client
+from scylla.scenes import record
 
 
 def connect(database, pod, limit):
