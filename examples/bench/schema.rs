@@ -4,11 +4,11 @@ use crate::{Why, cql::Session, load::Client};
 use group0_core::{
     cql::parse::parse,
     ids::Micros,
-    io::Write,
     schema::{
         Schema,
         ddl::{self, DdlContext},
     },
+    store::Write,
 };
 use std::net::SocketAddr;
 use uuid::Uuid;

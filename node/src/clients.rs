@@ -12,8 +12,11 @@ use crate::{
 };
 use group0_api::tls::Server;
 use group0_core::{
-    cql::frame::Event,
-    io::{Apply, ClientReply, ClientRequest, CqlError},
+    cql::{
+        frame::Event,
+        reply::{ClientReply, CqlError},
+    },
+    io::{Apply, ClientRequest},
 };
 use std::{
     net::SocketAddr,
@@ -125,7 +128,7 @@ impl Clients {
 
     /// Sends the change to all connections, if CQL has events for it.
     pub fn tell(&self, apply: &Apply) {
-        for event in Event::of(apply) {
+        for event in apply.events() {
             // Sending fails only if there are no connections.
             drop(self.events.send(event));
         }

@@ -27,7 +27,7 @@ mod witness;
 use checkpoint::{Checkpoint, Checkpointer};
 use error::{corrupt, io_error, redb_error};
 use folder::Directory;
-use group0_core::io::{Image, Persist, Write};
+use group0_core::store::{Image, Persist, Write};
 use redb::StorageBackend;
 use std::{
     io,

@@ -16,8 +16,10 @@ use crate::{
     port::{Answers, Asker, ClientAnswer, Delivery, Inbox},
 };
 use group0_core::{
+    cql::reply::ClientReply,
     ids::{Micros, Now},
-    io::{Apply, ClientReply, Effects, Input, Persist, Reply, RequestId, Send},
+    io::{Apply, Effects, Input, Reply, RequestId, Send},
+    store::Persist,
 };
 use std::{
     collections::BTreeMap,

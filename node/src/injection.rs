@@ -5,7 +5,7 @@
 //! Injections are enabled by the configuration or the REST API. The driver loop of the node checks
 //! them at each transaction.
 
-use group0_core::io::{InjectedFault, Point};
+use group0_core::{io::InjectedFault, store::Point};
 use rustix::process::{Signal, getpid, kill_process};
 use std::{
     collections::{BTreeMap, BTreeSet},

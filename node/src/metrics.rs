@@ -3,8 +3,9 @@
 
 use crate::cql::Counts;
 use group0_core::{
-    io::{CallError, Point, Refusal},
+    io::{CallError, Refusal},
     status::{GroupStatus, Procedure, Status},
+    store::Point,
     upgrade::UpgradeState,
 };
 use prometheus_client::{

@@ -23,7 +23,8 @@ use futures::future;
 use group0_api::tls::Identity;
 use group0_core::{
     ids::Now,
-    io::{Apply, Effects, Image, Input, Settings},
+    io::{Apply, Effects, Input, Settings},
+    store::Image,
 };
 use std::{fmt, io, net::SocketAddr, path::PathBuf, pin::pin, thread, time::Duration};
 use tokio::{

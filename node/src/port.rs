@@ -7,10 +7,12 @@
 //! queue stays small, because the node makes only a limited number of calls at a time.
 
 use group0_core::{
+    cql::reply::ClientReply,
     io::{
-        AdminReply, AdminRequest, ClientReply, ClientRequest, Header, Input, Message, Path,
-        PeerReply, PeerRequest, Refusal, RequestId,
+        AdminReply, AdminRequest, ClientRequest, Header, Input, Message, PeerReply, PeerRequest,
+        Refusal, RequestId,
     },
+    status::Path,
     system::SchemaRead,
 };
 use std::sync::{

@@ -2,7 +2,7 @@
 //! addresses may change.
 
 use futures::future;
-use group0_core::io::Image;
+use group0_core::store::Image;
 use std::{net::SocketAddr, time::Duration};
 use tokio::{
     net::lookup_host,
@@ -121,7 +121,7 @@ async fn look_up(name: &str, port: u16) -> Vec<SocketAddr> {
 #[cfg(test)]
 mod tests {
     use super::{Seeds, await_all, check, of_our_family};
-    use group0_core::io::Image;
+    use group0_core::store::Image;
     use std::{
         cell::Cell,
         net::{Ipv4Addr, Ipv6Addr, SocketAddr},

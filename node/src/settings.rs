@@ -6,7 +6,8 @@ use crate::{
     seeds::Seeds,
 };
 use group0_core::{
-    io::{Image, InjectedFault, Settings, Table},
+    io::{InjectedFault, Settings},
+    store::{Image, Table},
     upgrade::feature::SCHEMA_COMMITLOG,
 };
 use std::{

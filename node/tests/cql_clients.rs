@@ -7,8 +7,11 @@ mod login;
 
 use cql_toy::Toy;
 use group0_core::{
-    cql::frame::{Bound, ErrorBody, Event, Header, Parameters, Request, Response, RowsBody},
-    io::{ClientReply, ClientRequest, CqlError, ResultSet},
+    cql::{
+        frame::{Bound, ErrorBody, Event, Header, Parameters, Request, Response, RowsBody},
+        reply::{ClientReply, CqlError, ResultSet},
+    },
+    io::ClientRequest,
     value::{CqlType, Value},
 };
 use group0_node::cql::{

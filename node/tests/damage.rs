@@ -2,7 +2,7 @@
 //! start, a node must either report the damage or load exactly the last durable state. It must
 //! never load an older state.
 
-use group0_core::io::Image;
+use group0_core::store::Image;
 use group0_node::{
     config::{Config, Layers},
     cql::client::CqlClient,

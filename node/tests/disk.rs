@@ -1,6 +1,6 @@
 //! Tests the store: committed data is present after reopening, and damage is reported.
 
-use group0_core::io::{Persist, Table, Write};
+use group0_core::store::{Persist, Table, Write};
 use group0_node::disk::{Disk, DiskError, FILE};
 use redb::{StorageBackend, backends::InMemoryBackend};
 use std::{

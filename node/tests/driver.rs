@@ -1,12 +1,15 @@
 //! Tests the order in which the driver carries out effects, and its behavior when the store fails.
 
 use group0_core::{
-    cql::ast::Statement,
+    cql::{
+        ast::Statement,
+        reply::{ClientReply, ResultSet},
+    },
     ids::Now,
     io::{
-        AdminReply, AdminRequest, Apply, CallId, ClientReply, ClientRequest, Effects, Input, Order,
-        Persist, Reply, ResultSet, Send, Table, Write,
+        AdminReply, AdminRequest, Apply, CallId, ClientRequest, Effects, Input, Order, Reply, Send,
     },
+    store::{Persist, Table, Write},
 };
 use group0_node::{
     cost::RoundTrips,

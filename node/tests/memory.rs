@@ -2,8 +2,8 @@
 //! set by the Helm chart `group0-cluster`.
 
 use group0_core::{
-    io::{Persist, Table},
     schema::{RowKey, Rows, Schema},
+    store::{Persist, Table},
 };
 use group0_node::{cql::client::CqlClient, disk::Disk};
 use group0_testkit::running::{self, eventually};

@@ -3,8 +3,11 @@
 #![allow(clippy::unwrap_used, clippy::panic)]
 
 use group0_core::{
-    cql::frame::{Event, Parameters, Request, Response},
-    io::{ClientReply, ClientRequest, ResultSet},
+    cql::{
+        frame::{Event, Parameters, Request, Response},
+        reply::{ClientReply, ResultSet},
+    },
+    io::ClientRequest,
     value::{CqlType, Value},
 };
 use group0_node::cql::{

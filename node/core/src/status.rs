@@ -5,11 +5,24 @@ pub use group0_types::{Evidence, PlanState, Position, Procedure, StoredPlan, Wai
 
 use crate::{
     ids::{Generation, GroupId, HostId, Incarnation, Micros, TimeUuid},
-    io::Path,
     upgrade::UpgradeState,
 };
+use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, net::SocketAddr, time::Duration};
 use uuid::Uuid;
+
+/// The length of the longest causal chain that led to an event. Each link of the chain is a network
+/// message or a disk transaction, and was caused by the previous link. The chain begins when the
+/// last node advertises the Raft feature, which starts the upgrade.
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+)]
+pub struct Path {
+    /// Messages that crossed the network, counted one way: a round trip is two.
+    pub hops: u32,
+    /// Transactions that were made durable.
+    pub fsyncs: u32,
+}
 
 /// The status that operators read.
 #[derive(Clone, Debug, PartialEq)]

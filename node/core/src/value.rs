@@ -1,6 +1,6 @@
 //! CQL types and values, as the schema stores them and the native protocol sends them.
 
-use crate::cql::parse::{quote_name, quote_type_name};
+use crate::names::{quote_name, quote_type_name};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use std::{cell::Cell, fmt, net::IpAddr};
 use uuid::Uuid;

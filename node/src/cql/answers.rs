@@ -2,7 +2,7 @@
 
 use super::{ANSWERS_BYTES_MAX, CLIENT_ANSWERS_BYTES_MAX, SMALL_FRAME_MAX};
 use group0_api::log_limit::LogLimit;
-use group0_core::{cql::frame::ErrorBody, io::CqlError};
+use group0_core::cql::{frame::ErrorBody, reply::CqlError};
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 

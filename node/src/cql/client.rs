@@ -2,11 +2,9 @@
 
 use super::codec::{Frame, FrameDecoder, FrameError};
 use futures::StreamExt;
-use group0_core::{
-    cql::frame::{
-        AuthToken, ErrorBody, Event, Malformed, Parameters, Request, Response, read_response,
-    },
-    io::{ResultSet, SchemaEvent},
+use group0_core::cql::{
+    frame::{AuthToken, ErrorBody, Event, Malformed, Parameters, Request, Response, read_response},
+    reply::{ResultSet, SchemaEvent},
 };
 use std::{collections::VecDeque, io, net::SocketAddr};
 use tokio::{

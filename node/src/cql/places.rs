@@ -4,9 +4,9 @@
 
 use super::{PLACE_FREED_MAX, REFUSAL_MAX, REFUSALS_MAX, START_MAX};
 use group0_api::{log_limit::LogLimit, tls};
-use group0_core::{
-    cql::frame::{ErrorBody, HEADER_LEN, ReplyTo, Response, VERSION, VERSIONS},
-    io::CqlError,
+use group0_core::cql::{
+    frame::{ErrorBody, HEADER_LEN, ReplyTo, Response, VERSION, VERSIONS},
+    reply::CqlError,
 };
 use std::{
     collections::VecDeque,

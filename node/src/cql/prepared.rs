@@ -13,9 +13,10 @@ use group0_core::{
         frame::PreparedBody,
         parse::{self, Prepared},
         prepared_id,
+        reply::{ClientReply, CqlError, ResultSet},
         wire::UserTypes,
     },
-    io::{ClientReply, ClientRequest, CqlError, ResultSet},
+    io::ClientRequest,
     value::{CqlType, Value},
 };
 use std::{

@@ -2,8 +2,10 @@
 
 use super::traces;
 use group0_core::{
-    cql::ast::Select,
-    io::{CqlError, ResultSet},
+    cql::{
+        ast::Select,
+        reply::{CqlError, ResultSet},
+    },
     value::Value,
 };
 use std::{

@@ -14,8 +14,8 @@ use crate::{credentials::Credentials, descriptors};
 use futures::future::join_all;
 use group0_api::{acceptor::Acceptor, tls};
 use group0_core::{
-    cql::frame::Event,
-    io::{ClientReply, ClientRequest},
+    cql::{frame::Event, reply::ClientReply},
+    io::ClientRequest,
 };
 use rustix::net::sockopt;
 use std::{
@@ -38,8 +38,8 @@ pub trait Backend: Send + Sync + 'static {
     /// Answers one statement. The caller drops the future if the client no longer waits for the
     /// answer.
     fn query(&self, request: ClientRequest) -> impl Future<Output = ClientReply> + Send;
-    /// Returns a receiver of all future events. `Event::of` converts a change that the node applies
-    /// into events.
+    /// Returns a receiver of all future events. `Apply::events` converts a change that the node
+    /// applies into events.
     fn events(&self) -> broadcast::Receiver<Event>;
 }
 

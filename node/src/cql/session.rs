@@ -13,8 +13,9 @@ use group0_core::{
         frame::{ErrorBody, Event, Parameters, Request, Response, RowsBody},
         paging::{Page, Position},
         parse,
+        reply::{ClientReply, CqlError},
     },
-    io::{ClientReply, ClientRequest, CqlError},
+    io::ClientRequest,
     value::CqlType,
 };
 use std::{

@@ -2,9 +2,13 @@
 //! `system_traces`. Each node has only the traces of its own requests.
 
 use group0_core::{
-    cql::{ast::Select, function::Moment, select},
+    cql::{
+        ast::Select,
+        function::Moment,
+        reply::{CqlError, ResultSet},
+        select,
+    },
     ids::{Micros, TimeUuid},
-    io::{CqlError, ResultSet},
     schema::Schema,
     system,
     value::Value,

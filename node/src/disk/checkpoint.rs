@@ -8,7 +8,7 @@ use super::{
     wal::{Change, Records},
     witness::Witness,
 };
-use group0_core::io::{Image, Write};
+use group0_core::store::{Image, Write};
 use redb::Database;
 use std::{
     io,

@@ -1,7 +1,7 @@
 //! Reads and writes the tables of the database.
 
 use super::{stamp::Stamp, wal::Change};
-use group0_core::io::{Image, Table};
+use group0_core::store::{Image, Table};
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition, TableError};
 use std::{collections::BTreeMap, ops::Range};
 

@@ -20,7 +20,7 @@
 //! that this is damage, and not a write that a power failure has interrupted.
 
 use super::{File, stamp::Stamp};
-use group0_core::io::{Table, Write};
+use group0_core::store::{Table, Write};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, error::Error, io, mem};
 

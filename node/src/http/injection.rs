@@ -10,7 +10,10 @@ use axum::{
     http::StatusCode,
     routing::get,
 };
-use group0_core::io::{AdminRequest, InjectedFault, Point};
+use group0_core::{
+    io::{AdminRequest, InjectedFault},
+    store::Point,
+};
 use serde::Deserialize;
 use serde_json::json;
 

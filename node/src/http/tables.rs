@@ -2,8 +2,8 @@
 
 use super::{Failed, STATUS_TIMEOUT, Sources, login::LoggedIn};
 use group0_core::{
-    cql::parse::parse,
-    io::{ClientReply, ClientRequest},
+    cql::{parse::parse, reply::ClientReply},
+    io::ClientRequest,
     value::Value,
 };
 use std::net::IpAddr;

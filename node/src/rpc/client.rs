@@ -8,9 +8,13 @@ use super::{
     wire,
 };
 use crate::{cost::RoundTrips, driver::Outgoing, metrics::Metrics, port::Port, seeds};
-use group0_api::{Call, CallError as WireCallError, call, tls, v1, v1::peer_client::PeerClient};
-use group0_core::io::{
-    CallError, CallId, Header, Input, Message, Path, PeerReply, PeerRequest, Send,
+use group0_api::{
+    Call, CallError as WireCallError, call, tls,
+    v1::{self, peer_client::PeerClient},
+};
+use group0_core::{
+    io::{CallError, CallId, Header, Input, Message, PeerReply, PeerRequest, Send},
+    status::Path,
 };
 use std::{
     collections::HashMap,

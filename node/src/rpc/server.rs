@@ -5,12 +5,18 @@ use crate::{
     listeners,
     port::{Asked, PeerAnswer, Port, PortError},
 };
-use futures::{StreamExt as _, stream, stream::BoxStream};
+use futures::{
+    StreamExt as _,
+    stream::{self, BoxStream},
+};
 use group0_api::{
     tls,
     v1::{self, peer_server},
 };
-use group0_core::io::{Message, Path, PeerReply, PeerRequest};
+use group0_core::{
+    io::{Message, PeerReply, PeerRequest},
+    status::Path,
+};
 use tokio::{net::TcpListener, task::spawn_blocking};
 use tonic::{Request, Response, Status, Streaming, transport::Server};
 

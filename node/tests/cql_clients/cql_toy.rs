@@ -8,12 +8,11 @@ use group0_core::{
         ast::{CreateTable, CreateType, Name, Select, Statement},
         frame::Event,
         function::Moment,
+        reply::{ClientReply, CqlError, ResultSet, SchemaChange, SchemaEvent, SchemaTarget},
         select::{ColumnRole, TableData, select},
     },
     ids::Micros,
-    io::{
-        ClientReply, ClientRequest, CqlError, ResultSet, SchemaChange, SchemaEvent, SchemaTarget,
-    },
+    io::ClientRequest,
     value::{CqlType, Value},
 };
 use group0_node::cql::Backend;

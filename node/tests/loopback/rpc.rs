@@ -7,11 +7,12 @@ use group0_core::{
     gossip::{Endpoint, RingStatus},
     ids::{Generation, GroupId, HostId, Incarnation, Micros},
     io::{
-        CallError, CallId, Destination, Input, JoinReply, Message, Migration, Path, PeerReply,
+        CallError, CallId, Destination, Input, JoinReply, Message, Migration, PeerReply,
         PeerRequest, Refusal, Replacement, Reply, Send, StateReply,
     },
     raft::{MessageKind, RaftMessage},
     schema::{RowKey, Rows, SchemaTable},
+    status::Path,
     upgrade::UpgradeState,
 };
 use std::{

@@ -3,13 +3,14 @@
 use crate::loopback::{rest::get, toy::Toy};
 use group0_api::v1::{GetStatusRequest, WatchStatusRequest, admin_client::AdminClient};
 use group0_core::{
-    cql::frame::Event,
-    ids::{Generation, GroupId, HostId, Incarnation, Micros},
-    io::{
-        AdminReply, AdminRequest, Apply, ClientReply, Effects, Input, Lagging, Point, Reply,
-        SchemaChange, SchemaEvent, SchemaTarget,
+    cql::{
+        frame::Event,
+        reply::{ClientReply, SchemaChange, SchemaEvent, SchemaTarget},
     },
+    ids::{Generation, GroupId, HostId, Incarnation, Micros},
+    io::{AdminReply, AdminRequest, Apply, Effects, Input, Lagging, Reply},
     status::{Boot, Cost, Evidence, GroupStatus, Procedure, Status},
+    store::Point,
     upgrade::{UpgradeState, UpgradeStep, WaitingOn},
 };
 use group0_node::{cql::client::CqlClient, metrics::Metrics};

@@ -4,7 +4,8 @@
 
 use group0_core::{
     ids::{HostId, Incarnation, Now},
-    io::{Destination, Effects, Header, Input, Path, Reply, Send},
+    io::{Destination, Effects, Header, Input, Reply, Send},
+    status::Path,
 };
 use group0_node::{
     config::{Config, Layers},

@@ -4,7 +4,7 @@
 
 use crate::crash::CrashTime;
 use group0_api::v1::Status;
-use group0_core::io::Point;
+use group0_core::store::Point;
 use group0_testkit::cluster::{
     Cluster, Start,
     members::{CHANGES_MIN, host, is_down, ring_is, upgraded},

@@ -23,7 +23,7 @@ mod departure;
 mod recovery;
 mod upgrade;
 
-use group0_core::io::Point;
+use group0_core::store::Point;
 use std::collections::BTreeSet;
 
 /// Whether the process dies before or after the transaction.

@@ -4,7 +4,7 @@
 
 use crate::crash::CrashTime;
 use group0_api::v1::{PrepareFenceRequest, RecoveryOrder, RecoveryPlan, admin_client::AdminClient};
-use group0_core::io::Point;
+use group0_core::store::Point;
 use group0_testkit::cluster::{
     Cluster, FINAL, Start,
     members::{host, is_down, upgraded},

@@ -4,7 +4,7 @@
 //! Each test runs `GROUP0_CRASH_ROUNDS` rounds, by default 1. `make crash` uses 5.
 
 use crate::crash::CrashTime;
-use group0_core::io::Point;
+use group0_core::store::Point;
 use group0_testkit::cluster::{Cluster, Start, members::CHANGES_MIN, workload::Workload};
 use std::{env, time::Instant};
 

@@ -9,10 +9,9 @@ use crate::model::{
     },
 };
 use group0_core::{
-    discovery,
+    discovery::{self, ExchangeReply},
     group0::joining,
     ids::{GroupId, HostId, Incarnation},
-    io::ExchangeReply,
     upgrade::{
         UpgradeState, View,
         machine::{self, Comparison},
@@ -451,6 +450,6 @@ impl Driver<'_> {
     }
 }
 
-fn set_of(peers: &[group0_core::io::DiscoveryPeer]) -> Bits {
+fn set_of(peers: &[group0_core::discovery::DiscoveryPeer]) -> Bits {
     peers.iter().filter_map(|peer| peer.host).fold(0, |set, host| set | 1 << index_of(host))
 }

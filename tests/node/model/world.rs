@@ -5,10 +5,9 @@
 
 use crate::model::gossip_join::Ring;
 use group0_core::{
-    discovery::Discovery,
+    discovery::{Discovery, DiscoveryPeer},
     group0::{joining::Joining, operation::Operation},
     ids::{Generation, GroupId, HostId},
-    io::DiscoveryPeer,
     raft::{Configuration, Member},
     upgrade::{UpgradeState, machine::Upgrade},
 };

@@ -7,7 +7,7 @@
 //! crash. Such a disk also keeps the expected rows in a map, to check the content of redb.
 
 use crate::storage::SimulatedStorage;
-use group0_core::io::{Image, Persist, Table, Write};
+use group0_core::store::{Image, Persist, Table, Write};
 use group0_node::disk::Disk;
 use group0_testkit::dice::Dice;
 use std::{collections::BTreeMap, path::Path};

@@ -3,7 +3,7 @@
 //! must occur at least once.
 
 use crate::world::{CATCHES_UP, STOPS};
-use group0_core::io::Point;
+use group0_core::store::Point;
 use std::collections::BTreeMap;
 
 /// The number of times that each event occurred.

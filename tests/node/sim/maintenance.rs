@@ -6,9 +6,9 @@ use crate::{
     setup::{Fault, Setup},
 };
 use group0_core::{
-    cql::parse::parse,
+    cql::{parse::parse, reply::ClientReply},
     ids::{Generation, HostId},
-    io::{AdminReply, AdminRequest, ClientReply, ClientRequest},
+    io::{AdminReply, AdminRequest, ClientRequest},
     status::Status,
     upgrade::UpgradeState,
 };

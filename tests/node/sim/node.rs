@@ -16,10 +16,11 @@ use crate::{
 use group0_core::{
     ids::HostId,
     io::{
-        AdminReply, Apply, CallError, CallId, Effects, Image, Input, Persist, Point, Replacement,
-        Reply, RequestId, Send, Settings, Table, Write,
+        AdminReply, Apply, CallError, CallId, Effects, Input, Replacement, Reply, RequestId, Send,
+        Settings,
     },
     node::{Node, StartError},
+    store::{Image, Persist, Point, Table, Write},
     upgrade::{UpgradeState, UpgradeStep},
 };
 use group0_testkit::dice::{CERTAIN, Dice};

@@ -12,12 +12,14 @@ use crate::{
     node::NodeProcess,
 };
 use group0_core::{
+    cql::reply::ClientReply,
     ids::HostId,
     io::{
-        AdminReply, AdminRequest, CallError, ClientReply, ClientRequest, Header, Message, Path,
-        PeerReply, PeerRequest, Refusal,
+        AdminReply, AdminRequest, CallError, ClientRequest, Header, Message, PeerReply,
+        PeerRequest, Refusal,
     },
     schema::Schema,
+    status::Path,
 };
 use std::{net::SocketAddr, time::Duration};
 

@@ -7,7 +7,7 @@ use crate::{
     setup::{Fault, Limits, Setup},
     world::World,
 };
-use group0_core::io::Point;
+use group0_core::store::Point;
 use std::{
     process::ExitCode,
     sync::{Mutex, PoisonError},

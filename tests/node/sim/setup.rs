@@ -5,7 +5,7 @@
 //! because a cluster in which everything breaks never reaches an interesting state.
 
 use crate::{node::NodeKill, operator::OperatorKill};
-use group0_core::io::Point;
+use group0_core::store::Point;
 use group0_testkit::dice::Dice;
 use std::{collections::BTreeMap, fmt, time::Duration};
 

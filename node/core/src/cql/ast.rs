@@ -4,6 +4,11 @@
 use super::paging::Page;
 use crate::{ids::Micros, value::CqlType};
 
+/// The maximum number of columns in a table or fields in a user type. It also limits each list of
+/// columns or fields in a statement. Some checks compare each item with every other one, so longer
+/// lists would take too long to check.
+pub const COLUMNS_MAX: usize = 1_500;
+
 /// One statement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Statement {

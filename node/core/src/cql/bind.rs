@@ -6,13 +6,11 @@ use super::{
     frame::Bound,
     lexer::{self, Kind, Token},
     parse::Prepared,
+    reply::{CqlError, ResultSet},
     signature,
     wire::UserTypes,
 };
-use crate::{
-    io::{CqlError, ResultSet},
-    value::CqlType,
-};
+use crate::value::CqlType;
 
 /// The maximum number of columns for which the bind marker in `(a, b, …) = ?` gets a tuple type.
 /// With more columns, the marker gets the type `blob`. Each marker holds a copy of its type, so

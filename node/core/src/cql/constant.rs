@@ -1,10 +1,7 @@
 //! Converts terms to values: constants and bound values become values of their column's type.
 
-use super::{ast::Term, wire};
-use crate::{
-    io::CqlError,
-    value::{CqlType, Real, Value},
-};
+use super::{ast::Term, reply::CqlError, wire};
+use crate::value::{CqlType, Real, Value};
 
 /// The value of `term` for `column`, whose type is `kind`. `None` if the term is null.
 pub fn value(column: &str, term: &Term, kind: &CqlType) -> Result<Option<Value>, CqlError> {

@@ -3,12 +3,12 @@
 use super::{
     ast::{SelectExpression, Term},
     constant,
+    reply::CqlError,
     select::{ColumnRole, TableData},
     signature, token, wire,
 };
 use crate::{
     ids::{Micros, TimeUuid},
-    io::CqlError,
     random::Random,
     value::{CqlType, Value},
 };

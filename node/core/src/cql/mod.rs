@@ -15,6 +15,7 @@ pub mod function;
 mod lexer;
 pub mod paging;
 pub mod parse;
+pub mod reply;
 pub mod select;
 mod signature;
 mod token;

@@ -5,8 +5,7 @@
 //! that key. So no row is skipped or sent twice, even if other rows are added or removed between
 //! two pages. The node stores nothing between pages.
 
-use super::select::Row;
-use crate::io::ResultSet;
+use super::{reply::ResultSet, select::Row};
 use serde::{Deserialize, Serialize};
 
 /// The first byte of each paging state that contains the key of a row. The paging states of release

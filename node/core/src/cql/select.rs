@@ -4,16 +4,15 @@
 //! `ALLOW FILTERING` is never required.
 
 use super::{
-    ast::{Operator, Relation, Select, SelectExpression, SelectItem, Term},
+    ast::{COLUMNS_MAX, Operator, Relation, Select, SelectExpression, SelectItem, Term},
     constant,
     function::{self, Computed, Moment},
     paging::{Page, Position},
+    reply::{CqlError, ResultSet},
     wire::UserTypes,
 };
 use crate::{
     ids::TimeUuid,
-    io::{CqlError, ResultSet},
-    schema::ddl::COLUMNS_MAX,
     value::{CqlType, Value},
 };
 use std::{cmp::Ordering, collections::BTreeMap, mem};

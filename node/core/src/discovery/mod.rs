@@ -10,9 +10,9 @@
 
 use crate::{
     ids::{Generation, GroupId, HostId, Incarnation},
-    io::{DiscoveryPeer, ExchangeReply},
     raft::Member,
 };
+use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::SocketAddr,
@@ -20,6 +20,41 @@ use std::{
 
 #[cfg(test)]
 mod tests;
+
+/// A peer as the discovery lists describe it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct DiscoveryPeer {
+    /// `None` for a configured seed that has not answered yet.
+    pub host: Option<HostId>,
+    /// The last known address. It may be outdated.
+    pub address: SocketAddr,
+    /// The gossip generation of the host when it had this address. A higher one marks a newer
+    /// address.
+    pub generation: Generation,
+}
+
+/// The answer to a discovery request.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum ExchangeReply {
+    /// The host is in recovery and gives no information. The caller must not count this as a
+    /// response.
+    Nothing,
+    /// The caller or the replying host has not completed its first boot. The caller must wait.
+    Upgrading,
+    /// The replying host is in the applied configuration of a group.
+    Group {
+        /// The group.
+        group: GroupId,
+        /// The incarnation of the group.
+        incarnation: Incarnation,
+        /// The replying host, which accepts `Group0ModifyConfig`.
+        member: Member,
+        /// Whether the replying host has completed the upgrade.
+        is_final: bool,
+    },
+    /// The replying host has no group. These are the peers that it knows, itself included.
+    Peers(Vec<DiscoveryPeer>),
+}
 
 /// The state of discovery on one host: the known peers, keyed by host id, and which of them have
 /// responded. If several addresses are reported for a peer, discovery keeps the one from the peer's

@@ -18,7 +18,7 @@ mod block;
 use super::{Command, HistoryRow, Mark};
 use crate::{
     ids::{Micros, TimeUuid},
-    io::{Persist, Table, Write},
+    store::{Persist, Table, Write},
 };
 use block::Block;
 use std::{cmp::Reverse, collections::VecDeque, sync::Arc};

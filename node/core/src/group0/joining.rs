@@ -67,7 +67,7 @@ pub enum ModifyFailure {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Action {
     /// Make the peers that discovery knows durable before any other action of this step.
-    Persist(Vec<crate::io::DiscoveryPeer>),
+    Persist(Vec<crate::discovery::DiscoveryPeer>),
     /// Exchange lists of known peers with the host at this address.
     Exchange(std::net::SocketAddr, Option<HostId>),
     /// Create group 0 with this node as its only member. The group id, the node's role `founder`

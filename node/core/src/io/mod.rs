@@ -21,21 +21,24 @@ mod admin;
 mod client;
 mod peer;
 mod settings;
-mod store;
 
 pub use admin::{AdminReply, AdminRequest, InjectedFault, Order, RecoveryPlan, RecoveryStep};
-pub use client::{
-    ClientReply, ClientRequest, CqlError, ResultSet, SchemaChange, SchemaEvent, SchemaTarget,
-};
+pub use client::ClientRequest;
 pub use peer::{
-    CallError, DiscoveryPeer, ExchangeReply, Header, JoinReply, Message, Migration, PeerReply,
-    PeerRequest, Refusal, Replacement, StateReply,
+    CallError, Header, JoinReply, Message, Migration, PeerReply, PeerRequest, Refusal, Replacement,
+    StateReply,
 };
 pub use settings::Settings;
-pub use store::{Image, Persist, Point, Table, Write};
 
-use crate::system::SchemaRead;
-use serde::{Deserialize, Serialize};
+use crate::{
+    cql::{
+        frame::Event,
+        reply::{ClientReply, SchemaEvent},
+    },
+    status::Path,
+    store::Persist,
+    system::SchemaRead,
+};
 use std::{net::SocketAddr, time::Duration};
 
 /// Identifies a call of this node to a peer. Unique within one process.
@@ -46,19 +49,6 @@ pub struct CallId(pub u64);
 /// The driver loop of the node assigns the id, which is unique within one process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestId(pub u64);
-
-/// The length of the longest causal chain that led to an event. Each link of the chain is a network
-/// message or a disk transaction, and was caused by the previous link. The chain begins when the
-/// last node advertises the Raft feature, which starts the upgrade.
-#[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
-)]
-pub struct Path {
-    /// Messages that crossed the network, counted one way: a round trip is two.
-    pub hops: u32,
-    /// Transactions that were made durable.
-    pub fsyncs: u32,
-}
 
 /// An event that the driver loop passes to the node.
 #[derive(Clone, Debug)]
@@ -261,6 +251,30 @@ pub enum Apply {
     /// The node must not continue, for example because its configuration disables a cluster feature
     /// that is already enabled. The process reports the text and exits with status 1.
     Fatal(String),
+}
+
+impl Apply {
+    /// The events that inform clients of a change on this node, in the order in which ScyllaDB
+    /// sends them.
+    pub fn events(&self) -> Vec<Event> {
+        match self {
+            Self::SchemaChanged(event) => vec![Event::Schema(event.clone())],
+            Self::HostChanged { up, address } => {
+                vec![Event::Status { up: *up, address: *address }]
+            }
+            Self::RingChanged { joined, address } => {
+                let topology = Event::Topology { joined: *joined, address: *address };
+                let status = Event::Status { up: *joined, address: *address };
+                if *joined { vec![topology, status] } else { vec![status, topology] }
+            }
+            Self::Ready(_)
+            | Self::Drained
+            | Self::Restart
+            | Self::FaultOccurred
+            | Self::Lagging(_)
+            | Self::Fatal(_) => Vec::new(),
+        }
+    }
 }
 
 /// The reason why the schema of this node differs from that of the cluster.

@@ -1,12 +1,13 @@
 //! The messages between nodes, as the core uses them. `peer.proto` defines how they are encoded. A
 //! message that cannot be decoded is refused before it reaches the core.
 
-use super::Path;
 use crate::{
+    discovery::{DiscoveryPeer, ExchangeReply},
     gossip::Endpoint,
     ids::{GroupId, HostId, Incarnation, Micros},
     raft::{Member, RaftMessage},
     schema::{Digests, Rows},
+    status::Path,
 };
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -120,18 +121,6 @@ pub struct Replacement {
     pub ignore: Vec<HostId>,
 }
 
-/// A peer as the discovery lists describe it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct DiscoveryPeer {
-    /// `None` for a configured seed that has not answered yet.
-    pub host: Option<HostId>,
-    /// The last known address. It may be outdated.
-    pub address: SocketAddr,
-    /// The gossip generation of the host when it had this address. A higher one marks a newer
-    /// address.
-    pub generation: crate::ids::Generation,
-}
-
 /// The upgrade state of a node, with the group that it belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct StateReply {
@@ -178,29 +167,6 @@ pub enum PeerReply {
     JoinRing(JoinReply),
     /// To `RemoveHost`: the host agrees, or it has durably recorded the removal.
     Removed,
-}
-
-/// The answer to a discovery request.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum ExchangeReply {
-    /// The host is in recovery and gives no information. The caller must not count this as a
-    /// response.
-    Nothing,
-    /// The caller or the replying host has not completed its first boot. The caller must wait.
-    Upgrading,
-    /// The replying host is in the applied configuration of a group.
-    Group {
-        /// The group.
-        group: GroupId,
-        /// The incarnation of the group.
-        incarnation: Incarnation,
-        /// The replying host, which accepts `Group0ModifyConfig`.
-        member: Member,
-        /// Whether the replying host has completed the upgrade.
-        is_final: bool,
-    },
-    /// The replying host has no group. These are the peers that it knows, itself included.
-    Peers(Vec<DiscoveryPeer>),
 }
 
 /// The schema of a host, with the additional parts of a snapshot if one was requested.

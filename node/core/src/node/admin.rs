@@ -9,8 +9,9 @@ use super::{Node, barrier::Waiter, local::key};
 use crate::{
     gossip::Endpoint,
     ids::{Generation, GroupId},
-    io::{AdminReply, AdminRequest, Apply, InjectedFault, Order, Point, RequestId, StateReply},
+    io::{AdminReply, AdminRequest, Apply, InjectedFault, Order, RequestId, StateReply},
     status::{Boot, GroupStatus, PeerStatus, Procedure, Status},
+    store::Point,
     upgrade::{
         UpgradeState, UpgradeStep,
         machine::{Event, Phase},

@@ -7,9 +7,10 @@
 
 use super::{Node, Timer, admin::RELEASE};
 use crate::{
+    cql::reply::ClientReply,
     gossip::Endpoint,
     ids::{HostId, TimeUuid},
-    io::{ClientReply, Reply, RequestId},
+    io::{Reply, RequestId},
 };
 use std::{collections::BTreeSet, time::Duration};
 

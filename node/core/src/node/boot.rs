@@ -13,8 +13,9 @@ use crate::{
     gossip::{Endpoint, RingStatus, Timing},
     group0::joining,
     ids::{GroupId, HostId, Incarnation},
-    io::{Apply, CallError, JoinReply, Migration, PeerReply, PeerRequest, Point},
+    io::{Apply, CallError, JoinReply, Migration, PeerReply, PeerRequest},
     raft::Configuration,
+    store::Point,
     upgrade::{UpgradeState, feature::FeatureWithdrawn},
 };
 use rand::seq::IndexedRandom as _;

@@ -2,13 +2,14 @@
 
 use super::{Node, RPC_LIMIT};
 use crate::{
+    discovery::ExchangeReply,
     ids::{Generation, GroupId, HostId},
     io::{
-        CallError, CallId, Destination, ExchangeReply, Header, Path, PeerReply, PeerRequest,
-        Refusal, RequestId, Send,
+        CallError, CallId, Destination, Header, PeerReply, PeerRequest, Refusal, RequestId, Send,
     },
     raft::RaftMessage,
     schema::Schema,
+    status::Path,
     upgrade::machine::{Comparison, Event},
 };
 use std::{collections::BTreeMap, net::SocketAddr};

@@ -6,7 +6,8 @@ use super::{Node, Purpose, Timer, local::key, peers::Peers};
 use crate::{
     gossip::{Endpoint, Gossip, GossipEffects, GossipEvent, GossipInput, RingStatus},
     ids::{Generation, HostId},
-    io::{Apply, Destination, Message, PeerRequest, Point, Send},
+    io::{Apply, Destination, Message, PeerRequest, Send},
+    store::Point,
     upgrade::{UpgradeState, feature},
 };
 use bytes::Bytes;

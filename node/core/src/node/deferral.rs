@@ -1,5 +1,5 @@
 //! Decides whether a step of the node may send its replies before its writes are durable: see
-//! [`crate::io::Persist::is_deferred`].
+//! [`crate::store::Persist::is_deferred`].
 //!
 //! Only the steps that process a schema change may reply early. That is safe because a committed
 //! command is already durable in the logs of a majority, even if the applied rows are not.
@@ -7,7 +7,10 @@
 //! The deferred writes become durable at the next Raft tick at the latest. They also become durable
 //! before a read is answered, so that no client sees a schema that a power failure could undo.
 
-use crate::io::{AdminReply, Apply, Effects, Input, Point, Reply, Send, Table, Write};
+use crate::{
+    io::{AdminReply, Apply, Effects, Input, Reply, Send},
+    store::{Point, Table, Write},
+};
 
 /// Whether the input can be part of a schema change through group 0.
 pub fn permits_input(input: &Input) -> bool {

@@ -29,9 +29,10 @@ use crate::{
     gossip::{Endpoint, GossipInput, RingStatus},
     group0::joining,
     ids::HostId,
-    io::{AdminReply, Apply, CallError, PeerReply, PeerRequest, Point, Replacement, RequestId},
+    io::{AdminReply, Apply, CallError, PeerReply, PeerRequest, Replacement, RequestId},
     raft::Configuration,
     schema::Rows,
+    store::Point,
     upgrade::UpgradeState,
 };
 use std::{collections::BTreeSet, time::Duration};

@@ -4,12 +4,12 @@
 
 use super::{Node, local::Local, peers::Peers, recovery::Mode};
 use crate::{
-    cql::ast::Statement,
-    group0::History,
-    io::{
-        AdminReply, AdminRequest, ClientReply, ClientRequest, CqlError, Input, Refusal, Reply,
-        RequestId,
+    cql::{
+        ast::Statement,
+        reply::{ClientReply, CqlError},
     },
+    group0::History,
+    io::{AdminReply, AdminRequest, ClientRequest, Input, Refusal, Reply, RequestId},
     schema::Schema,
     status::Status,
 };

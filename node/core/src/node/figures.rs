@@ -4,8 +4,8 @@
 
 use crate::{
     ids::Micros,
-    io::{Effects, Path, Reply, Send},
-    status::{Cost, UpgradeFigures},
+    io::{Effects, Reply, Send},
+    status::{Cost, Path, UpgradeFigures},
 };
 use std::time::Duration;
 

@@ -4,8 +4,8 @@ use super::{Node, local::key};
 use crate::{
     group0::joining,
     ids::{GroupId, Incarnation},
-    io::Point,
     raft::{Group, Member, Stored},
+    store::Point,
     upgrade::{UpgradeState, machine::Event},
 };
 

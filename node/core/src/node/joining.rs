@@ -4,14 +4,12 @@
 
 use super::{Node, Purpose, Timer};
 use crate::{
-    discovery,
+    discovery::{self, DiscoveryPeer, ExchangeReply},
     gossip::Endpoint,
     group0::joining::{self, ModifyFailure},
     ids::HostId,
-    io::{
-        CallError, DiscoveryPeer, ExchangeReply, PeerReply, PeerRequest, Point, Refusal, Table,
-        Write,
-    },
+    io::{CallError, PeerReply, PeerRequest, Refusal},
+    store::{Point, Table, Write},
     upgrade::machine::Event,
 };
 use std::{net::SocketAddr, time::Duration};

@@ -2,7 +2,7 @@
 
 use crate::{
     ids::{Generation, GroupId, HostId, Incarnation, Micros},
-    io::{Persist, Table, Write},
+    store::{Persist, Table, Write},
     upgrade::UpgradeState,
 };
 use std::{

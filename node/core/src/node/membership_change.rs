@@ -5,8 +5,9 @@
 use super::{Node, Purpose, RPC_LIMIT, Timer};
 use crate::{
     ids::{GroupId, HostId},
-    io::{CallError, Path, PeerReply, PeerRequest, Refusal, Reply, RequestId},
+    io::{CallError, PeerReply, PeerRequest, Refusal, Reply, RequestId},
     raft::{Configuration, Dropped, Group, MAX_MEMBERS, Member},
+    status::Path,
     upgrade::UpgradeState,
 };
 use std::{

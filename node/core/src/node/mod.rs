@@ -72,11 +72,11 @@ mod tests;
 pub use start::StartError;
 
 use crate::{
-    cql::ast::Statement,
+    cql::{ast::Statement, reply::ClientReply},
     gossip::GossipInput,
     group0::{self, History},
     ids::{Generation, HostId, Now},
-    io::{Apply, ClientReply, ClientRequest, Effects, Input, Reply, RequestId, Settings},
+    io::{Apply, ClientRequest, Effects, Input, Reply, RequestId, Settings},
     random::Random,
     schema::Schema,
     upgrade::{UpgradeState, machine},

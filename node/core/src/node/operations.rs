@@ -13,12 +13,13 @@ use super::{
     recovery::{Mode, RESTART_FIRST},
 };
 use crate::{
+    cql::reply::{ClientReply, CqlError},
     group0::{
         Command, Mark, PreviousState, Source,
         operation::{self, Action, Event, Operation},
     },
     ids::{HostId, Micros, TimeUuid},
-    io::{ClientReply, ClientRequest, CqlError, Reply, RequestId},
+    io::{ClientRequest, Reply, RequestId},
     raft::MAX_COMMAND_BYTES,
     schema::{
         Rows, Schema,

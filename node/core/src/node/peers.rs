@@ -4,7 +4,7 @@
 use crate::{
     gossip::Endpoint,
     ids::HostId,
-    io::{Persist, Table, Write},
+    store::{Persist, Table, Write},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -4,8 +4,9 @@ use super::{Node, Timer, ordering::Ordering};
 use crate::{
     group0::{Command, HistoryRow, Mark},
     ids::{GroupId, HostId},
-    io::{Destination, Message, Point, Send},
+    io::{Destination, Message, Send},
     raft::{Configuration, Output, RaftMessage},
+    store::Point,
 };
 use bytes::Bytes;
 use std::{collections::BTreeSet, time::Duration};

@@ -2,12 +2,13 @@
 
 use super::{Node, admin::state_reply, barrier::Waiter};
 use crate::{
+    discovery::{DiscoveryPeer, ExchangeReply},
     gossip::{Endpoint, GossipInput, RingStatus},
     group0::joining,
     ids::{GroupId, HostId, Incarnation},
     io::{
-        AdminReply, DiscoveryPeer, ExchangeReply, Header, JoinReply, Message, Migration, PeerReply,
-        PeerRequest, Refusal, Replacement, Reply, RequestId,
+        AdminReply, Header, JoinReply, Message, Migration, PeerReply, PeerRequest, Refusal,
+        Replacement, Reply, RequestId,
     },
     schema::Digests,
     upgrade::{

@@ -5,8 +5,9 @@
 use super::{Node, Purpose};
 use crate::{
     ids::{GroupId, HostId},
-    io::{CallError, Migration, Point},
+    io::{CallError, Migration},
     raft::{RaftMessage, Snapshot},
+    store::Point,
     upgrade::UpgradeState,
 };
 

@@ -6,8 +6,8 @@ use super::{
     cluster::Cluster,
     departure, figures,
     group::Group0,
-    lag, local,
-    local::{DamagedSetting, Local, key},
+    lag,
+    local::{self, DamagedSetting, Local, key},
     operations,
     peers::Peers,
     purge, recovery, serve, shutdown, sync,
@@ -15,17 +15,18 @@ use super::{
     upgrade,
 };
 use crate::{
-    discovery::{self, Discovery},
+    discovery::{self, Discovery, DiscoveryPeer},
     gossip::{Endpoint, Gossip, RingStatus, Timing},
     group0::{
         History,
         joining::{self, Joining},
     },
     ids::{Generation, GroupId, HostId, Now},
-    io::{DiscoveryPeer, Effects, Image, Point, Settings, Table},
+    io::{Effects, Settings},
     raft::{self, Group},
     random::Random,
     schema::{CorruptSchema, Schema},
+    store::{Image, Point, Table},
     upgrade::{
         UpgradeState,
         feature::{self, FeatureWithdrawn, Flag},

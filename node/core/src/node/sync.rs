@@ -8,13 +8,12 @@
 
 use super::{Node, Purpose, Timer, boot::Boot};
 use crate::{
+    cql::reply::{SchemaChange, SchemaEvent, SchemaTarget},
     gossip::Endpoint,
     ids::{Generation, GroupId, HostId},
-    io::{
-        Apply, Migration, PeerRequest, RequestId, SchemaChange, SchemaEvent, SchemaTarget, Table,
-        Write,
-    },
+    io::{Apply, Migration, PeerRequest, RequestId},
     schema::{Merged, RowKey, Rows, Schema, SchemaTable},
+    store::{Table, Write},
     upgrade::{UpgradeState, machine},
 };
 use std::{

@@ -5,12 +5,13 @@ use crate::{
     cql::{
         ast::{Modification, Modify, Operator, Select, Statement, Term},
         function::Moment,
+        reply::{ClientReply, CqlError, ResultSet},
         select,
     },
     gossip::Endpoint,
-    io::{ClientReply, ClientRequest, CqlError, Reply, RequestId, ResultSet},
-    schema::{ClusterDescription, Table},
-    system::{self, SchemaQuery, SchemaRead},
+    io::{ClientRequest, Reply, RequestId},
+    schema::Table,
+    system::{self, ClusterDescription, SchemaQuery, SchemaRead},
     value::Value,
 };
 use std::{collections::BTreeMap, net::SocketAddr};

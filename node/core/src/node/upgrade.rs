@@ -4,8 +4,9 @@
 use super::{Node, Purpose, Timer, barrier::Waiter, recovery::Mode};
 use crate::{
     ids::{Generation, HostId, Micros},
-    io::{Apply, InjectedFault, Migration, PeerRequest, Point, StateReply},
+    io::{Apply, InjectedFault, Migration, PeerRequest, StateReply},
     schema::{Rows, Schema},
+    store::Point,
     upgrade::{
         UpgradeState, UpgradeStep, View, WaitingOn,
         machine::{self, Action, Comparison, Event, Phase, Upgrade},

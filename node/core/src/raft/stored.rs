@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     ids::{GroupId, HostId},
-    io::{Table, Write},
+    store::{Table, Write},
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::collections::BTreeMap;

@@ -10,7 +10,7 @@ use super::{
     ddl::{TABLETS_ENABLED, can_follow, extension_text, option_columns},
 };
 use crate::{
-    cql::parse::{quote_name, quote_type_name},
+    names::{quote_name, quote_type_name},
     value::{CqlType, Value},
 };
 use std::{

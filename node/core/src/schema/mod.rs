@@ -8,13 +8,12 @@
 //! of them has.
 //!
 //! The module [`ddl`] turns schema statements into changes. The module `creation` does the
-//! opposite: it turns a schema into the statements that [`describe()`] returns.
+//! opposite: it turns a schema into the statements that `DESCRIBE` returns.
 
 mod buckets;
 mod cells;
 mod creation;
 pub mod ddl;
-mod describe;
 mod encoding;
 mod local_index;
 mod lookup;
@@ -28,8 +27,8 @@ mod surplus;
 
 pub use buckets::Digests;
 pub use cells::Cells;
+pub(crate) use creation::index_creation;
 pub use creation::{Creation, Ids};
-pub use describe::{ClusterDescription, describe};
 pub(crate) use lookup::EMPTY_TYPE;
 pub use lookup::{Column, ColumnRole, DroppedColumn, Index, Layout, Table};
 pub use parts::Parts;

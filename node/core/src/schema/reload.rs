@@ -2,7 +2,7 @@
 //! statements on an empty schema. The two schemas must then be equal.
 
 use super::{ColumnRole, Ids, RowKey, Schema, SchemaTable, ddl::tests::World};
-use crate::{cql::parse::quote_name, value::Value};
+use crate::{names::quote_name, value::Value};
 use proptest::{prelude::*, sample::select, strategy::ValueTree as _};
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! The size of a schema, and its limit.
 
 use super::{Rows, Schema};
-use crate::io::CqlError;
+use crate::cql::reply::CqlError;
 
 /// The maximum size of a schema in bytes, including its deletions, as [`Rows::bytes`] counts it. A
 /// schema of 10,000 tables with eight columns each needs less than half of this limit.

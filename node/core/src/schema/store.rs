@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     ids::Micros,
-    io::{Table, Write},
+    store::{Table, Write},
 };
 
 /// An entry of the store is not a valid schema row.

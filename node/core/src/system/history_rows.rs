@@ -40,10 +40,16 @@ fn range(select: &Select) -> (Option<TimeUuid>, usize) {
 mod tests {
     use super::*;
     use crate::{
-        cql::{ast::Statement, function::Moment, parse::parse, select::select_owned},
+        cql::{
+            ast::Statement,
+            function::Moment,
+            parse::parse,
+            reply::{ClientReply, ResultSet},
+            select::select_owned,
+        },
         ids::Micros,
-        io::{ClientReply, Persist, ResultSet},
         schema::Schema,
+        store::Persist,
         system::{SchemaQuery, SchemaRead, find_table, table_data},
     };
 

@@ -12,11 +12,13 @@ use crate::{
 };
 
 pub mod catalog;
+mod describe;
 mod history_rows;
 pub mod read;
 pub mod schema_rows;
 
 pub use catalog::{KEYSPACES, find_table, system_schema};
+pub use describe::{ClusterDescription, describe};
 pub use read::{SchemaQuery, SchemaRead};
 pub use schema_rows::{Part, schema_table_rows};
 

@@ -1,16 +1,19 @@
 //! Queries that read the schema or its history. Their cost grows with the data, so the node's state
 //! machine does not run them. Instead, it replies with a [`SchemaRead`], which any thread can run.
 
-use super::{KEYSPACES, Part, find_table, history_rows, schema_table_rows, table_data};
+use super::{
+    ClusterDescription, KEYSPACES, Part, describe, find_table, history_rows, schema_table_rows,
+    table_data,
+};
 use crate::{
     cql::{
         ast::{Describe, Name, Select},
         function::Moment,
+        reply::{ClientReply, CqlError, ResultSet},
         select,
     },
     group0::History,
-    io::{ClientReply, CqlError, ResultSet},
-    schema::{ClusterDescription, Schema, SchemaTable, Table, describe},
+    schema::{Schema, SchemaTable, Table},
     value::CqlType,
 };
 

@@ -4,8 +4,8 @@
 use super::{Files, Memory, load, open, put, recorded};
 use crate::disk::{DiskError, FILE, WAL_FILE, witness};
 use group0_core::{
-    io::Table,
     schema::{Schema, SchemaTable},
+    store::Table,
 };
 
 const NAMES: [&str; 3] = [FILE, WAL_FILE, witness::FILE];

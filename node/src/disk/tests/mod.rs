@@ -7,7 +7,7 @@ mod power_loss;
 
 use super::{Disk, DiskError, open};
 use flate2::read::GzDecoder;
-use group0_core::io::{Image, Persist, Table, Write};
+use group0_core::store::{Image, Persist, Table, Write};
 use memory::{Files, Memory};
 use std::{fs, io::Read as _, path::Path};
 

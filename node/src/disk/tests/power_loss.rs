@@ -4,7 +4,7 @@
 
 use super::{Disk, Files, Memory, SEGMENT_BYTES, load, open, put, recorded};
 use crate::disk::FILE;
-use group0_core::io::{Image, Persist, Table, Write};
+use group0_core::store::{Image, Persist, Table, Write};
 use std::collections::BTreeMap;
 
 /// The number of random outcomes of each power failure, besides "all kept" and "all lost".

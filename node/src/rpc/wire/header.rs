@@ -4,7 +4,8 @@ use super::{WireError, address, group, host, id};
 use group0_api::v1;
 use group0_core::{
     ids::Incarnation,
-    io::{Header, Path, StateReply},
+    io::{Header, StateReply},
+    status::Path,
 };
 
 /// Converts to the gRPC message.

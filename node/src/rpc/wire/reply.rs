@@ -7,8 +7,10 @@ use super::{
 use bytes::Bytes;
 use group0_api::v1;
 use group0_core::{
+    discovery::ExchangeReply,
     ids::{Incarnation, Micros},
-    io::{ExchangeReply, JoinReply, Migration, Path, PeerReply, StateReply},
+    io::{JoinReply, Migration, PeerReply, StateReply},
+    status::Path,
 };
 use uuid::Uuid;
 

@@ -3,9 +3,10 @@
 use super::{WireError, address, from_versioned, group, group_bytes, host, id, raft, versioned};
 use group0_api::v1;
 use group0_core::{
+    discovery::DiscoveryPeer,
     gossip::Endpoint,
     ids::{Generation, GroupId, HostId},
-    io::{DiscoveryPeer, PeerRequest, Replacement},
+    io::{PeerRequest, Replacement},
     raft::Member,
 };
 

@@ -2,13 +2,12 @@
 
 use super::*;
 use group0_core::{
+    discovery::{DiscoveryPeer, ExchangeReply},
     ids::{Generation, Incarnation, Micros},
-    io::{
-        DiscoveryPeer, ExchangeReply, Header, JoinReply, Migration, Path, PeerReply, PeerRequest,
-        Refusal, StateReply,
-    },
+    io::{Header, JoinReply, Migration, PeerReply, PeerRequest, Refusal, StateReply},
     raft::{Configuration, Entry, EntryKind, Member, MessageKind, RaftMessage, Snapshot},
     schema::Rows,
+    status::Path,
     upgrade::UpgradeState,
 };
 use std::collections::{BTreeMap, BTreeSet};

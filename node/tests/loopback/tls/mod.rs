@@ -12,9 +12,10 @@ use group0_api::{
 use group0_core::{
     ids::{GroupId, HostId, Incarnation},
     io::{
-        AdminReply, CallError, CallId, Destination, Input, Message, Path, PeerReply, PeerRequest,
-        Reply, Send, StateReply,
+        AdminReply, CallError, CallId, Destination, Input, Message, PeerReply, PeerRequest, Reply,
+        Send, StateReply,
     },
+    status::Path,
     upgrade::UpgradeState,
 };
 use group0_node::{

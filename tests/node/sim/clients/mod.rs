@@ -6,8 +6,8 @@ pub mod shared;
 
 use crate::process::{Answer, Arrival, Ask, Moment, Note, Outbox, Pid, Process};
 use group0_core::{
-    cql,
-    io::{AdminReply, AdminRequest, CallError, ClientReply, ClientRequest},
+    cql::{self, reply::ClientReply},
+    io::{AdminReply, AdminRequest, CallError, ClientRequest},
     schema::Schema,
     upgrade::UpgradeState,
 };

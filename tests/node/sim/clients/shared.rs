@@ -7,7 +7,7 @@
 
 use super::{Client, Exchange, Work, outcome};
 use crate::{process::Outbox, setup::Setup};
-use group0_core::{io::ClientReply, random::Random};
+use group0_core::{cql::reply::ClientReply, random::Random};
 use group0_testkit::{
     dice::Dice,
     history::{self, OperationKind, Reply, Statement},

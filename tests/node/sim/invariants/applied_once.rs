@@ -6,7 +6,7 @@ use super::{Invariant, Turn, Verdict};
 use crate::events::Events;
 use group0_core::{
     ids::{GroupId, HostId},
-    io::{Table, Write},
+    store::{Table, Write},
 };
 use std::collections::{BTreeMap, BTreeSet};
 

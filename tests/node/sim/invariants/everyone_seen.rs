@@ -9,8 +9,8 @@ use super::{Invariant, Turn, Verdict};
 use crate::events::Events;
 use group0_core::{
     ids::{GroupId, HostId},
-    io::{Point, Table, Write},
     schema::Schema,
+    store::{Point, Table, Write},
     upgrade::UpgradeState,
 };
 use std::collections::{BTreeMap, BTreeSet};

@@ -6,7 +6,7 @@ use super::{Invariant, Turn, Verdict};
 use crate::events::Events;
 use group0_core::{
     ids::{HostId, Incarnation},
-    io::Point,
+    store::Point,
     upgrade::UpgradeState,
 };
 use std::collections::BTreeMap;

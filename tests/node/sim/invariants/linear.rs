@@ -6,8 +6,8 @@ use crate::{events::Events, process::Pid};
 use group0_core::{
     group0::History,
     ids::GroupId,
-    io::{Point, Table, Write},
     schema::Rows,
+    store::{Point, Table, Write},
     upgrade::UpgradeState,
 };
 use group0_testkit::history::{self, Operation, OperationKind, Reply, Row};

@@ -4,7 +4,7 @@ use super::{Invariant, Turn, Verdict};
 use crate::events::Events;
 use group0_core::{
     ids::HostId,
-    io::{Point, Table, Write},
+    store::{Point, Table, Write},
 };
 use std::collections::BTreeMap;
 

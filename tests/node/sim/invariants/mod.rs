@@ -26,11 +26,11 @@ pub use act::{Act, ClusterState};
 use crate::{events::Events, log::Log, process::Pid};
 use group0_core::{
     ids::{GroupId, HostId, Incarnation},
-    io::{Persist, Point, Table, Write},
     node::Node,
     recovery::Record,
     schema::Rows,
     status::{PlanState, StoredPlan},
+    store::{Persist, Point, Table, Write},
     upgrade::UpgradeState,
 };
 use group0_testkit::history::Operation;

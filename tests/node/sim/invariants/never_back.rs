@@ -6,7 +6,7 @@ use super::{Invariant, Member, Turn, Verdict};
 use crate::{events::Events, process::Pid};
 use group0_core::{
     ids::{GroupId, HostId},
-    io::Point,
+    store::Point,
     upgrade::UpgradeState,
 };
 use std::collections::{BTreeMap, BTreeSet};

@@ -10,7 +10,7 @@
 
 use super::{Invariant, Turn, Verdict};
 use crate::events::Events;
-use group0_core::{ids::HostId, io::Point, upgrade::UpgradeState};
+use group0_core::{ids::HostId, store::Point, upgrade::UpgradeState};
 use std::collections::BTreeMap;
 
 #[derive(Default)]

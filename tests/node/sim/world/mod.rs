@@ -27,11 +27,7 @@ use crate::{
     queue::{Event, Queue},
     setup::Setup,
 };
-use group0_core::{
-    ids::HostId,
-    io::{Point, Settings},
-    schema::Rows,
-};
+use group0_core::{ids::HostId, io::Settings, schema::Rows, store::Point};
 use group0_testkit::dice::Dice;
 use restore::Restore;
 pub use restore::{CATCHES_UP, STOPS};

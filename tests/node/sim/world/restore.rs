@@ -9,7 +9,7 @@ use crate::{
     process::{End, Pid},
     setup::{Fault, Setup},
 };
-use group0_core::{ids::HostId, io::Image, schema::Rows};
+use group0_core::{ids::HostId, schema::Rows, store::Image};
 use group0_testkit::dice::Dice;
 use std::time::Duration;
 use uuid::Uuid;

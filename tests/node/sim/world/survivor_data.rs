@@ -5,9 +5,9 @@
 use group0_core::{
     group0::{Command, History, HistoryRow},
     ids::GroupId,
-    io::{Image, Persist, Table},
     raft::{Entry, EntryKind, Stored},
     schema::{Cells, RowKey, Rows, Schema},
+    store::{Image, Persist, Table},
 };
 use std::collections::BTreeSet;
 

@@ -2,8 +2,10 @@
 
 use super::{Header, Malformed, Reader, ReplyTo, Writer, flags, opcodes};
 use crate::{
-    cql::wire::{self, UserTypes},
-    io::{Apply, CqlError, ResultSet, SchemaChange, SchemaEvent, SchemaTarget},
+    cql::{
+        reply::{CqlError, ResultSet, SchemaChange, SchemaEvent, SchemaTarget},
+        wire::{self, UserTypes},
+    },
     value::CqlType,
 };
 use std::{collections::BTreeMap, net::SocketAddr};
@@ -106,28 +108,6 @@ pub enum Event {
 }
 
 impl Event {
-    /// The events that inform clients of a change on this node, in the order in which ScyllaDB
-    /// sends them.
-    pub fn of(apply: &Apply) -> Vec<Self> {
-        match apply {
-            Apply::SchemaChanged(event) => vec![Self::Schema(event.clone())],
-            Apply::HostChanged { up, address } => {
-                vec![Self::Status { up: *up, address: *address }]
-            }
-            Apply::RingChanged { joined, address } => {
-                let topology = Self::Topology { joined: *joined, address: *address };
-                let status = Self::Status { up: *joined, address: *address };
-                if *joined { vec![topology, status] } else { vec![status, topology] }
-            }
-            Apply::Ready(_)
-            | Apply::Drained
-            | Apply::Restart
-            | Apply::FaultOccurred
-            | Apply::Lagging(_)
-            | Apply::Fatal(_) => Vec::new(),
-        }
-    }
-
     /// The kinds for which clients can register.
     pub const KINDS: [&str; 3] = ["SCHEMA_CHANGE", "STATUS_CHANGE", "TOPOLOGY_CHANGE"];
 

@@ -3,7 +3,8 @@
 
 use super::*;
 use crate::{
-    io::{Apply, CqlError, ResultSet, SchemaChange, SchemaEvent, SchemaTarget},
+    cql::reply::{CqlError, ResultSet, SchemaChange, SchemaEvent, SchemaTarget},
+    io::Apply,
     value::{CqlType, Value},
 };
 use proptest::prelude::*;
@@ -185,8 +186,8 @@ fn a_host_that_joins_is_new_and_then_up() {
     let [joined, left] = [true, false].map(|joined| Apply::RingChanged { joined, address });
     let topology = |joined| Event::Topology { joined, address };
     let status = |up| Event::Status { up, address };
-    assert_eq!(Event::of(&joined), [topology(true), status(true)]);
-    assert_eq!(Event::of(&left), [status(false), topology(false)]);
+    assert_eq!(joined.events(), [topology(true), status(true)]);
+    assert_eq!(left.events(), [status(false), topology(false)]);
 }
 
 #[test]

@@ -1,9 +1,12 @@
 //! The `WHERE` clause of a materialized view. The schema stores its text.
 
-use super::{Failure, Input, Parsed, names::quote_name, select, whole, words};
-use crate::cql::{
-    ast::Relation,
-    lexer::{self, Kind, Token, unquote},
+use super::{Failure, Input, Parsed, select, whole, words};
+use crate::{
+    cql::{
+        ast::Relation,
+        lexer::{self, Kind, Token, unquote},
+    },
+    names::quote_name,
 };
 use winnow::{Parser, stream::TokenSlice};
 

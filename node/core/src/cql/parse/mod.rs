@@ -2,14 +2,14 @@
 //! tables and columns exist. Errors give the line and column in the text, as in Cassandra and
 //! ScyllaDB.
 //!
-//! The submodule `names` lists the reserved words. `words` parses single tokens, `terms` parses
-//! constants, and `types` parses types. `filter` parses the `WHERE` clause of a materialized view.
-//! Each of the remaining submodules parses one family of statements.
+//! The submodule `words` parses single tokens, `terms` parses constants, and `types` parses types.
+//! `filter` parses the `WHERE` clause of a materialized view. `keywords` lists the unreserved
+//! keywords. Each of the remaining submodules parses one family of statements.
 
 mod describe;
 mod filter;
+mod keywords;
 mod modify;
-mod names;
 mod schema;
 mod select;
 mod table;
@@ -20,8 +20,8 @@ mod words;
 use super::{
     ast::{Statement, Term},
     lexer::{self, Token},
+    reply::CqlError,
 };
-use crate::io::CqlError;
 use winnow::{
     Parser,
     error::ParserError,
@@ -29,7 +29,6 @@ use winnow::{
 };
 
 pub use filter::rename_in_filter;
-pub use names::{is_reserved, quote_name, quote_type_name};
 
 /// The tokens that are not parsed yet.
 type Input<'t> = TokenSlice<'t, Token<'t>>;

@@ -156,7 +156,7 @@ pub(super) fn options(input: &mut Input<'_>) -> Parsed<Options> {
 pub(super) fn option(input: &mut Input<'_>) -> Parsed<(String, Term)> {
     let name = words::name_part(input)?;
     words::symbol(input, "=")?;
-    if let Some(word) = words::peek(input).filter(|token| super::names::is_keyword(token.text)) {
+    if let Some(word) = words::peek(input).filter(|token| super::keywords::is_keyword(token.text)) {
         input.next_token();
         return Ok((name, Term::Text(word.text.to_owned())));
     }

@@ -1,12 +1,12 @@
 //! Parsers for single tokens (keywords, symbols and names) and for lists.
 
-use super::{
-    Failure, Input, Parsed,
-    names::{self, is_reserved},
-};
-use crate::cql::{
-    ast::Name,
-    lexer::{Kind, Token, unquote},
+use super::{Failure, Input, Parsed, keywords::is_refused_type_name};
+use crate::{
+    cql::{
+        ast::Name,
+        lexer::{Kind, Token, unquote},
+    },
+    names::is_reserved,
 };
 use winnow::{Parser, error::ParserError, stream::Stream};
 
@@ -119,8 +119,7 @@ pub(super) fn type_name(input: &mut Input<'_>) -> Parsed<Name> {
     let before = *input;
     let found = name(input)?;
     let last = before.get(if found.keyspace.is_some() { 2 } else { 0 });
-    if last.is_some_and(|token| token.kind == Kind::Word && names::is_refused_type_name(token.text))
-    {
+    if last.is_some_and(|token| token.kind == Kind::Word && is_refused_type_name(token.text)) {
         let start = Failure::at(last.map_or(0, |token| token.offset));
         return Err(start.because("Invalid (reserved) user type name"));
     }

@@ -3,8 +3,8 @@
 
 use super::*;
 use crate::{
+    discovery::{DiscoveryPeer, ExchangeReply},
     ids::Generation,
-    io::{DiscoveryPeer, ExchangeReply},
 };
 
 fn peer(number: u8) -> DiscoveryPeer {

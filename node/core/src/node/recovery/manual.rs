@@ -3,10 +3,12 @@
 
 use super::{super::Node, Mode};
 use crate::{
-    cql::ast::{Modification, Modify, Operator, Relation, Term},
+    cql::{
+        ast::{Modification, Modify, Operator, Relation, Term},
+        reply::{ClientReply, CqlError, ResultSet},
+    },
     gossip::Endpoint,
     ids::GroupId,
-    io::{ClientReply, CqlError, ResultSet},
     node::local::key,
     raft::Stored,
     upgrade::UpgradeState,

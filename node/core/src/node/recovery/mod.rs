@@ -28,11 +28,11 @@ pub(super) use manual::accepts_manual_writes;
 
 use super::{Node, local::key};
 use crate::{
-    discovery::{self, Discovery},
+    discovery::{self, Discovery, DiscoveryPeer},
     group0::joining::{self, Joining},
     ids::{GroupId, HostId},
-    io::{DiscoveryPeer, Point, Table, Write},
     raft::Stored,
+    store::{Point, Table, Write},
     upgrade::{UpgradeState, machine::Event},
 };
 

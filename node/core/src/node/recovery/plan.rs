@@ -7,7 +7,7 @@ use super::super::Node;
 use crate::{
     group0::{Command, HistoryRow},
     ids::HostId,
-    io::{AdminReply, Migration, Persist, Point, RecoveryPlan, RecoveryStep, RequestId},
+    io::{AdminReply, Migration, RecoveryPlan, RecoveryStep, RequestId},
     node::{
         calls::Purpose,
         local::{DamagedSetting, Local, key},
@@ -15,6 +15,7 @@ use crate::{
     raft::{EntryKind, Stored},
     recovery::{self, Action, Record, View},
     status::StoredPlan,
+    store::{Persist, Point},
 };
 
 /// The last stored plan.

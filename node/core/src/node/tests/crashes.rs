@@ -17,8 +17,9 @@ use super::{
 };
 use crate::{
     ids::HostId,
-    io::{Point, RequestId},
+    io::RequestId,
     node::StartError,
+    store::Point,
     upgrade::{UpgradeState, UpgradeStep, machine::Event},
 };
 use std::{

@@ -8,9 +8,10 @@ use super::{
 };
 use crate::{
     ids::HostId,
-    io::{AdminRequest, JoinReply, Order, PeerReply, PeerRequest, Persist, Point, Refusal},
+    io::{AdminRequest, JoinReply, Order, PeerReply, PeerRequest, Refusal},
     node::{Node, StartError, departure::LEFT},
     raft::Member,
+    store::{Persist, Point},
     upgrade::{UpgradeState, UpgradeStep},
 };
 use std::time::Duration;
@@ -405,7 +406,7 @@ fn a_host_ignores_a_stored_row_that_names_it_as_its_own_peer() {
     let (own, endpoint) = (world.id(0), world.node(0).cluster.gossip.me().clone());
     world.crash(0);
 
-    let key = (crate::io::Table::Peers, own.0.as_bytes().to_vec());
+    let key = (crate::store::Table::Peers, own.0.as_bytes().to_vec());
     world.hosts[0].store.insert(key, postcard::to_allocvec(&endpoint).unwrap());
     world.start(0);
 

@@ -3,10 +3,11 @@
 use super::{is_final, ring, upgrade, upgraded, with_keyspace, world::World};
 use crate::{
     group0::History,
-    io::{AdminRequest, Image, Table},
+    io::AdminRequest,
     node::{Node, local::Local, peers::Peers},
     raft::{Group, Stored},
     schema::Schema,
+    store::{Image, Table},
 };
 use std::time::Duration;
 

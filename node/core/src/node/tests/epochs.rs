@@ -5,8 +5,9 @@
 use super::world::{World, settings};
 use crate::{
     ids::{Generation, Now},
-    io::{AdminReply, AdminRequest, Apply, Effects, Image, Input, Order, Reply, RequestId, Table},
+    io::{AdminReply, AdminRequest, Apply, Effects, Input, Order, Reply, RequestId},
     node::{Node, StartError},
+    store::{Image, Table},
 };
 use std::{num::NonZeroU64, time::Duration};
 

@@ -7,9 +7,10 @@ use super::{
     world::World,
 };
 use crate::{
-    io::{AdminRequest, InjectedFault, Order, PeerReply, PeerRequest, Point, Table},
+    io::{AdminRequest, InjectedFault, Order, PeerReply, PeerRequest},
     node::local::key,
     schema::Rows,
+    store::{Point, Table},
     upgrade::{UpgradeState, WaitingOn, feature, machine::Phase},
 };
 use std::{

@@ -11,11 +11,12 @@ use super::{
     world::{Host, World},
 };
 use crate::{
+    discovery::{DiscoveryPeer, ExchangeReply},
     gossip::Endpoint,
     ids::{GroupId, HostId, Incarnation},
     io::{
-        CallError, DiscoveryPeer, ExchangeReply, Header, JoinReply, Message, PeerReply,
-        PeerRequest, RecoveryStep, Refusal, Replacement, StateReply,
+        CallError, Header, JoinReply, Message, PeerReply, PeerRequest, RecoveryStep, Refusal,
+        Replacement, StateReply,
     },
     node::{Node, departure::LEFT},
     raft::{Member, RaftMessage},

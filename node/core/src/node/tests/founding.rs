@@ -10,8 +10,8 @@ use super::{
 use crate::{
     gossip::RingStatus,
     ids::HostId,
-    io::{Point, Table},
     node::{Node, local::key},
+    store::{Point, Table},
     upgrade::UpgradeState,
 };
 use std::{collections::BTreeSet, time::Duration};

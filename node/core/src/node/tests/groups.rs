@@ -8,9 +8,12 @@ use super::{
     world::World,
 };
 use crate::{
+    cql::reply::CqlError,
+    discovery::ExchangeReply,
     ids::{GroupId, HostId},
-    io::{CqlError, ExchangeReply, Message, PeerReply, PeerRequest, Point, Refusal},
+    io::{Message, PeerReply, PeerRequest, Refusal},
     node::{calls::Purpose, departure::LEFT, local::key},
+    store::Point,
     upgrade::UpgradeState,
 };
 use std::time::Duration;

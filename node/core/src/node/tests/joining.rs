@@ -14,12 +14,13 @@ use super::{
 use crate::{
     gossip::RingStatus,
     ids::{GroupId, HostId},
-    io::{AdminReply, AdminRequest, JoinReply, Order, Point, RecoveryPlan, RecoveryStep, Table},
+    io::{AdminReply, AdminRequest, JoinReply, Order, RecoveryPlan, RecoveryStep},
     node::{
         Node,
         boot::{Boot, JoinStep},
         local::key,
     },
+    store::{Point, Table},
     upgrade::{UpgradeState, UpgradeStep, machine::Event},
 };
 use std::time::Duration;

@@ -3,8 +3,8 @@
 
 use super::{has_table, upgraded, with_keyspace, world::World};
 use crate::{
+    cql::reply::CqlError,
     ids::Micros,
-    io::CqlError,
     schema::{BYTES_MAX, Cell, RowKey, Rows, SchemaTable},
     value::Value,
 };

@@ -10,10 +10,11 @@ use super::{
     world::{Host, World},
 };
 use crate::{
+    cql::reply::CqlError,
     gossip::RingStatus,
     ids::HostId,
-    io::{CqlError, Point},
     node::{Node, local::key},
+    store::Point,
     upgrade::{UpgradeState, UpgradeStep},
 };
 use std::{collections::BTreeSet, time::Duration};

@@ -11,8 +11,10 @@ use super::{
     world::World,
 };
 use crate::{
+    cql::reply::ClientReply,
+    discovery::DiscoveryPeer,
     ids::{HostId, Incarnation},
-    io::{ClientReply, DiscoveryPeer, Point, Table},
+    store::{Point, Table},
     upgrade::UpgradeState,
     value::Value,
 };

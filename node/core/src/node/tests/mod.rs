@@ -38,8 +38,10 @@ mod visibility;
 mod world;
 
 use crate::{
-    io::{AdminRequest, ClientReply, CqlError, Order, Point},
+    cql::reply::{ClientReply, CqlError},
+    io::{AdminRequest, Order},
     schema::{RowKey, SchemaTable},
+    store::Point,
     upgrade::UpgradeState,
 };
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! Tests that the leader puts concurrent schema changes in order, and that each takes effect once.
 
 use super::{agree, has_table, upgraded};
-use crate::io::{CqlError, Message};
+use crate::{cql::reply::CqlError, io::Message};
 use std::time::Duration;
 
 const LIMIT: Duration = Duration::from_secs(10);

@@ -7,9 +7,11 @@ use super::{
     world::World,
 };
 use crate::{
+    cql::reply::CqlError,
     ids::Micros,
-    io::{CqlError, PeerReply, PeerRequest, Point},
+    io::{PeerReply, PeerRequest},
     schema::{Cell, RowKey, Rows, SchemaTable},
+    store::Point,
     upgrade::UpgradeState,
     value::Value,
 };

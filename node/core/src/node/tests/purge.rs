@@ -1,7 +1,7 @@
 //! Tests that dropped tables leave nothing in the stored schema, and never come back.
 
 use super::{agree, has_table, upgraded, with_keyspace, world::World};
-use crate::io::Table;
+use crate::store::Table;
 use std::time::Duration;
 
 const WAIT: Duration = Duration::from_secs(100);

@@ -6,11 +6,12 @@ use super::{
     has_table, is_final, recovery::ENTER, ring, steps::LIMIT, upgrade, upgraded, world::World,
 };
 use crate::{
-    cql::parse::parse,
-    io::{
-        AdminReply, AdminRequest, ClientReply, ClientRequest, CqlError, Input, Point, Reply,
-        RequestId,
+    cql::{
+        parse::parse,
+        reply::{ClientReply, CqlError},
     },
+    io::{AdminReply, AdminRequest, ClientRequest, Input, Reply, RequestId},
+    store::Point,
     upgrade::{UpgradeState, UpgradeStep},
 };
 use std::{collections::BTreeSet, time::Duration};

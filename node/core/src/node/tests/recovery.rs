@@ -2,9 +2,7 @@
 
 use super::{has_table, is_final, report, steps::LIMIT, upgraded, with_keyspace, world::World};
 use crate::{
-    io::{CqlError, Point},
-    node::recovery::RESTART_FIRST,
-    upgrade::UpgradeState,
+    cql::reply::CqlError, node::recovery::RESTART_FIRST, store::Point, upgrade::UpgradeState,
 };
 use std::time::Duration;
 

@@ -11,8 +11,9 @@ use super::{
 };
 use crate::{
     ids::Incarnation,
-    io::{AdminRequest, Order, Point, RecoveryPlan, RecoveryStep},
+    io::{AdminRequest, Order, RecoveryPlan, RecoveryStep},
     status::{Evidence, PlanState},
+    store::Point,
 };
 use std::{collections::BTreeSet, time::Duration};
 

@@ -1,9 +1,13 @@
 //! Tests hosts that start from an older copy of their store. The schema of the others must not
 //! change. The host must get that schema, or stop.
 
-use super::recovery::{ENTER, LEAVE};
-use super::{agree, has_table, is_final, report, upgrade, upgraded, with_keyspace, world::World};
-use crate::{io::Table, upgrade::UpgradeState};
+use super::{
+    agree, has_table, is_final,
+    recovery::{ENTER, LEAVE},
+    report, upgrade, upgraded, with_keyspace,
+    world::World,
+};
+use crate::{store::Table, upgrade::UpgradeState};
 use std::{collections::BTreeMap, time::Duration};
 
 type Copy = BTreeMap<(Table, Vec<u8>), Vec<u8>>;

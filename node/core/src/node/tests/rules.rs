@@ -10,11 +10,12 @@ use crate::{
     ids::{GroupId, HostId, Incarnation, Now},
     io::{
         AdminReply, AdminRequest, ClientRequest, Effects, Input, Message, Migration, PeerRequest,
-        Point, Reply, RequestId, Send, StateReply, Table,
+        Reply, RequestId, Send, StateReply,
     },
     node::{Node, boot::Boot, local::key},
     raft::{Member, MessageKind, RaftMessage, Snapshot},
     schema::Rows,
+    store::{Point, Table},
     upgrade::{UpgradeState, UpgradeStep},
 };
 use std::time::Duration;
@@ -97,7 +98,7 @@ fn a_stored_recovery_state_is_not_overwritten() {
     world.until(LIMIT, |world| {
         world.node(0).upgrade.machine.step() == Some(UpgradeStep::SynchronizeSchema)
     });
-    let mut persist = crate::io::Persist::default();
+    let mut persist = crate::store::Persist::default();
     node(&mut world, 0).local.set_upgrade_state(&mut persist, UpgradeState::Recovery);
     world.run(LIMIT);
     assert_eq!(world.node(0).upgrade_state(), UpgradeState::Recovery, "{}", report(&world));

@@ -6,9 +6,11 @@ use super::{
     world::World,
 };
 use crate::{
-    io::{ClientReply, CqlError, PeerRequest, Point},
+    cql::reply::{ClientReply, CqlError},
+    io::PeerRequest,
     raft::MAX_COMMAND_BYTES,
     schema::{Rows, SchemaTable},
+    store::Point,
     value::Value,
 };
 use std::{collections::BTreeSet, time::Duration};

@@ -2,10 +2,12 @@
 
 use super::{report, upgrade, world::World};
 use crate::{
+    cql::reply::{ClientReply, CqlError},
     ids::{GroupId, HostId, Incarnation},
-    io::{AdminReply, AdminRequest, ClientReply, CqlError, Point, RequestId},
+    io::{AdminReply, AdminRequest, RequestId},
     node::{Node, local::key},
     raft::Group,
+    store::Point,
     upgrade::UpgradeState,
 };
 use std::time::Duration;

@@ -2,7 +2,8 @@
 
 use super::{has_table, upgraded, world::World};
 use crate::{
-    io::{ClientReply, Message, RequestId},
+    cql::reply::ClientReply,
+    io::{Message, RequestId},
     value::Value,
 };
 use std::time::Duration;

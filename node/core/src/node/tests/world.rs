@@ -2,14 +2,17 @@
 //! default, a message takes a millisecond. A test can make the network lose messages.
 
 use crate::{
-    cql,
+    cql::{
+        self,
+        reply::{ClientReply, CqlError},
+    },
     ids::{HostId, Micros, Now},
     io::{
-        AdminReply, AdminRequest, Apply, CallError, CallId, ClientReply, ClientRequest, CqlError,
-        Effects, Header, Image, Input, Lagging, Message, PeerReply, PeerRequest, Persist, Refusal,
-        Reply, RequestId, Send, Settings, Table, Write,
+        AdminReply, AdminRequest, Apply, CallError, CallId, ClientRequest, Effects, Header, Input,
+        Lagging, Message, PeerReply, PeerRequest, Refusal, Reply, RequestId, Send, Settings,
     },
     node::{Node, StartError},
+    store::{Image, Persist, Table, Write},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -41,10 +44,10 @@ pub struct Host {
     /// Why its schema lags, as it reported last.
     pub lagging: Option<Lagging>,
     /// The persisted points so far.
-    pub points: Vec<crate::io::Point>,
+    pub points: Vec<crate::store::Point>,
     /// Crash at this point, right before (`false`) or right after (`true`) its transaction is
     /// durable.
-    pub crash_at: Option<(crate::io::Point, bool)>,
+    pub crash_at: Option<(crate::store::Point, bool)>,
     /// The transaction in which the host crashes: 1 is the next transaction. The second value says
     /// whether the crash comes after the transaction is durable.
     pub crash_in: Option<(usize, bool)>,

@@ -91,7 +91,7 @@ proptest! {
             let name = rest.first().map_or(rest, |first| names[usize::from(*first) % 4]);
             [GROUP.0.as_bytes().as_slice(), name].concat()
         };
-        let table = |log| if log { crate::io::Table::RaftLog } else { crate::io::Table::RaftState };
+        let table = |log| if log { crate::store::Table::RaftLog } else { crate::store::Table::RaftState };
         let image: Vec<_> = rows.into_iter().map(|(log, rest, value)| (table(log), key(&rest), value)).collect();
         let _ = Stored::load(GROUP, &image);
     }

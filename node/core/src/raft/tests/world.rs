@@ -9,8 +9,8 @@ use super::{
 };
 use crate::{
     ids::{GroupId, HostId},
-    io::{Table, Write},
     random::Random,
+    store::{Table, Write},
 };
 use bytes::Bytes;
 use std::{

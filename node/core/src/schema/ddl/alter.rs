@@ -9,9 +9,9 @@ use crate::{
     cql::{
         ast::{AlterTable, ColumnDefinition, Options, TableChange},
         parse::rename_in_filter,
+        reply::{CqlError, SchemaChange, SchemaTarget},
     },
     ids::Micros,
-    io::{CqlError, SchemaChange, SchemaTarget},
     schema::{Column, ColumnRole, Layout, SchemaTable, Table},
     value::{CqlType, Value},
 };

@@ -3,7 +3,7 @@
 
 use super::{invalid, types};
 use crate::{
-    io::CqlError,
+    cql::reply::CqlError,
     schema::{Column, ColumnRole, EMPTY_TYPE, Layout, Table},
     value::CqlType,
 };

@@ -1,7 +1,7 @@
 //! The valid values of the option `compaction`: the strategies with their sub-options.
 
 use super::misconfigured;
-use crate::io::CqlError;
+use crate::cql::reply::CqlError;
 use std::collections::BTreeMap;
 
 type Given = BTreeMap<String, String>;

@@ -1,7 +1,7 @@
 //! The valid values of the option `compression`: the compressors with their sub-options.
 
 use super::misconfigured;
-use crate::io::CqlError;
+use crate::cql::reply::CqlError;
 use std::{collections::BTreeMap, ops::RangeInclusive};
 
 type Given = BTreeMap<String, String>;

@@ -4,8 +4,7 @@
 
 use super::{Draft, invalid, misconfigured, option_values, options};
 use crate::{
-    cql::ast::Term,
-    io::CqlError,
+    cql::{ast::Term, reply::CqlError},
     schema::{RowKey, SchemaTable, Table},
 };
 

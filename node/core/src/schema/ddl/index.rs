@@ -4,9 +4,9 @@ use super::{Draft, Outcome, invalid, misconfigured, options, types};
 use crate::{
     cql::{
         ast::{CreateIndex, Drop, IndexTarget},
-        parse::quote_name,
+        reply::{CqlError, SchemaChange, SchemaTarget},
     },
-    io::{CqlError, SchemaChange, SchemaTarget},
+    names::quote_name,
     schema::{Column, ColumnRole, Index, SchemaTable, Table, local_index},
     value::{CqlType, Value},
 };

@@ -4,8 +4,10 @@ use super::{
     Draft, Outcome, check_modifiable, check_name, invalid, misconfigured, option_values, options,
 };
 use crate::{
-    cql::ast::{AlterKeyspace, CreateKeyspace, Drop, Options},
-    io::{CqlError, SchemaChange, SchemaTarget},
+    cql::{
+        ast::{AlterKeyspace, CreateKeyspace, Drop, Options},
+        reply::{CqlError, SchemaChange, SchemaTarget},
+    },
     schema::{RowKey, SchemaTable},
     value::Value,
 };

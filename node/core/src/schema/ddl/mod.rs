@@ -21,15 +21,17 @@ mod view_filter;
 
 use super::{Cell, RowKey, Rows, Schema, SchemaTable, Table};
 use crate::{
-    cql::ast::{CreateTable, Drop, Kind, Name, Statement},
+    cql::{
+        ast::{CreateTable, Drop, Kind, Name, Statement},
+        reply::{CqlError, SchemaChange, SchemaEvent, SchemaTarget},
+    },
     ids::Micros,
-    io::{CqlError, SchemaChange, SchemaEvent, SchemaTarget},
     value::Value,
 };
 pub(super) use alter::can_follow;
 pub(super) use keyspace::TABLETS_ENABLED;
 pub(super) use options::{extension_text, option_columns};
-pub use table::{COLUMNS_MAX, TABLES_MAX};
+pub use table::TABLES_MAX;
 pub(super) use types::named_in;
 use uuid::Uuid;
 

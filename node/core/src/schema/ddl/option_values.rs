@@ -4,7 +4,7 @@
 //! too.
 
 use super::{compaction, compression, invalid, misconfigured, options};
-use crate::{cql::ast::Term, io::CqlError};
+use crate::cql::{ast::Term, reply::CqlError};
 use std::collections::BTreeMap;
 
 type Given = BTreeMap<String, String>;

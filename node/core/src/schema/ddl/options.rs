@@ -6,8 +6,8 @@ use crate::{
     cql::{
         ast::{Options, Term},
         parse,
+        reply::CqlError,
     },
-    io::CqlError,
     schema::{RowKey, SchemaTable, Table},
     value::Value,
 };

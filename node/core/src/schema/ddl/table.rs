@@ -4,8 +4,10 @@ use super::{
     Draft, Outcome, check_name, compact, features, invalid, misconfigured, options, types,
 };
 use crate::{
-    cql::ast::{CreateTable, Drop, Options, Term},
-    io::{CqlError, SchemaChange, SchemaTarget},
+    cql::{
+        ast::{COLUMNS_MAX, CreateTable, Drop, Options, Term},
+        reply::{CqlError, SchemaChange, SchemaTarget},
+    },
     schema::{Column, ColumnRole, EMPTY_TYPE, Layout, RowKey, SchemaTable, Table},
     value::{CqlType, Value},
 };
@@ -15,11 +17,6 @@ use uuid::Uuid;
 /// The maximum number of tables and views together. Every node keeps the whole schema in memory.
 /// Cassandra and ScyllaDB also do not work properly with more tables than this.
 pub const TABLES_MAX: usize = 10_000;
-
-/// The maximum number of columns in a table or fields in a user type. It also limits each list of
-/// columns or fields in a statement. Some checks compare each item with every other one, so longer
-/// lists would take too long to check.
-pub const COLUMNS_MAX: usize = 1_500;
 
 /// Checks the number of columns or fields. Must run before all checks whose duration grows with
 /// this number.

@@ -2,8 +2,10 @@
 
 use super::{Draft, Outcome, compatible::Comparison, invalid, table};
 use crate::{
-    cql::ast::{AlterType, CreateType, Drop, TypeChange},
-    io::{CqlError, SchemaChange, SchemaTarget},
+    cql::{
+        ast::{AlterType, CreateType, Drop, TypeChange},
+        reply::{CqlError, SchemaChange, SchemaTarget},
+    },
     schema::{Column, ColumnRole, Index, SchemaTable, Table},
     value::{CqlType, Value},
 };

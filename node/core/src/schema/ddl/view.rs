@@ -4,8 +4,10 @@ use super::{
     Draft, Outcome, alter, check_name, invalid, misconfigured, options, table, view_filter,
 };
 use crate::{
-    cql::ast::{AlterView, CreateView, Drop, SelectExpression},
-    io::{CqlError, SchemaChange, SchemaTarget},
+    cql::{
+        ast::{AlterView, CreateView, Drop, SelectExpression},
+        reply::{CqlError, SchemaChange, SchemaTarget},
+    },
     schema::{Column, ColumnRole, Layout, SchemaTable, Table},
     value::Value,
 };

@@ -6,8 +6,8 @@ use crate::{
     cql::{
         ast::{CreateView, Operator, Relation, Term},
         constant,
+        reply::CqlError,
     },
-    io::CqlError,
     schema::{Column, ColumnRole, Table},
     value::CqlType,
 };

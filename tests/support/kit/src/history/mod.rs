@@ -20,7 +20,7 @@ mod names;
 pub use check::{Anomaly, check};
 pub use names::{Names, Statement, columns, query};
 
-use group0_core::{group0::HistoryRow, ids::TimeUuid, io::CqlError};
+use group0_core::{cql::reply::CqlError, group0::HistoryRow, ids::TimeUuid};
 use std::{collections::BTreeSet, time::Duration};
 
 /// The answer to a change.

@@ -5,7 +5,7 @@
 //! everything below it.
 
 use super::Reply;
-use group0_core::{io::ResultSet, random::Random, value::Value};
+use group0_core::{cql::reply::ResultSet, random::Random, value::Value};
 use std::{
     collections::{BTreeMap, BTreeSet, btree_map::Entry},
     hash::{BuildHasher, BuildHasherDefault, DefaultHasher},

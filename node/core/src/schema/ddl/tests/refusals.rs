@@ -2,7 +2,7 @@
 //! same answers.
 
 use super::World;
-use crate::io::CqlError;
+use crate::cql::reply::CqlError;
 
 /// The kinds of errors, which clients distinguish by code.
 #[derive(Debug, PartialEq, Eq)]

@@ -1,17 +1,14 @@
 //! Answers DESCRIBE in the format of Cassandra 4: one row for each element, with the statement that
 //! creates it.
 
-use super::{
-    Schema, SchemaTable,
-    creation::{Creation, Ids, index_creation},
-};
+use super::{catalog::KEYSPACES, system_schema};
 use crate::{
     cql::{
         ast::{Describe, Name},
-        parse::quote_name,
+        reply::{CqlError, ResultSet},
     },
-    io::{CqlError, ResultSet},
-    system::{catalog::KEYSPACES, system_schema},
+    names::quote_name,
+    schema::{Creation, Ids, Schema, SchemaTable, index_creation},
     value::{CqlType, Value},
 };
 

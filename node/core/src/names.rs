@@ -1,4 +1,4 @@
-//! Which names need quotes.
+//! Says which names need quotes in CQL.
 
 /// Words that ScyllaDB accepts as a name only in quotes. Sorted.
 const RESERVED: [&str; 62] = [
@@ -105,37 +105,14 @@ const TYPE_KEYWORDS: [&str; 31] = [
     "writetime",
 ];
 
-/// Keywords that can be names without quotes, besides the names of native types.
-const UNRESERVED: &str = "aggregate aggregates all as attach attached bypass cache called cluster \
-    clustering columnfamilies compact contains count custom desc describe detach distinct \
-    effective empty execute exists filtering finalfunc for frozen function functions group \
-    initcond input internals json key keys keyspaces language level levels like list login map \
-    mutation_fragments nologin nosuperuser only options partition password per permission \
-    permissions prune reducefunc returns role roles service service_level service_levels sfunc \
-    static storage stype superuser tables timeout trigger ttl tuple type types user users values \
-    writetime";
-
-/// Whether a word is a keyword that is not reserved. Such a word can be the value of an option.
-pub(super) fn is_keyword(word: &str) -> bool {
-    UNRESERVED.split(' ').any(|keyword| keyword.eq_ignore_ascii_case(word))
-        || crate::value::CqlType::native(&word.to_ascii_lowercase()).is_some()
-}
-
 /// Whether a lower-case word is a keyword that cannot be a name without quotes.
 pub fn is_reserved(word: &str) -> bool {
     RESERVED.binary_search(&word).is_ok()
 }
 
 /// Whether a lower-case word cannot be the name of a user type without quotes.
-fn is_type_keyword(word: &str) -> bool {
+pub(crate) fn is_type_keyword(word: &str) -> bool {
     TYPE_KEYWORDS.binary_search(&word).is_ok()
-}
-
-/// Whether a word, as the statement spells it, cannot be the name of a user type. The names that are
-/// reserved for future types are no keywords, and are refused in lower case only.
-pub(super) fn is_refused_type_name(word: &str) -> bool {
-    let lower = word.to_ascii_lowercase();
-    is_type_keyword(&lower) && (word == lower || is_keyword(word))
 }
 
 /// Returns `name` as it must be written in CQL. Adds quotes if the unquoted name would have a

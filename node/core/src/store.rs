@@ -9,7 +9,7 @@ pub struct Persist {
     pub points: Vec<Point>,
     /// Whether the transaction changes the Raft log entries, the Raft term or this node's vote. If
     /// so, no later Raft message may be sent until the transaction is durable: see
-    /// [`super::Effects::ahead`].
+    /// [`crate::io::Effects::ahead`].
     pub changes_log: bool,
     /// Whether messages and replies may be sent before this transaction is durable. This is allowed
     /// if the transaction does nothing but apply Raft log entries, because the node can apply them
