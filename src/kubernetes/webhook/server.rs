@@ -16,9 +16,13 @@ use group0_api::acceptor::Acceptor;
 use hyper::server::conn::http1;
 use hyper_util::{rt::TokioIo, service::TowerToHyperService};
 use k8s_openapi::api::policy::v1::Eviction;
-use kube::Client;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use kube::{
+    Client,
+    core::{
+        DynamicObject, Status,
+        admission::{AdmissionRequest, AdmissionResponse, AdmissionReview},
+    },
+};
 use std::{pin::pin, sync::Arc, time::Duration};
 use tokio::{
     net::{TcpListener, TcpStream},
@@ -169,40 +173,28 @@ async fn authenticate(
     next.run(request).await
 }
 
-#[derive(Deserialize)]
-struct Review {
-    request: Question,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Question {
-    uid: String,
-    namespace: String,
-    name: String,
-    dry_run: Option<bool>,
-    object: Eviction,
-}
-
+/// An incomplete review fails the call, and the API server then refuses the eviction.
 async fn eviction(
     State(webhook): State<Arc<Webhook>>,
-    Json(Review { request }): Json<Review>,
-) -> Json<Value> {
+    Json(review): Json<AdmissionReview<Eviction>>,
+) -> Result<Json<AdmissionReview<DynamicObject>>, StatusCode> {
+    const INCOMPLETE: StatusCode = StatusCode::UNPROCESSABLE_ENTITY;
+
+    let request: AdmissionRequest<Eviction> = review.try_into().map_err(|_| INCOMPLETE)?;
+    let mut response = AdmissionResponse::from(&request);
+    let namespace = request.namespace.ok_or(INCOMPLETE)?;
+    let eviction = request.object.ok_or(INCOMPLETE)?;
+
     // `kubectl drain --dry-run=server` says so only in the options of the deletion.
-    let stages = request.object.delete_options.and_then(|options| options.dry_run);
-    let is_dry_run = request.dry_run == Some(true) || stages.is_some_and(|all| !all.is_empty());
+    let stages = eviction.delete_options.and_then(|options| options.dry_run);
+    let is_dry_run = request.dry_run || stages.is_some_and(|stages| !stages.is_empty());
 
-    let response = match webhook.answer(&request.namespace, &request.name, is_dry_run).await {
-        Ok(()) => json!({"uid": request.uid, "allowed": true}),
-        Err(message) => {
-            // Drains repeat an eviction only after this code.
-            let code = StatusCode::TOO_MANY_REQUESTS.as_u16();
-            let status = json!({"code": code, "reason": "TooManyRequests", "message": message});
-            json!({"uid": request.uid, "allowed": false, "status": status})
-        }
-    };
+    if let Err(message) = webhook.answer(&namespace, &request.name, is_dry_run).await {
+        // Drains repeat an eviction only after this code.
+        let code = StatusCode::TOO_MANY_REQUESTS.as_u16();
+        response.allowed = false;
+        response.result = Status::failure(&message, "TooManyRequests").with_code(code);
+    }
 
-    Json(
-        json!({"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "response": response}),
-    )
+    Ok(Json(response.into_review()))
 }
