@@ -123,10 +123,10 @@ pub enum Colours {
 }
 
 impl Colours {
-    /// Colours are on if standard output is a terminal and the variable `NO_COLOR` is not set.
+    /// Colours are on if standard output is a terminal that has them. The variables `NO_COLOR`,
+    /// `CLICOLOR` and `CLICOLOR_FORCE` overrule that.
     pub fn of_stdout() -> Self {
-        let is_unwanted = env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
-        if io::stdout().is_terminal() && !is_unwanted { Self::On } else { Self::Off }
+        if console::colors_enabled() { Self::On } else { Self::Off }
     }
 
     /// The text in this style.
@@ -155,9 +155,13 @@ impl Screen {
     pub fn draw(&mut self, text: &str) {
         let (columns, rows) = size();
         let text = fitted(text, columns, rows);
-        let up = if self.drawn > 0 { format!("\x1b[{}F\x1b[J", self.drawn) } else { String::new() };
+
+        // One write replaces the text without flicker. The reader may be gone, which is no reason
+        // to stop.
+        let terminal = Term::buffered_stdout();
+        let _ = terminal.clear_last_lines(self.drawn);
+        let _ = terminal.write_str(&text).and_then(|()| terminal.flush());
         self.drawn = text.lines().count();
-        write(&format!("{up}{text}"));
     }
 }
 
