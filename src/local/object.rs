@@ -178,8 +178,8 @@ pub fn text(path: &Path) -> Result<(String, Encoding), Error> {
 fn recorded(folder: &Folder, object: &Group0Upgrade) -> Result<Option<Group0Upgrade>, Error> {
     let path = folder.status();
     let Some(text) = folder::read(&path)? else { return Ok(None) };
-    let parsed = serde_saphyr::from_str(&text).map_err(|error| validate::in_words(&error));
-    let recorded: Group0Upgrade = parsed.and_then(|value| yaml::typed(&value)).map_err(|why| {
+    let parsed = serde_saphyr::from_str(&text).map_err(|error| yaml::in_words(&error));
+    let recorded: Group0Upgrade = parsed.and_then(yaml::typed).map_err(|why| {
         Error::failure(format!(
             "{}: cannot be understood: {why}; move the file away to start over",
             path.display()

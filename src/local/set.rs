@@ -30,7 +30,7 @@ impl LocalSet {
             Error::failure(format!(
                 "{}: cannot be understood: {}; correct the file, or name another folder",
                 path.display(),
-                crate::crd::validate::in_words(&error)
+                crate::text::yaml::in_words(&error)
             ))
         });
         set.map(Some)

@@ -3,6 +3,7 @@
 
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
+use serde_saphyr::{SnippetMode, UserMessageFormatter};
 use serde_transcode::Transcoder;
 
 /// Keeps the order of the fields, which a [`Value`] would sort.
@@ -15,19 +16,15 @@ fn of_json(json: &str) -> Result<String, serde_saphyr::ser::Error> {
     serde_saphyr::to_string(&Transcoder::new(&mut serde_json::Deserializer::from_str(json)))
 }
 
-/// Gives parsed YAML its type. The places in the file are gone by now, so an error names the key.
-pub(crate) fn typed<T: DeserializeOwned>(value: &Value) -> Result<T, String> {
-    let json = format!("{value:#}");
-    serde_json::from_str(&json).map_err(|error| {
-        let (text, place) =
-            (error.to_string(), format!(" at line {} column {}", error.line(), error.column()));
-        let why = text.trim_end_matches(&place);
-        let line = json.lines().nth(error.line().saturating_sub(1)).unwrap_or_default();
-        match line.split_once("\": ") {
-            Some((key, _)) => format!("{}: {why}", key.trim_start_matches([' ', '"'])),
-            None => why.to_owned(),
-        }
-    })
+/// Gives parsed YAML its type. The places in the file are gone by now, so an error names the field.
+pub(crate) fn typed<T: DeserializeOwned>(value: Value) -> Result<T, String> {
+    serde_path_to_error::deserialize(value).map_err(|error| error.to_string())
+}
+
+/// Returns the error in one line, without the parser's advice to programmers.
+pub(crate) fn in_words(error: &serde_saphyr::Error) -> String {
+    let options = serde_saphyr::render_options! { formatter: &UserMessageFormatter, snippets: SnippetMode::Off };
+    error.render_with_options(options).lines().next().unwrap_or_default().to_owned()
 }
 
 #[cfg(test)]
@@ -45,15 +42,15 @@ mod tests {
         for file in fs::read_dir(folder).unwrap() {
             let text = fs::read_to_string(file.unwrap().path()).unwrap();
             let stored = &text[text.find("apiVersion:").unwrap()..];
-            let object: Group0Upgrade = typed(&serde_saphyr::from_str(stored).unwrap()).unwrap();
+            let object: Group0Upgrade = typed(serde_saphyr::from_str(stored).unwrap()).unwrap();
             assert_eq!(written(&object).unwrap(), stored);
         }
     }
 
     #[test]
-    fn an_error_names_its_key() {
-        let why = typed::<Group0Upgrade>(&json!({"status": {"epoch": "one"}})).unwrap_err();
-        assert_eq!(why, "epoch: invalid type: string \"one\", expected i64");
+    fn an_error_names_its_field() {
+        let why = typed::<Group0Upgrade>(json!({"status": {"epoch": "one"}})).unwrap_err();
+        assert_eq!(why, "status.epoch: invalid type: string \"one\", expected i64");
     }
 
     proptest! {

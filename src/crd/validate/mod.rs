@@ -14,7 +14,7 @@ use crate::{group0_node::guard, plan::window, text::yaml};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use serde_saphyr::{Location, SnippetMode, UserMessageFormatter};
+use serde_saphyr::Location;
 use std::{collections::BTreeSet, fmt, time::Duration};
 use tree::{Tree, TreeWithLocation};
 
@@ -66,7 +66,7 @@ pub fn upgrade(text: &str) -> Result<Group0Upgrade, InvalidInput> {
     schema::check(&tree)?;
     let Document { metadata, spec, status } =
         serde_saphyr::from_str(text).map_err(|error| not_yaml(&error))?;
-    let object = yaml::typed(&json!({"metadata": {}, "spec": spec, "status": status}))
+    let object = yaml::typed(json!({"metadata": {}, "spec": spec, "status": status}))
         .map_err(|why| InvalidInput::anywhere(format!("{why}; correct the file")))?;
     let object = Group0Upgrade { metadata, ..object };
     rules(&object.spec)?;
@@ -79,14 +79,8 @@ fn without_end_marker(text: &str) -> &str {
     trimmed.strip_suffix("---").filter(|rest| rest.ends_with('\n')).unwrap_or(text)
 }
 
-/// The error in one line, without the parser's advice to programmers.
-pub(crate) fn in_words(error: &serde_saphyr::Error) -> String {
-    let options = serde_saphyr::render_options! { formatter: &UserMessageFormatter, snippets: SnippetMode::Off };
-    error.render_with_options(options).lines().next().unwrap_or_default().to_owned()
-}
-
 fn not_yaml(error: &serde_saphyr::Error) -> InvalidInput {
-    let message = in_words(error);
+    let message = yaml::in_words(error);
     match error.location() {
         Some(location) => {
             let message = message.split(" at line ").next().unwrap_or_default();

@@ -185,7 +185,7 @@ fn the_journal_is_restored_from_the_status() {
     let status = render(&plan, &observed, &Group0UpgradeStatus::default(), at(7));
     let text = crate::text::yaml::written(&status).unwrap();
     let read: Group0UpgradeStatus =
-        crate::text::yaml::typed(&serde_saphyr::from_str(&text).unwrap()).unwrap();
+        crate::text::yaml::typed(serde_saphyr::from_str(&text).unwrap()).unwrap();
     assert_eq!(journal(&read, observed.nodes.keys()), written);
 }
 
