@@ -6,9 +6,9 @@ use crate::{
     crd::validate,
     error::Error,
     local::{folder, object},
+    scylla::settings,
 };
 use group0_types::text::encode;
-use std::ops::Range;
 
 /// Fields that may be set.
 const FIELDS: [&str; 7] = [
@@ -37,96 +37,21 @@ pub fn set(arguments: &SetArguments) -> Result<(), Error> {
             FIELDS.join(", ")
         )));
     }
-    let path: Vec<_> = std::iter::once("spec").chain(field.split('.')).collect();
-    let edited = edit(&text, &path, value)
-        .ok_or_else(|| mistake("has no line 'spec:'; edit it by hand".into()))?;
+
+    let edited = edit(&text, field, value)
+        .map_err(|why| mistake(format!("{field}: {value}: {why}; nothing was changed")))?;
     validate::upgrade(&edited)
         .map_err(|error| mistake(format!("{field}: {value}: {error}; nothing was changed")))?;
     folder::replace(&arguments.file, encode(&edited, encoding))
 }
 
-/// Sets the field at `path` to `value` in the text of a YAML file, and returns the new text. Adds a
-/// line for each key of `path` that is missing. All other bytes stay the same, including line ends
-/// and comments. The first key of `path` must be on a line of its own, such as `spec:`. Otherwise
-/// the result is `None`.
-fn edit(text: &str, path: &[&str], value: &str) -> Option<String> {
-    let end = if text.lines().next().is_some_and(|first| text[first.len()..].starts_with("\r\n")) {
-        "\r\n"
-    } else {
-        "\n"
-    };
-    let mut lines: Vec<String> = text.split_inclusive('\n').map(str::to_owned).collect();
-    let (last, above) = path.split_last()?;
-    let (mut from, mut to, mut indent) = (0, lines.len(), String::new());
-    for (depth, key) in above.iter().enumerate() {
-        let head = format!("{indent}{key}:");
-        let is_head =
-            |line: &str| line.strip_prefix(&head).is_some_and(|rest| value_in(rest).is_empty());
-        let place = match (from..to).find(|at| is_head(&lines[*at])) {
-            Some(place) => place,
-            None if depth == 0 => return None,
-            None => {
-                insert(&mut lines, from, &head, end);
-                to += 1;
-                from
-            }
-        };
-        (from, to) = (place + 1, end_of_block(&lines, place + 1, to, &indent));
-        let first = lines[from..to].iter().find(|line| is_content(line));
-        indent = first.map_or_else(|| format!("{indent}  "), |line| indent_of(line).to_owned());
-    }
-    let own = format!("{indent}{last}:");
-    match (from..to).find(|at| lines[*at].starts_with(&own)) {
-        Some(place) => {
-            let Range { start, end } = value_in(&lines[place][own.len()..]);
-            if start == end {
-                lines[place].insert_str(own.len(), &format!(" {value}"));
-            } else {
-                lines[place].replace_range(own.len() + start..own.len() + end, value);
-            }
-        }
-        None => insert(&mut lines, from, &format!("{own} {value}"), end),
-    }
-    Some(lines.concat())
-}
+/// Returns the text with this field of spec set.
+fn edit(text: &str, field: &str, value: &str) -> Result<String, &'static str> {
+    let document = validate::without_end_marker(text);
+    let edited = settings::edited(document, &format!("spec.{field}"), Some(value))
+        .map_err(|_| "the value is no plain YAML, or the file has a form that needs an editor")?;
 
-/// Inserts a line. If the line before it has no line end, it gets one.
-fn insert(lines: &mut Vec<String>, at: usize, line: &str, end: &str) {
-    if let Some(before) = at
-        .checked_sub(1)
-        .and_then(|before| lines.get_mut(before))
-        .filter(|before| !before.ends_with('\n'))
-    {
-        before.push_str(end);
-    }
-    lines.insert(at, format!("{line}{end}"));
-}
-
-/// Returns the position of the value in `rest`, which is the part of a YAML line after the key. The
-/// value ends at a comment or at the end of the line. A quoted value ends with its closing quote.
-fn value_in(rest: &str) -> Range<usize> {
-    let start = rest.len() - rest.trim_start().len();
-    let value = &rest[start..];
-    let quote = value.chars().next().filter(|first| ['"', '\''].contains(first));
-    let closing = quote.and_then(|quote| value[1..].find(quote)).map(|at| at + 2);
-    let comment = if value.starts_with('#') { Some(0) } else { value.find(" #") };
-    let plain = value[..comment.unwrap_or(value.len())].trim_end().len();
-    start..start + closing.unwrap_or(plain)
-}
-
-/// Returns the end of a block: the index of the first line in `from..to` whose indentation is at
-/// most `indent`, or `to` if there is no such line.
-fn end_of_block(lines: &[String], from: usize, to: usize, indent: &str) -> usize {
-    let ends = |at: &usize| is_content(&lines[*at]) && indent_of(&lines[*at]).len() <= indent.len();
-    (from..to).find(ends).unwrap_or(to)
-}
-
-fn is_content(line: &str) -> bool {
-    !line.trim().is_empty() && !line.trim_start().starts_with('#')
-}
-
-fn indent_of(line: &str) -> &str {
-    &line[..line.len() - line.trim_start().len()]
+    Ok(edited + &text[document.len()..])
 }
 
 #[cfg(test)]
@@ -136,21 +61,16 @@ mod tests {
     #[test]
     fn a_field_is_replaced_or_added_without_other_changes() {
         let text = "# mine\nspec:\n  # why\n  clusterRef:\n    statefulSets: [db]\n  paused: \
-                    false\nother: 1\n";
-        let edit = |text: &str, path: &[&str]| edit(text, path, "true");
-        assert_eq!(
-            edit(text, &["spec", "paused"]).unwrap(),
-            text.replace("paused: false", "paused: true")
-        );
-        assert_eq!(
-            edit(text, &["spec", "cancel"]).unwrap(),
-            text.replace("spec:\n", "spec:\n  cancel: true\n")
-        );
-        assert_eq!(edit("kind: X\n", &["spec", "cancel"]), None);
-        let nested = edit(text, &["spec", "recovery", "hash"]).unwrap();
-        assert_eq!(nested, text.replace("spec:\n", "spec:\n  recovery:\n    hash: true\n"));
-        assert_eq!(edit(&nested, &["spec", "recovery", "hash"]).unwrap(), nested);
-        let another = edit(&nested, &["spec", "recovery", "mode"]).unwrap();
+                    false\nother: 1\n---\n";
+        let edit = |text: &str, field: &str| edit(text, field, "true").unwrap();
+        assert_eq!(edit(text, "paused"), text.replace("paused: false", "paused: true"));
+        assert_eq!(edit(text, "cancel"), text.replace("# why\n", "# why\n  cancel: true\n"));
+
+        let nested = edit(text, "recovery.hash");
+        assert_eq!(nested, text.replace("# why\n", "# why\n  recovery:\n    hash: true\n"));
+        assert_eq!(edit(&nested, "recovery.hash"), nested);
+
+        let another = edit(&nested, "recovery.mode");
         assert_eq!(another, nested.replace("recovery:\n", "recovery:\n    mode: true\n"));
     }
 
@@ -158,18 +78,22 @@ mod tests {
     fn line_ends_comments_and_quotes_are_preserved() {
         let text = "kind: X\r\nspec: # mine\r\n  mode: 'Automatic' # or Supervised\r\n  \
                     paused:\r\n  clusterRef: {statefulSets: [db]}";
+        let edit = |field: &str, value: &str| edit(text, field, value).unwrap();
+        assert_eq!(edit("mode", "Supervised"), text.replace("'Automatic'", "Supervised"));
+        assert_eq!(edit("paused", "true"), text.replace("paused:", "paused: true"));
         assert_eq!(
-            edit(text, &["spec", "mode"], "Supervised").unwrap(),
-            text.replace("'Automatic'", "Supervised")
+            edit("approvedRunID", "\"1e3\""),
+            text.replace("# mine\r\n", "# mine\r\n  approvedRunID: \"1e3\"\r\n")
         );
-        assert_eq!(
-            edit(text, &["spec", "paused"], "true").unwrap(),
-            text.replace("paused:", "paused: true")
-        );
-        assert_eq!(
-            edit(text, &["spec", "cancel"], "true").unwrap(),
-            text.replace("# mine\r\n", "# mine\r\n  cancel: true\r\n")
-        );
-        assert_eq!(edit("spec:", &["spec", "cancel"], "true").unwrap(), "spec:\n  cancel: true\n");
+    }
+
+    #[test]
+    fn each_field_can_be_set_in_the_example() {
+        let example = include_str!("../../../examples/upgrade.yaml");
+        let values = ["true", "true", "true", "Supervised", "\"7\"", "Disabled", "\"1e3\""];
+
+        for (field, value) in FIELDS.into_iter().zip(values) {
+            validate::upgrade(&edit(example, field, value).unwrap()).unwrap();
+        }
     }
 }

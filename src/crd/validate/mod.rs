@@ -74,7 +74,7 @@ pub fn upgrade(text: &str) -> Result<Group0Upgrade, InvalidInput> {
 }
 
 /// Removes `---` from the end. Some tools that join documents put it after the last one, too.
-fn without_end_marker(text: &str) -> &str {
+pub(crate) fn without_end_marker(text: &str) -> &str {
     let trimmed = text.trim_end();
     trimmed.strip_suffix("---").filter(|rest| rest.ends_with('\n')).unwrap_or(text)
 }
