@@ -1,9 +1,10 @@
 //! Checks values in the user's file against the patterns and formats of the CRD, and describes each
-//! pattern in words. A test fails if the CRD has a pattern that this module does not check.
+//! pattern in words. A test fails if the CRD has a pattern without a description.
 
 use crate::crd::{CONSENT, DURATION, HOST_ID, HOUR, OBJECT_NAME, RELEASE};
 use k8s_openapi::jiff::Timestamp;
 use kube::core::Duration;
+use regex::Regex;
 
 /// Returns a description of the expected format, or `None` if the text is valid.
 pub(super) fn wanted(
@@ -11,26 +12,35 @@ pub(super) fn wanted(
     pattern: Option<&str>,
     format: Option<&str>,
 ) -> Option<&'static str> {
-    let (holds, what) = match (pattern, format) {
-        (Some(DURATION), _) => (is_duration(text), "a duration like 90s, 5m or 1h30m"),
-        (Some(CONSENT), _) => (is_consent(text), "RISK@RUN, as a halt has printed it"),
-        (Some(HOUR), _) => (is_hour(text), "a time of the day like 22:00"),
-        (Some(RELEASE), _) => (is_release(text), "a release like \"2026.1\" or \"2026.1.11\""),
-        (Some(HOST_ID), _) => {
-            (uuid::Uuid::try_parse(text).is_ok() && text.len() == 36, "a host id (a UUID)")
-        }
-        (Some(OBJECT_NAME), _) => {
-            (is_object_name(text), "a name of lowercase letters, digits, '-' and '.'")
-        }
-        (_, Some("date-time")) => {
-            (text.parse::<Timestamp>().is_ok(), "a time like 2026-01-31T22:00:00Z")
-        }
-        (Some(_), _) => {
-            (false, "of a pattern that this program does not know (report that as a bug)")
-        }
-        (None, _) => (true, ""),
+    if format == Some("date-time") && text.parse::<Timestamp>().is_err() {
+        return Some("a time like 2026-01-31T22:00:00Z");
+    }
+
+    // Two patterns are stricter than their types. A local file may have all that the type accepts.
+    let pattern = pattern?;
+    let is_valid = match pattern {
+        DURATION => is_duration(text),
+        HOST_ID => matches(pattern, &text.to_ascii_lowercase()),
+        _ => matches(pattern, text),
     };
-    (!holds).then_some(what)
+
+    (!is_valid).then(|| description(pattern).unwrap_or("of the pattern that the CRD has"))
+}
+
+fn description(pattern: &str) -> Option<&'static str> {
+    match pattern {
+        DURATION => Some("a duration like 90s, 5m or 1h30m"),
+        CONSENT => Some("RISK@RUN, as a halt has printed it"),
+        HOUR => Some("a time of the day like 22:00"),
+        RELEASE => Some("a release like \"2026.1\" or \"2026.1.11\""),
+        HOST_ID => Some("a host id (a UUID)"),
+        OBJECT_NAME => Some("a name of lowercase letters, digits, '-' and '.'"),
+        _ => None,
+    }
+}
+
+fn matches(pattern: &str, text: &str) -> bool {
+    Regex::new(pattern).is_ok_and(|pattern| pattern.is_match(text))
 }
 
 fn is_duration(text: &str) -> bool {
@@ -41,29 +51,9 @@ fn is_duration(text: &str) -> bool {
         && text.parse::<Duration>().is_ok()
 }
 
-fn is_consent(text: &str) -> bool {
-    let (risk, run) = text.split_once('@').unwrap_or_default();
-    !risk.is_empty() && !run.is_empty() && risk.chars().all(|c| c.is_ascii_lowercase() || c == '-')
-}
-
-fn is_hour(text: &str) -> bool {
-    let number =
-        |part: &str, below: u8| part.len() == 2 && part.parse().is_ok_and(|n: u8| n < below);
-    text.split_once(':').is_some_and(|(hour, minute)| number(hour, 24) && number(minute, 60))
-}
-
-fn is_release(text: &str) -> bool {
-    let is_number =
-        |part: &str| (1..=4).contains(&part.len()) && part.chars().all(|c| c.is_ascii_digit());
-
-    (2..=3).contains(&text.split('.').count()) && text.split('.').all(is_number)
-}
-
 /// Whether the API server accepts this as the name of an object: a DNS subdomain.
 pub(super) fn is_object_name(text: &str) -> bool {
-    let inner = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-' || c == '.';
-    let outer = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
-    text.len() <= 253 && text.chars().all(inner) && text.starts_with(outer) && text.ends_with(outer)
+    text.len() <= 253 && matches(OBJECT_NAME, text)
 }
 
 #[cfg(test)]
@@ -72,15 +62,11 @@ mod tests {
     use crate::{crd, group0_node::guard};
 
     #[test]
-    fn every_pattern_of_the_crd_has_a_check() {
+    fn every_pattern_of_the_crd_has_a_description() {
         let yaml = crd::yaml().unwrap();
         for line in yaml.lines().filter_map(|line| line.trim().strip_prefix("pattern: ")) {
             let pattern = line.trim_matches(['"', '\'']).replace("\\\\", "\\");
-            assert!(
-                [CONSENT, DURATION, HOUR, HOST_ID, OBJECT_NAME, RELEASE]
-                    .contains(&pattern.as_str()),
-                "{pattern}"
-            );
+            assert!(description(&pattern).is_some() && Regex::new(&pattern).is_ok(), "{pattern}");
         }
     }
 
@@ -98,8 +84,8 @@ mod tests {
     fn releases_follow_the_crd_pattern() {
         let good = ["2026.1", "2026.1.11"];
         let bad = ["", "2026", "2026.", "v2026.1", "2026.1.11.2", "20260.1"];
-        assert!(good.iter().all(|text| is_release(text)));
-        assert!(!bad.iter().any(|text| is_release(text)));
+        assert!(good.iter().all(|text| matches(RELEASE, text)));
+        assert!(!bad.iter().any(|text| matches(RELEASE, text)));
     }
 
     #[test]
