@@ -50,6 +50,11 @@ pub mod kubernetes {
     }
 }
 
+/// A cluster on this machine.
+pub mod local {
+    pub use crate::local::validate;
+}
+
 /// The result of a planner.
 pub mod plan {
     pub use crate::plan::{Plan, act, blocker, node_runbook};

@@ -3,7 +3,7 @@
 //!
 //! The doc comment of a field is its description in the CRD. `group0-operator crd` prints the CRD,
 //! and `crds/` holds the output. Validation rules that the API server can check are attributes of
-//! these types. All other rules are in [`validate`].
+//! these types. `local::validate` checks a file without an API server.
 
 mod admission;
 mod approvals;
@@ -18,7 +18,6 @@ mod spec;
 mod spec_parts;
 mod status;
 mod status_parts;
-pub mod validate;
 
 pub use admission::{Admission, ProtectedSet};
 pub use eviction::{ConsistencyLevel, EvictionSpec};

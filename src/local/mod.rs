@@ -9,5 +9,6 @@ mod process;
 mod restarts;
 pub(crate) mod set;
 pub(crate) mod subnet;
+pub mod validate;
 
 pub use subnet::Subnet;

@@ -2,13 +2,12 @@
 //! file, which the user may edit at any time. The object's status and identity are stored in the
 //! cluster's folder.
 
-use super::folder::{self, Folder};
+use super::{
+    folder::{self, Folder},
+    validate,
+};
 use crate::{
-    crd::{Group0Upgrade, validate},
-    error::Error,
-    plan::act::Stored,
-    reconcile::database::profile,
-    text::yaml,
+    crd::Group0Upgrade, error::Error, plan::act::Stored, reconcile::database::profile, text::yaml,
 };
 use group0_types::text::{Encoding, decode};
 use std::{

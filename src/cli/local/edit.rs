@@ -3,9 +3,8 @@
 
 use super::args::SetArguments;
 use crate::{
-    crd::validate,
     error::Error,
-    local::{folder, object},
+    local::{folder, object, validate},
     scylla::settings,
 };
 use group0_types::text::encode;

@@ -8,8 +8,9 @@
 
 use crate::released::release::Release;
 use group0_operator::testing::{
-    crd::{Group0Upgrade, Group0UpgradeStatus, validate},
+    crd::{Group0Upgrade, Group0UpgradeStatus},
     group0_node::{NodeView, Observation},
+    local::validate,
     observation::{Object, Owner, Part, PodName, Reach, Set},
     plan::act::{Event, Failure, Order, Stored},
     reconcile::{

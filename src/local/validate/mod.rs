@@ -9,8 +9,12 @@ mod formats;
 mod schema;
 mod tree;
 
-use super::{API_VERSION, Group0Upgrade, Group0UpgradeSpec, KIND};
-use crate::{group0_node::guard, plan::window, text::yaml};
+use crate::{
+    crd::{API_VERSION, Group0Upgrade, Group0UpgradeSpec, KIND},
+    group0_node::guard,
+    plan::window,
+    text::yaml,
+};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde::Deserialize;
 use serde_json::{Value, json};
