@@ -5,10 +5,14 @@ use crate::{
     cli::driver::commands,
     scylla::{findings::finding::ExplainedFinding, health::Status},
     stored::open_run::OpenRun,
-    text::printable_json,
+    text::{printable, printable_json},
+};
+use prometheus_client::{
+    encoding::text::encode_registry,
+    metrics::{family::Family, gauge::Gauge},
+    registry::Registry,
 };
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, fmt::Write as _};
 
 /// Returns the worst status, the findings of all clusters, and the rest of each cluster.
 pub(super) fn json(all: &[Judged<'_>], is_one_line: bool) -> String {
@@ -49,64 +53,67 @@ fn run(run: &OpenRun) -> Value {
     value
 }
 
-/// The name of each gauge after `group0_health_`, and its help.
-const GAUGES: [(&str, &str); 7] = [
-    ("status", "1 for the present health of the cluster, 0 for the others"),
-    ("finding", "1 for each finding that is not ignored"),
-    (
-        "voters_may_fail",
-        "Voters that may fail before group 0 loses its majority; -1 if it has none",
-    ),
-    ("node", "1 for each node, with its state"),
-    ("node_lag", "Committed entries that the node lacks"),
-    ("operations", "Operations that run or wait"),
-    ("timestamp_seconds", "When the cluster was read"),
-];
+type Gauges = Family<Vec<(&'static str, String)>, Gauge>;
 
 /// Returns gauges in the text format of Prometheus.
 pub(super) fn prometheus(all: &[Judged<'_>]) -> String {
-    // The format forbids a series twice, and a gauge in two places.
-    let mut series = BTreeMap::<&str, BTreeMap<String, i64>>::new();
+    let mut registry = Registry::with_prefix("group0_health");
+    let mut register = |name, help| {
+        let gauges = Gauges::default();
+        registry.register(name, help, gauges.clone());
+        gauges
+    };
+
+    let statuses = register("status", "1 for the present health of the cluster, 0 for the others");
+    let findings = register("finding", "1 for each finding that is not ignored");
+    let may_fail = register(
+        "voters_may_fail",
+        "Voters that may fail before group 0 loses its majority; -1 if it has none",
+    );
+    let nodes = register("node", "1 for each node, with its state");
+    let lags = register("node_lag", "Committed entries that the node lacks");
+    let operations = register("operations", "Operations that run or wait");
+    let timestamps = register("timestamp_seconds", "When the cluster was read");
+
     let whole = |count: usize| i64::try_from(count).unwrap_or(i64::MAX);
     for judged in all {
-        let (health, cluster) = (&judged.health, judged.cluster.name().unwrap_or_default());
-        let mut set = |gauge, labels: &[(&str, &str)], value| {
-            let labels = [&[("cluster", cluster)], labels].concat();
-            let labels =
-                labels.iter().map(|(name, value)| format!("{name}=\"{}\"", escaped(value)));
-            series.entry(gauge).or_default().insert(labels.collect::<Vec<_>>().join(","), value);
+        let health = &judged.health;
+        let cluster = ("cluster", judged.cluster.name().unwrap_or_default());
+        let set = |gauges: &Gauges, labels: &[(&'static str, &str)], value: i64| {
+            let labels = [&cluster].into_iter().chain(labels);
+            let labels = labels.map(|(name, text)| (*name, printable(text))).collect();
+            gauges.get_or_create(&labels).set(value);
         };
-        for status in [Status::Healthy, Status::Unknown, Status::Unhealthy] {
-            set("status", &[("status", &status.name())], (status == judged.status()).into());
-        }
-        for it in judged.counted() {
-            set("finding", &[("code", it.code.name()), ("severity", it.severity.name())], 1);
-        }
-        if let Some(voters) =
-            health.voters.as_ref().filter(|it| it.is_lost || it.may_fail.is_some())
-        {
-            set("voters_may_fail", &[], voters.may_fail.map_or(-1, whole));
-        }
-        for member in &health.members {
-            let host = member.host_id.to_string();
-            let node = [("node", &*member.node), ("host_id", &host)];
-            set("node", &[node[0], node[1], ("state", &member.state.name())], 1);
-            member.lag.into_iter().for_each(|lag| set("node_lag", &node, lag));
-        }
-        set("operations", &[], whole(health.operations.len()));
-        set("timestamp_seconds", &[], judged.cluster.cluster_facts.at.as_second());
-    }
-    let mut text = String::new();
-    for (gauge, help) in GAUGES {
-        let name = format!("group0_health_{gauge}");
-        let _ = writeln!(text, "# HELP {name} {help}\n# TYPE {name} gauge");
-        for (labels, value) in series.get(gauge).into_iter().flatten() {
-            let _ = writeln!(text, "{name}{{{labels}}} {value}");
-        }
-    }
-    text
-}
 
-fn escaped(label: &str) -> String {
-    crate::text::printable(label).replace('\\', r"\\").replace('"', "\\\"")
+        for status in [Status::Healthy, Status::Unknown, Status::Unhealthy] {
+            set(&statuses, &[("status", &status.name())], (status == judged.status()).into());
+        }
+        for finding in judged.counted() {
+            let labels = [("code", finding.code.name()), ("severity", finding.severity.name())];
+            set(&findings, &labels, 1);
+        }
+        if let Some(voters) = &health.voters
+            && (voters.is_lost || voters.may_fail.is_some())
+        {
+            set(&may_fail, &[], voters.may_fail.map_or(-1, whole));
+        }
+
+        for member in &health.members {
+            let host_id = member.host_id.to_string();
+            let [node, host] = [("node", &*member.node), ("host_id", &host_id)];
+
+            set(&nodes, &[node, host, ("state", &member.state.name())], 1);
+            if let Some(lag) = member.lag {
+                set(&lags, &[node, host], lag);
+            }
+        }
+
+        set(&operations, &[], whole(health.operations.len()));
+        set(&timestamps, &[], judged.cluster.cluster_facts.at.as_second());
+    }
+
+    // Writing to a string does not fail.
+    let mut text = String::new();
+    let _ = encode_registry(&mut text, &registry);
+    text
 }
