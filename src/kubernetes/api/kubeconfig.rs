@@ -62,8 +62,9 @@ impl Choice {
     }
 
     async fn of_file(&self, mut file: Kubeconfig) -> Result<Config, String> {
-        // The library would take a proxy from the environment by rules of its own, unless the file
-        // names one. So each cluster without a proxy gets one that stands for "not named".
+        // kube 5 compares `NO_PROXY` with the address of the proxy instead of the server, and knows
+        // no exception for loopback. It reads no proxy from the environment if the file names one,
+        // so each cluster without a proxy gets one that stands for "not named".
         const NOT_NAMED: &str = "http://not-named.invalid/";
         let name = self.context.as_ref().or(file.current_context.as_ref());
         let context = file.contexts.iter().find(|context| Some(&context.name) == name);
