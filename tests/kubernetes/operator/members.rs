@@ -184,7 +184,7 @@ async fn delete_claim(scene: &Scene, pod: &str, policy: &str) -> MemberVolume {
     // A change of a volume causes no reconcile. The operator notes the policy when the claim goes.
     scene
         .api::<PersistentVolumeClaim>()
-        .delete(&volume.claim, &DeleteParams::default())
+        .delete(&volume.pvc, &DeleteParams::default())
         .await
         .unwrap();
     scene.api::<Pod>().delete(pod, &DeleteParams::default()).await.unwrap();

@@ -185,8 +185,8 @@ impl Kubernetes {
         });
         let pods: BTreeMap<_, _> = pods.collect();
 
-        let claims = self.pods.iter().map(|slot| (slot.name.name.clone(), slot.claim())).collect();
-        let volumes = Volumes { claims, ..Volumes::default() };
+        let pvcs = self.pods.iter().map(|slot| (slot.name.name.clone(), slot.pvc())).collect();
+        let volumes = Volumes { pvcs, ..Volumes::default() };
 
         Observed {
             object: self.etcd.seen(),

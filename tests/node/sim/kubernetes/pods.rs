@@ -7,7 +7,7 @@ use crate::{
     process::{Kubelet, Moment, Note, Order, Outbox, Pid},
 };
 use group0_operator::testing::{
-    cli::simulation::BoundClaim,
+    cli::simulation::BoundPvc,
     observation::{KubernetesNode, Pod, PodName, PodState, Set},
 };
 use std::time::Duration;
@@ -61,8 +61,8 @@ impl Slot {
         self.name.ordinal < sets[self.name.rack].now().replicas
     }
 
-    pub fn claim(&self) -> BoundClaim {
-        BoundClaim {
+    pub fn pvc(&self) -> BoundPvc {
+        BoundPvc {
             volume: format!("{}-{}", self.name, self.renewals),
             is_deleted: self.unclaimed,
             created_at: Some(time(self.claimed_at)),
