@@ -39,7 +39,7 @@ const PATIENCE: [&str; 2] = ["2", "8"];
 /// `None` once it is lost.
 type Lease = Arc<Mutex<Option<Dialogue>>>;
 
-pub(super) struct Lock {
+pub(crate) struct Lock {
     pub holder: String,
     events: Events,
     leases: BTreeMap<Uuid, Lease>,

@@ -4,13 +4,11 @@
 //! It reads the nodes in one of two ways. A recovery must not wait for dead nodes, so each is [`polled`] alone.
 //! A stop needs one fresh reading of a cluster of any size, so a roll's nodes are [`sampled`] together.
 
-pub(crate) mod file;
+pub mod actions;
 pub(crate) mod host;
-pub(crate) mod inspections;
+pub(crate) mod journal;
 mod lock;
-pub(crate) mod polled;
 pub(crate) mod progress;
-pub(crate) mod record;
-pub(crate) mod sampled;
+pub mod readers;
 pub(crate) mod site;
 pub(crate) mod standin;

@@ -15,7 +15,7 @@ use crate::{
         },
         recovery::refusal::Refusal,
     },
-    servers::record::copies::Copies,
+    servers::journal::copies::Copies,
 };
 use flate2::read::MultiGzDecoder;
 use group0_types::text::decode;

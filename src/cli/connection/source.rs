@@ -40,7 +40,7 @@ use crate::{
         procedure::commands::Commands,
         recovery::refusal::Refusal,
     },
-    servers::{host::hooks::Hooks, inspections},
+    servers::host::{hooks::Hooks, inspections},
 };
 use futures::{StreamExt as _, stream};
 use k8s_openapi::jiff::SignedDuration;

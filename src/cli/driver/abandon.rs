@@ -7,8 +7,8 @@ use super::{
 use crate::{
     error::Error,
     servers::{
+        journal::{Recorded, copies::Copies, storage::Store, store::JournalStore},
         progress::{End, Outcome},
-        record::{Recorded, copies::Copies, journal_store::JournalStore, store::Store},
     },
     stored::open_run::OpenRun,
     text::outline::{Entry, Section},

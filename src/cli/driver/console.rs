@@ -3,7 +3,7 @@
 use crate::{
     cli::terminal::{self, Output, text_width, wrapped},
     servers::{
-        polled::tasks::read_line,
+        actions::method::read_line,
         progress::{Event, Events},
     },
     text::{

@@ -7,9 +7,11 @@ use super::{
 use crate::{
     scylla::request::Request,
     servers::{
+        journal::{
+            roll::RollJournal,
+            trust::{Command, Place, Trusted},
+        },
         progress::End,
-        record::trust::{Command, Place, Trusted},
-        sampled::journal::RollJournal,
     },
     text::outline::{Entry, Section},
 };

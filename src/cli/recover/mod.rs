@@ -27,14 +27,14 @@ use crate::{
     crd::Group0Upgrade,
     error::Error,
     servers::{
-        file::{JournalFile, beside},
         host::hooks::Hooks,
-        progress::{End, Events},
-        record::{
+        journal::{
             Recorded as _,
-            journal_store::JournalStore,
-            store::{Opening, Store},
+            file::{JournalFile, beside},
+            storage::{Opening, Store},
+            store::JournalStore,
         },
+        progress::{End, Events},
         standin::new_object,
     },
     stored::journal::Completion,

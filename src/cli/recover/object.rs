@@ -5,10 +5,10 @@ use crate::{
     crd::{ConfirmedDead, Group0Upgrade},
     error::Error,
     servers::{
-        record::{
+        journal::{
             Recorded as _,
-            journal_store::{JournalStore, Media},
             recovery::sanitized,
+            store::{JournalStore, Media},
         },
         standin::new_object,
     },

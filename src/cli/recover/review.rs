@@ -27,8 +27,8 @@ use crate::{
         release::version_upgrade::Target,
     },
     servers::{
+        actions::{install::Installer, preflight},
         host::hooks::Hooks,
-        polled::{jump::Installer, preflight},
         progress::{End, Event, Events},
     },
     stored::journal::RecoveryOutcome,

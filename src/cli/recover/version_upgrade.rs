@@ -12,7 +12,7 @@ use crate::{
         recovery::{Situation, version_upgrade},
         request::{Changes, Target},
     },
-    servers::polled::jump::Installer,
+    servers::actions::install::Installer,
 };
 
 pub(super) fn installer(arguments: &RecoverArguments) -> Result<Installer, Error> {

@@ -27,11 +27,13 @@ use crate::{
         settings::values::top,
     },
     servers::{
-        file::JournalFile,
         host::hooks::Hooks,
+        journal::{
+            Recorded as _, file::JournalFile, roll::RollJournal, storage::Opening,
+            store::JournalStore,
+        },
         progress::{End, Events},
-        record::{Recorded as _, journal_store::JournalStore, store::Opening},
-        sampled::{Channels, Sampled, journal::RollJournal},
+        readers::sampled::{Channels, Sampled},
     },
     text::{meant, printable},
 };

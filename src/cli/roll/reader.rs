@@ -8,9 +8,9 @@ use crate::{
     client::route::Route,
     error::Error,
     observation::{PodName, command_settings::CommandSettings},
-    servers::sampled::{
-        journal::Members,
-        reading::{self, Reader, Reading},
+    servers::{
+        journal::roll::Members,
+        readers::sampled::sample::{self, Reader, Reading},
     },
     text::printable,
 };
@@ -110,7 +110,7 @@ impl MemberReader {
                 unit: self.unit.clone(),
                 ..self.source.commands(&cluster).0
             },
-            nodes: reading::answers(cluster.cluster_facts, cluster.placement),
+            nodes: sample::answers(cluster.cluster_facts, cluster.placement),
             hosts,
             is_brief,
         }

@@ -35,13 +35,13 @@ use crate::{
         facts::cluster::{Activity, Samples},
     },
     servers::{
-        inspections::Inspections,
-        progress::Events,
-        record::{
+        host::inspections::Inspections,
+        journal::{
             Record,
-            journal_store::{JournalStore, Media, Sent},
+            roll::{Members, RollJournal},
+            store::{JournalStore, Media, Sent},
         },
-        sampled::journal::{Members, RollJournal},
+        progress::Events,
         site::{Halt, Replacements, Site},
         standin,
     },

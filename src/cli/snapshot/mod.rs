@@ -19,7 +19,7 @@ use crate::{
     error::Error,
     observation::Configuration,
     scylla::{cluster::storage::USUAL_FOLDER, facts::answer::Node},
-    servers::{host::hooks::Hooks, inspections},
+    servers::host::{hooks::Hooks, inspections},
     stored::journal::SnapshotLoad,
     text::{counted, listed, printable},
 };

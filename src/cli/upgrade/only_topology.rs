@@ -12,10 +12,9 @@ use crate::{
     error::Error,
     scylla::facts::node::Migration,
     servers::{
-        file::JournalFile,
         host::hooks::Hooks,
+        journal::{copies::Copies, file::JournalFile, storage::Opening, store::JournalStore},
         progress::{End, Events},
-        record::{copies::Copies, journal_store::JournalStore, store::Opening},
         standin::new_object,
     },
     text::listed,

@@ -2,6 +2,7 @@
 //! [`systemd`] through ssh, and the user's [`hooks`].
 
 pub(crate) mod hooks;
+pub(crate) mod inspections;
 mod log;
 pub(super) mod script;
 mod systemd;
@@ -55,7 +56,7 @@ pub(super) struct Restart {
 }
 
 /// The new node in the place of a lost host.
-pub(super) struct Successor {
+pub(crate) struct Successor {
     pub lost: Uuid,
     /// ScyllaDB replaces a node without tokens only by another such node.
     pub is_arbiter: bool,
@@ -71,7 +72,7 @@ pub(super) struct Successor {
 }
 
 #[derive(Clone, Copy)]
-pub(super) struct Host<'a> {
+pub(crate) struct Host<'a> {
     pub access: &'a Access,
     pub hooks: &'a Hooks,
     pub route: &'a Route,

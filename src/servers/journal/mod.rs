@@ -5,13 +5,15 @@
 //! [`trust`] keeps its text from running. Every later release must read it.
 
 pub(crate) mod copies;
-pub(crate) mod journal_store;
+pub(crate) mod file;
 pub(crate) mod recovery;
+pub(crate) mod roll;
+pub(crate) mod storage;
 pub(crate) mod store;
 pub(crate) mod trust;
 
-use super::file::Mark;
 use crate::stored::open_run::OpenRun;
+use file::Mark;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use std::{collections::BTreeMap, net::IpAddr};

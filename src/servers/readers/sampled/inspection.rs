@@ -1,14 +1,11 @@
 //! Reads what a plan needs beside the answers of the nodes: inspections, traffic, and the user's check.
 
-use super::{Sampled, reading::Reader};
+use super::{Sampled, sample::Reader};
 use crate::{
     observation::{Inspection, PodName, Service, StartFailure},
     plan::details::Needs,
     scylla::{facts::gossip_key::GOSSIP_KEY, settings::values::top},
-    servers::{
-        host::{Host, READING_MAX, script::Script},
-        inspections,
-    },
+    servers::host::{Host, READING_MAX, inspections, script::Script},
     stored::journal::TurnStage,
 };
 use futures::{StreamExt as _, future::join_all, stream};

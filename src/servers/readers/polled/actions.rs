@@ -1,9 +1,9 @@
 //! Carries an action out on its machine: through REST, by ssh, by the user's hook, or by a person.
 
 use super::{
-    Machines, snapshot,
-    tasks::{self, TaskKind, Way},
-    views::{self, Witness},
+    Machines,
+    gossip::{self, Witness},
+    snapshot,
 };
 use crate::{
     client::route::Route,
@@ -12,8 +12,9 @@ use crate::{
     reconcile::act::Platform as _,
     scylla::{procedure::commands, recovery::version_upgrade::lacks, release::Release},
     servers::{
-        file,
+        actions::method::{self, TaskKind, Way},
         host::{Restart, Successor},
+        journal::file,
     },
     stored::journal::{Action, DatabaseTask, MaintenanceTask, Mark, Preparation},
 };
@@ -50,7 +51,7 @@ impl Machines {
 
         // No restart has confirmed the loss of a minority, and a replacement may wipe its machine.
         let replaces = !is_told && matches!(task, Some(DatabaseTask::Replace { .. }));
-        if task.is_some_and(views::guards) || (replaces && self.keeps_group()) {
+        if task.is_some_and(gossip::guards) || (replaces && self.keeps_group()) {
             self.confirm_loss().await?;
         }
 
@@ -93,11 +94,11 @@ impl Machines {
             }
             Some((task, Way::Person)) => {
                 if !is_told {
-                    tasks::instruct(&self.events, &self.commands, &route, task, |host| {
+                    method::instruct(&self.events, &self.commands, &route, task, |host| {
                         self.successor(host)
                     });
                 }
-                tasks::await_person(task).await?;
+                method::await_person(task).await?;
             }
             Some((task, _)) => self.operate(node, &route, task).await?,
         }
@@ -141,7 +142,7 @@ impl Machines {
         let survivors = self.survivors();
         let views = self.witnesses.read(&self.shared.access, &self.hooks, &survivors).await;
 
-        views::permit(&views, &survivors, &self.lost(), self.is_assumed_down)?;
+        gossip::permit(&views, &survivors, &self.lost(), self.is_assumed_down)?;
         self.journal_store.confirm_lock().await
     }
 

@@ -130,7 +130,7 @@ pub(crate) async fn read(
 }
 
 /// The same by `nodetool status`, whose output must have each of these members.
-pub(super) async fn by_nodetool(
+pub(crate) async fn by_nodetool(
     host: Host<'_>,
     members: impl Iterator<Item = Uuid>,
 ) -> Result<BTreeSet<Uuid>, String> {

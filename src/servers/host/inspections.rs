@@ -1,6 +1,6 @@
 //! Keeps the last inspection of each machine. A plan asks for a new one, because each costs a session and sudo.
 
-use super::host::{Host, hooks::Hooks};
+use super::{Host, hooks::Hooks};
 use crate::{
     client::{route::Route, scylla::ask::Access},
     observation::{Inspection, PodName},
@@ -11,7 +11,7 @@ use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The machines that are inspected at the same time. Each takes a process.
-pub(super) const AT_ONCE: usize = 16;
+pub(crate) const AT_ONCE: usize = 16;
 
 /// Inspects each machine once that ssh reaches, for a command that has no plan yet.
 pub(crate) async fn read<'a>(

@@ -16,7 +16,7 @@ use uuid::Uuid;
 
 /// The kinds of task that CQL cannot do. Each has an option for a command of the user.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum TaskKind {
+pub(crate) enum TaskKind {
     Configure,
     Restart,
     /// A request to the REST API, which `nodetool` can send, too.
@@ -82,7 +82,7 @@ impl TaskKind {
 }
 
 /// How a task is done on one node.
-pub(super) enum Way {
+pub(crate) enum Way {
     Rest,
     Hook(String),
     BuiltIn,
@@ -99,7 +99,7 @@ const fn is_visible(task: &DatabaseTask) -> bool {
     )
 }
 
-pub(super) fn instruct(
+pub(crate) fn instruct(
     events: &Events,
     commands: &Commands,
     node: &Route,
@@ -146,7 +146,7 @@ fn new_node(successor: &Successor) -> Vec<String> {
     lines.iter().map(|line| format!("# {}", line.replace(['\n', '\r'], " "))).collect()
 }
 
-pub(super) async fn await_person(task: &DatabaseTask) -> Result<(), Failure> {
+pub(crate) async fn await_person(task: &DatabaseTask) -> Result<(), Failure> {
     if is_visible(task) {
         return Err(Failure::Running);
     }
@@ -155,7 +155,7 @@ pub(super) async fn await_person(task: &DatabaseTask) -> Result<(), Failure> {
 }
 
 /// Whether a person or a program can answer: standard input is no device such as `/dev/null`.
-pub(super) fn can_press_enter() -> bool {
+pub(crate) fn can_press_enter() -> bool {
     let kind = fstat(io::stdin()).map(|status| FileType::from_raw_mode(status.st_mode));
     io::stdin().is_terminal() || kind != Ok(FileType::CharacterDevice)
 }

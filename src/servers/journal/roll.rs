@@ -1,5 +1,10 @@
 //! The file of `roll` and `upgrade`. Every later release must read it, which `tests/project/released` checks.
 
+use super::{
+    Kind, Recorded,
+    store::{JournalStore, Media},
+    trust::{self, Command, Trusted},
+};
 use crate::{
     crd::{Group0Upgrade, Group0UpgradeStatus},
     error::Error,
@@ -7,14 +12,7 @@ use crate::{
         request::{Goal, Intent, Origin, Request},
         upgrade::roll::summary,
     },
-    servers::{
-        record::{
-            Kind, Recorded,
-            journal_store::{JournalStore, Media},
-            trust::{self, Command, Trusted},
-        },
-        standin,
-    },
+    servers::standin,
     stored::{
         journal::{Comparison, Job, Journal, Maintenance, Roll, TurnStage},
         open_run::{OpenRun, RunCommand},

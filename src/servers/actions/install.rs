@@ -5,8 +5,8 @@ use crate::{
     plan::act::Failure,
     scylla::request::{Changes, Target},
     servers::{
-        file,
         host::{Host, script::Script},
+        journal::file,
     },
 };
 use std::{
@@ -36,7 +36,7 @@ impl Installer {
     }
 
     /// Fails if the install cannot work on this machine. Changes nothing.
-    pub(super) async fn try_on(&self, host: Host<'_>, target: Target) -> Result<(), String> {
+    pub(crate) async fn try_on(&self, host: Host<'_>, target: Target) -> Result<(), String> {
         let script = self.script().map_err(|why| why.reason().to_owned())?;
         if !self.changes.installs_packages() {
             return host.check(script).await;
@@ -53,7 +53,7 @@ impl Installer {
     }
 
     /// Fetches the packages, so that no node waits for a repository while it is stopped.
-    pub(super) async fn download(&self, host: Host<'_>, release: &str) -> Result<(), Failure> {
+    pub(crate) async fn download(&self, host: Host<'_>, release: &str) -> Result<(), Failure> {
         let script = self.script()?;
         if !self.changes.installs_packages() {
             return Ok(());
@@ -64,7 +64,7 @@ impl Installer {
 
     /// Returns the command that runs while the server is stopped. On the machine itself, it fails
     /// if the former release is left, which must not start without its group.
-    pub(super) fn command(&self, host: Host<'_>, target: Target) -> Result<String, Failure> {
+    pub(crate) fn command(&self, host: Host<'_>, target: Target) -> Result<String, Failure> {
         let install = self.script()?.run(Some(&target.to_string()), "");
         if host.hooks.run_server() {
             return Ok(install);
@@ -73,7 +73,7 @@ impl Installer {
         Ok(format!("(\n{install}\n)\nrelease={target}\n{}", include_str!("check-release.sh")))
     }
 
-    pub(super) async fn save_schema(
+    pub(crate) async fn save_schema(
         &self,
         access: &Access,
         route: &Route,

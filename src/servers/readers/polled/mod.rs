@@ -2,20 +2,9 @@
 //! and [`preflight`] has tried. The [`views`] of the survivors guard each task that a living host would make harmful.
 
 mod actions;
-pub(crate) mod jump;
-pub(crate) mod preflight;
+pub(crate) mod gossip;
 mod snapshot;
-pub(crate) mod tasks;
-pub(crate) mod views;
 
-use super::{
-    host::{Host, hooks::Hooks},
-    inspections::{self, Inspections},
-    progress::Events,
-    record::{copies::Copies, journal_store::JournalStore, store::Store},
-    site::{Halt, Replacements, Site},
-    standin,
-};
 use crate::{
     client::{
         follow::Follow,
@@ -44,10 +33,22 @@ use crate::{
         },
         procedure::commands::Commands,
     },
+    servers::{
+        actions::install::Installer,
+        host::{
+            Host,
+            hooks::Hooks,
+            inspections::{self, Inspections},
+        },
+        journal::{copies::Copies, storage::Store, store::JournalStore},
+        progress::Events,
+        site::{Halt, Replacements, Site},
+        standin,
+    },
     stored::journal::{Action, RecoveryState},
 };
 use futures::{StreamExt as _, future::join_all, stream};
-use jump::Installer;
+use gossip::{Witness, Witnesses};
 use k8s_openapi::jiff::Timestamp;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -56,7 +57,6 @@ use std::{
 };
 use tokio::time::timeout;
 use uuid::Uuid;
-use views::{Witness, Witnesses};
 
 /// A member, as an earlier reading has seen it.
 pub(crate) struct Member {

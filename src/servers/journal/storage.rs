@@ -3,11 +3,12 @@
 use super::{
     Record,
     copies::Copies,
-    journal_store::{JournalStore, Media, Sent},
+    file::JournalFile,
+    store::{JournalStore, Media, Sent},
 };
 use crate::{
     error::Error,
-    servers::{file::JournalFile, lock::Lock, progress::Events},
+    servers::{lock::Lock, progress::Events},
     text::printable,
 };
 use k8s_openapi::jiff::Timestamp;

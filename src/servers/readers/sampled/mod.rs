@@ -1,19 +1,10 @@
 //! The machines of `roll` and `upgrade`. Each observation is one [`reading`] of all nodes, after the inspections
 //! that the last plan has asked for. [`tasks`] has the writes.
 
-pub(crate) mod journal;
-mod machines;
-pub(crate) mod reading;
+mod inspection;
+pub(crate) mod sample;
 mod tasks;
 
-use super::{
-    host::{Host, hooks::Hooks},
-    inspections::Inspections,
-    progress::Events,
-    record::{copies::Copies, journal_store::JournalStore, store::Store},
-    site::{Halt, Site},
-    standin,
-};
 use crate::{
     client::{
         route::Route,
@@ -27,12 +18,18 @@ use crate::{
     },
     reconcile::{act::Platform, database::Observed},
     scylla::{facts::heartbeats::HeartbeatLog, request::Request},
+    servers::{
+        host::{Host, hooks::Hooks, inspections::Inspections},
+        journal::{copies::Copies, roll::RollJournal, storage::Store, store::JournalStore},
+        progress::Events,
+        site::{Halt, Site},
+        standin,
+    },
     stored::journal::{Action, Maintenance},
 };
 use futures::future::join_all;
-use journal::RollJournal;
 use k8s_openapi::jiff::Timestamp;
-use reading::{Reader, Reading};
+use sample::{Reader, Reading};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,

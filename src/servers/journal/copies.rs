@@ -1,6 +1,6 @@
 //! Reads and writes the copies of the record through ssh.
 
-use super::{FORMAT, Identity, Kind, Record, journal_store::Sent};
+use super::{FORMAT, Identity, Kind, Record, store::Sent};
 use crate::{
     client::{
         route::Route,
@@ -12,7 +12,7 @@ use crate::{
     },
     crd::Group0Upgrade,
     scylla::facts::node::Facts,
-    servers::inspections::AT_ONCE,
+    servers::host::inspections::AT_ONCE,
     stored::open_run::OpenRun,
 };
 use futures::{StreamExt as _, stream};

@@ -1,9 +1,8 @@
 //! Tries every route that the open steps of a recovery need, and describes them. Changes nothing.
 
 use super::{
-    jump::Installer,
-    tasks::{TaskKind, Way, can_press_enter},
-    views,
+    install::Installer,
+    method::{TaskKind, Way, can_press_enter},
 };
 use crate::{
     client::{route::Route, scylla::ask::Access},
@@ -14,7 +13,10 @@ use crate::{
         recovery::{RecoveryPlan, steps::StepKind, version_upgrade::lacks},
         release::version_upgrade::Target,
     },
-    servers::host::{Host, READING_MAX, hooks::Hooks},
+    servers::{
+        host::{Host, READING_MAX, hooks::Hooks},
+        readers::polled::gossip,
+    },
     text::{
         listed,
         outline::{Entry, Section},
@@ -165,7 +167,7 @@ impl Trial<'_> {
     /// Returns how a kind of task is done, or why it cannot be done.
     async fn of(&self, kind: TaskKind) -> Result<String, String> {
         let (what, option) = (kind.name(), kind.option());
-        let status = || views::by_nodetool(self.host, [self.facts.host_id].into_iter());
+        let status = || gossip::by_nodetool(self.host, [self.facts.host_id].into_iter());
         match (kind, kind.way(self.host, self.has_rest)) {
             (_, Way::Rest) => Ok(format!("{what}: its REST API")),
             (TaskKind::Request, Way::Hook(command)) => {

@@ -1,9 +1,6 @@
 //! Takes the snapshot of a survivor, by the same route as each other request. Only ssh can load it.
 
-use super::{
-    Machines,
-    tasks::{TaskKind, Way},
-};
+use super::Machines;
 use crate::{
     client::scylla::load::Transfer,
     observation::PodName,
@@ -15,7 +12,11 @@ use crate::{
         },
         request::Risk,
     },
-    servers::{host::Host, progress::Events},
+    servers::{
+        actions::method::{TaskKind, Way},
+        host::Host,
+        progress::Events,
+    },
     stored::journal::{Action, Preparation},
 };
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 //! Carries out the writes of `roll` and `upgrade`.
 
-use super::{Channels, Sampled, reading::Reader};
+use super::{Channels, Sampled, sample::Reader};
 use crate::{
     client::route::Route,
     observation::PodName,
@@ -11,8 +11,8 @@ use crate::{
         request::{Changes, Risk},
     },
     servers::{
-        file,
         host::{Host, Restart, script::Script},
+        journal::file,
     },
     stored::journal::{Action, MaintenanceTask as Task, Preparation},
 };

@@ -1,6 +1,5 @@
 //! One reading of all nodes, and its form for the engine.
 
-use super::journal::Members;
 use crate::{
     client::route::Route,
     error::Error,
@@ -13,7 +12,7 @@ use crate::{
             placement::Placement,
         },
     },
-    servers::standin::known,
+    servers::{journal::roll::Members, standin::known},
 };
 use std::collections::BTreeMap;
 use uuid::Uuid;

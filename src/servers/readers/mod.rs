@@ -1,0 +1,4 @@
+//! The two ways to read the nodes.
+
+pub(crate) mod polled;
+pub(crate) mod sampled;
