@@ -14,7 +14,7 @@ use crate::{
     scylla::{facts::answer::Node, recovery::snapshot},
     servers::{
         host::{hooks::Hooks, inspections},
-        journal::{storage::Store, store::JournalStore},
+        journal::{storage::LiveStorage, store::JournalStore},
         progress::Events,
         readers::polled::{Machines, Member},
     },
@@ -27,7 +27,7 @@ use uuid::Uuid;
 
 /// Begins to poll the members of this cluster.
 pub(super) fn machines(
-    mut journal: (JournalStore<Store>, Group0Upgrade),
+    mut journal: (JournalStore<LiveStorage>, Group0Upgrade),
     source: &Source,
     cluster: Cluster,
     hooks: Hooks,
@@ -50,9 +50,9 @@ pub(super) fn machines(
     };
     let members = cluster.cluster_facts.nodes.into_iter().filter_map(member).collect();
 
-    let mut site = Machines::new(journal, access, members, hooks, events);
-    (site.ssh, site.commands) = (source.ssh.clone(), commands);
-    site
+    let mut platform = Machines::new(journal, access, members, hooks, events);
+    (platform.ssh, platform.commands) = (source.ssh.clone(), commands);
+    platform
 }
 
 pub(super) fn demand_hosts(arguments: &CheckArguments) -> Result<(), Error> {

@@ -8,7 +8,7 @@ pub mod actions;
 pub(crate) mod host;
 pub(crate) mod journal;
 mod lock;
+pub(crate) mod platform;
 pub(crate) mod progress;
 pub mod readers;
-pub(crate) mod site;
 pub(crate) mod standin;

@@ -7,7 +7,7 @@ use super::{
 use crate::{
     error::Error,
     servers::{
-        journal::{Recorded, copies::Copies, storage::Store, store::JournalStore},
+        journal::{Recorded, copies::Copies, storage::LiveStorage, store::JournalStore},
         progress::{End, Outcome},
     },
     stored::open_run::OpenRun,
@@ -17,7 +17,7 @@ use crate::{
 /// `run` has the run, and the journal without it.
 pub(in crate::cli) async fn abandon(
     run: Option<(OpenRun, impl Recorded)>,
-    (mut journal_store, copies): (JournalStore<Store>, Copies),
+    (mut journal_store, copies): (JournalStore<LiveStorage>, Copies),
     mut console: Console,
 ) -> Result<End, Error> {
     let Some((run, journal)) = run else {

@@ -18,8 +18,8 @@ use crate::{
     plan::{Plan, blocker::Blocker},
     reconcile::operator::{Operator, Reconciled},
     servers::{
+        platform::{RunError, ServerPlatform},
         progress::{End, Outcome},
-        site::{Halt, Site},
     },
     text::outline::Entry,
     unique,
@@ -28,7 +28,7 @@ use console::Console;
 use end::STOPPED;
 use std::time::Duration;
 
-pub(super) trait Procedure<S: Site> {
+pub(super) trait Procedure<S: ServerPlatform> {
     /// The exit code if another run holds the lock from the start.
     const LOCKED_OUT: u8 = 1;
 
@@ -39,14 +39,14 @@ pub(super) trait Procedure<S: Site> {
     async fn show(
         &mut self,
         plan: &Plan,
-        site: &mut S,
+        platform: &mut S,
         console: &mut Console,
     ) -> Result<Option<End>, Error>;
 }
 
 /// `warnings` has the failures of ssh that the person has seen.
-pub(super) async fn drive<S: Site, P: Procedure<S>>(
-    site: &mut S,
+pub(super) async fn drive<S: ServerPlatform, P: Procedure<S>>(
+    platform: &mut S,
     mut procedure: P,
     mut console: Console,
     warnings: Warnings,
@@ -56,33 +56,33 @@ pub(super) async fn drive<S: Site, P: Procedure<S>>(
     let (result, is_interrupted) = tokio::select! {
         biased;
         Some(end) = end::interrupt(), if listens => (Ok(end), true),
-        result = Box::pin(repeat(site, &mut procedure, &mut console, warnings)) => (result, false),
+        result = Box::pin(repeat(platform, &mut procedure, &mut console, warnings)) => (result, false),
     };
     let outcome = result.as_ref().map_or(Outcome::Error, |it| it.outcome);
     let reason = last_words().filter(|_| matches!(outcome, Outcome::Halted | Outcome::Stopped));
     // After another run, this one knows nothing that is worth telling.
     if outcome != Outcome::OtherRun {
-        procedure.leave(site, &console, is_interrupted);
+        procedure.leave(platform, &console, is_interrupted);
     }
     if !matches!(outcome, Outcome::OtherRun | Outcome::Interrupted) {
-        Box::pin(site.close(reason)).await;
+        Box::pin(platform.close(reason)).await;
     }
     result
 }
 
-async fn repeat<S: Site, P: Procedure<S>>(
-    site: &mut S,
+async fn repeat<S: ServerPlatform, P: Procedure<S>>(
+    platform: &mut S,
     procedure: &mut P,
     console: &mut Console,
     mut warnings: Warnings,
 ) -> Result<End, Error> {
     let (mut operator, mut ready, mut has_acted) =
-        (Operator::default(), Box::pin(site.lock()).await, false);
+        (Operator::default(), Box::pin(platform.lock()).await, false);
     loop {
         match ready {
             Ok(()) => {}
-            Err(Halt::Error(error)) => return Err(error),
-            Err(Halt::Locked(why)) => {
+            Err(RunError::Error(error)) => return Err(error),
+            Err(RunError::Locked(why)) => {
                 console.yield_to(why);
                 return Ok(Outcome::OtherRun.with_code(if has_acted {
                     STOPPED.exit_code
@@ -91,7 +91,7 @@ async fn repeat<S: Site, P: Procedure<S>>(
                 }));
             }
         }
-        let plan = match Box::pin(operator.reconcile(site, &unique::id().to_string())).await {
+        let plan = match Box::pin(operator.reconcile(platform, &unique::id().to_string())).await {
             Ok(Reconciled::Planned(plan, _)) => plan,
             Ok(_) => return Err(Error::failure("the journal has changed; run the command again")),
             Err(why) => {
@@ -103,14 +103,14 @@ async fn repeat<S: Site, P: Procedure<S>>(
         if let Some(why @ Blocker::ChangeReverted { .. }) = plan.report.blockers.first() {
             console.refuse(true, vec![Entry::Item(why.to_string())]);
             return Ok(STOPPED);
-        } else if let Some(end) = Box::pin(procedure.show(&plan, site, console)).await? {
+        } else if let Some(end) = Box::pin(procedure.show(&plan, platform, console)).await? {
             return Ok(end);
         }
-        for line in warnings.unseen(site.failing_routes().into_iter()) {
+        for line in warnings.unseen(platform.failing_routes().into_iter()) {
             console.events.say(line);
         }
-        let pause =
-            Duration::try_from(plan.reconcile_at.duration_since(site.now())).unwrap_or_default();
-        ready = Box::pin(site.refresh(&plan.report.needs, pause)).await;
+        let pause = Duration::try_from(plan.reconcile_at.duration_since(platform.now()))
+            .unwrap_or_default();
+        ready = Box::pin(platform.refresh(&plan.report.needs, pause)).await;
     }
 }

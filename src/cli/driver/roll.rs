@@ -16,8 +16,8 @@ use crate::{
     },
     scylla::{request::Risk, upgrade::roll::summary},
     servers::{
+        platform::ServerPlatform,
         progress::{End, Event, Events},
-        site::Site,
     },
     stored::journal::{Action, Journal, Maintenance, Roll, TurnStage},
     text::{outline::Entry, short_plan},
@@ -42,12 +42,15 @@ pub(crate) struct Rolling {
 }
 
 /// Notes the person's answer, or the end, durably.
-async fn note(site: &mut impl Site, change: impl FnOnce(&mut Maintenance)) -> Result<(), Error> {
-    let mut status = site.object().status.clone().unwrap_or_default();
+async fn note(
+    platform: &mut impl ServerPlatform,
+    change: impl FnOnce(&mut Maintenance),
+) -> Result<(), Error> {
+    let mut status = platform.object().status.clone().unwrap_or_default();
     if let Some(run) = status.journal.as_mut().and_then(|it| it.maintenance.as_mut()) {
         change(run);
     }
-    site.write("", &status).await.map(drop).map_err(|it| Error::mistake(it.reason()))
+    platform.write("", &status).await.map(drop).map_err(|it| Error::mistake(it.reason()))
 }
 
 const fn end_of_refusal(run: &Maintenance) -> End {
@@ -64,10 +67,10 @@ fn roll_of(journal: &Journal) -> Option<(Timestamp, Roll)> {
 }
 
 impl Rolling {
-    pub fn at(site: &mut impl Site, is_short: bool) -> Self {
+    pub fn at(platform: &mut impl ServerPlatform, is_short: bool) -> Self {
         Self {
             is_short,
-            shown: site.object().status.as_ref().and_then(|it| roll_of(it.journal.as_ref()?)),
+            shown: platform.object().status.as_ref().and_then(|it| roll_of(it.journal.as_ref()?)),
             ..Self::default()
         }
     }
@@ -184,9 +187,9 @@ impl Rolling {
     }
 }
 
-impl<S: Site> Procedure<S> for Rolling {
-    fn leave(&mut self, site: &mut S, console: &Console, is_interrupted: bool) {
-        let Some(journal) = site.object().status.as_ref().and_then(|it| it.journal.as_deref())
+impl<S: ServerPlatform> Procedure<S> for Rolling {
+    fn leave(&mut self, platform: &mut S, console: &Console, is_interrupted: bool) {
+        let Some(journal) = platform.object().status.as_ref().and_then(|it| it.journal.as_deref())
         else {
             return;
         };
@@ -223,10 +226,10 @@ impl<S: Site> Procedure<S> for Rolling {
     async fn show(
         &mut self,
         plan: &Plan,
-        site: &mut S,
+        platform: &mut S,
         console: &mut Console,
     ) -> Result<Option<End>, Error> {
-        let (events, now) = (&console.events.clone(), site.now());
+        let (events, now) = (&console.events.clone(), platform.now());
         let run = plan
             .journal
             .maintenance
@@ -266,7 +269,7 @@ impl<S: Site> Procedure<S> for Rolling {
                     return Ok(Some(NOT_CONFIRMED));
                 }
                 self.held = None;
-                note(site, |it| (it.approved, it.is_open) = (Some(scope), true)).await?;
+                note(platform, |it| (it.approved, it.is_open) = (Some(scope), true)).await?;
             }
             Notice::AskLast(text) => {
                 events.say(text);
@@ -279,7 +282,8 @@ impl<S: Site> Procedure<S> for Rolling {
                     return Ok(Some(NOT_CONFIRMED));
                 }
                 self.held = None;
-                note(site, |it| it.approved.iter_mut().for_each(|it| it.has_last = true)).await?;
+                note(platform, |it| it.approved.iter_mut().for_each(|it| it.has_last = true))
+                    .await?;
             }
             Notice::Paused(text) => {
                 if plan.journal.roll.as_ref().is_none_or(Roll::is_done) {
@@ -345,7 +349,7 @@ impl<S: Site> Procedure<S> for Rolling {
                 events.say(text);
                 self.advise(events, run, None);
                 // This comes after the last message: the same command then begins anew.
-                note(site, |it| it.is_open = false).await?;
+                note(platform, |it| it.is_open = false).await?;
                 return Ok(Some(COMPLETE));
             }
         }

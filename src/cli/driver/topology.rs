@@ -14,7 +14,7 @@ use crate::{
         blocker::{Approval, Blocker},
     },
     reconcile::database::profile,
-    servers::{progress::End, site::Site},
+    servers::{platform::ServerPlatform, progress::End},
     stored::journal::Comparison,
     text::outline::Section,
 };
@@ -22,11 +22,11 @@ use crate::{
 #[derive(Default)]
 pub(crate) struct Move(Waits);
 
-impl<S: Site> Procedure<S> for Move {
+impl<S: ServerPlatform> Procedure<S> for Move {
     async fn show(
         &mut self,
         plan: &Plan,
-        site: &mut S,
+        platform: &mut S,
         console: &mut Console,
     ) -> Result<Option<End>, Error> {
         let events = console.events.clone();
@@ -51,8 +51,8 @@ impl<S: Site> Procedure<S> for Move {
             if !console.confirms("Move the topology now?").await {
                 return Ok(Some(NOT_CONFIRMED));
             }
-            site.object().spec.approved_run_id = Some(run_id.clone());
-        } else if self.0.show(&events, plan, site.now()) >= GIVE_UP_AFTER
+            platform.object().spec.approved_run_id = Some(run_id.clone());
+        } else if self.0.show(&events, plan, platform.now()) >= GIVE_UP_AFTER
             && plan.journal.point_of_no_return_at.is_none()
         {
             events

@@ -31,7 +31,7 @@ use crate::{
         journal::{
             Recorded as _,
             file::{JournalFile, beside},
-            storage::{Opening, Store},
+            storage::{LiveStorage, Opening},
             store::JournalStore,
         },
         progress::{End, Events},
@@ -57,7 +57,7 @@ struct Run<'a> {
     arguments: &'a RecoverArguments,
     source: Source,
     cluster: Cluster,
-    journal_store: JournalStore<Store>,
+    journal_store: JournalStore<LiveStorage>,
     /// The journal of the last recovery, which may have ended.
     stored: Option<Group0Upgrade>,
     /// The file that gets the facts from before the first write. Only these show what was lost.
@@ -163,19 +163,19 @@ async fn carry_out(run: Run<'_>) -> Result<End, Error> {
         lacks_consent: is_jump && version_upgrade::lacks_consent(arguments, begun.as_ref()),
     };
 
-    let mut site = machines(
+    let mut platform = machines(
         (journal_store, object::declared(arguments, begun, &lost)),
         &source,
         cluster,
         hooks,
         events,
     );
-    site.is_assumed_down = arguments.assume_down;
-    site.to_replace = to_replace;
-    site.metrics_port = arguments.metrics_port;
-    site.installer = installer;
+    platform.is_assumed_down = arguments.assume_down;
+    platform.to_replace = to_replace;
+    platform.metrics_port = arguments.metrics_port;
+    platform.installer = installer;
 
-    drive(&mut site, Recovery::new(remarks, is_brief, terms), console, source.warnings).await
+    drive(&mut platform, Recovery::new(remarks, is_brief, terms), console, source.warnings).await
 }
 
 /// Asks again where the approval of a recovery does not cover this run.

@@ -8,7 +8,7 @@ use crate::{
         journal::{
             Recorded as _,
             recovery::sanitized,
-            store::{JournalStore, Media},
+            store::{JournalStore, Storage},
         },
         standin::new_object,
     },
@@ -20,7 +20,7 @@ use uuid::Uuid;
 /// Returns the journal with the last recovery: the local one, or that of the record.
 pub(in crate::cli) fn valid(
     local: Option<Group0Upgrade>,
-    journal_store: &mut JournalStore<impl Media>,
+    journal_store: &mut JournalStore<impl Storage>,
 ) -> Result<Option<Group0Upgrade>, Error> {
     let local = local.filter(|object| last_recovery(object).is_some());
     let stored = journal_store.newer(local.as_ref())?.or(local).map(sanitized);

@@ -19,8 +19,8 @@ use crate::{
     },
     scylla::recovery::{steps::StepKind, text},
     servers::{
+        platform::{Replacements, ServerPlatform},
         progress::{End, Events},
-        site::{Replacements, Site},
     },
     stored::journal::{Action, DatabaseTask, MaintenanceTask, RecoveryOutcome, RecoveryState},
     text::outline::{Entry, Section},
@@ -38,7 +38,7 @@ pub(in crate::cli) struct Recovery {
     waits: Waits,
 }
 
-impl<S: Site + Replacements> Procedure<S> for Recovery {
+impl<S: ServerPlatform + Replacements> Procedure<S> for Recovery {
     const LOCKED_OUT: u8 = RECOVERY_REFUSED.exit_code;
 
     fn leave(&mut self, _: &mut S, console: &Console, is_interrupted: bool) {
@@ -50,7 +50,7 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
     async fn show(
         &mut self,
         plan: &Plan,
-        site: &mut S,
+        platform: &mut S,
         console: &mut Console,
     ) -> Result<Option<End>, Error> {
         let events = &console.events.clone();
@@ -71,14 +71,14 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
 
             // A recovery that has begun is past its question.
             if self.terms.is_dry_run && sections.is_empty() {
-                return Ok(self.is_late(events, plan, site).then_some(STOPPED));
+                return Ok(self.is_late(events, plan, platform).then_some(STOPPED));
             } else if self.terms.is_dry_run {
                 console.show_plan(self.with_remarks(sections));
                 return Ok(Some(PLANNED));
             }
 
             self.watch.name_causes(events, plan, begun);
-            if self.watch.has_failed(console, plan, begun, site).await {
+            if self.watch.has_failed(console, plan, begun, platform).await {
                 return Ok(Some(HALTED));
             }
         }
@@ -87,7 +87,7 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
             Some(Blocker::AwaitingApproval { of: Approval::DatabaseRecovery { hash, .. } }) => {
                 let end = self.ask(plan, console).await;
                 if end.is_none() {
-                    site.object().spec.recovery.approved_plan_hash = Some(hash.clone());
+                    platform.object().spec.recovery.approved_plan_hash = Some(hash.clone());
                 }
                 Ok(end)
             }
@@ -96,7 +96,8 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
                 Err(Error::mistake(format!("{why}. You can follow this plan by hand")))
             }
             _ => {
-                Ok(refused(events, plan, state.as_ref()).or_else(|| self.wait(events, plan, site)))
+                Ok(refused(events, plan, state.as_ref())
+                    .or_else(|| self.wait(events, plan, platform)))
             }
         }
     }
@@ -134,13 +135,18 @@ impl Recovery {
     }
 
     /// Shows the reason of a wait, and returns whether the command has waited long enough for it.
-    fn is_late(&mut self, events: &Events, plan: &Plan, site: &impl Site) -> bool {
-        self.waits.show(events, plan, site.now()) >= GIVE_UP_AFTER
+    fn is_late(&mut self, events: &Events, plan: &Plan, platform: &impl ServerPlatform) -> bool {
+        self.waits.show(events, plan, platform.now()) >= GIVE_UP_AFTER
     }
 
     /// Ends the command only for a refusal that lasts. A step may take any time.
-    fn wait(&mut self, events: &Events, plan: &Plan, site: &impl Site) -> Option<End> {
-        if !self.is_late(events, plan, site) {
+    fn wait(
+        &mut self,
+        events: &Events,
+        plan: &Plan,
+        platform: &impl ServerPlatform,
+    ) -> Option<End> {
+        if !self.is_late(events, plan, platform) {
             return None;
         }
 

@@ -9,8 +9,8 @@ use crate::{
         step_failure::StepFailure,
     },
     servers::{
+        platform::{Replacements, ServerPlatform},
         progress::Events,
-        site::{Replacements, Site},
     },
     stored::journal::RecoveryState,
     text::shell_word,
@@ -70,11 +70,11 @@ impl Watch {
         console: &Console,
         plan: &Plan,
         begun: &RecoveryState,
-        site: &mut (impl Site + Replacements),
+        platform: &mut (impl ServerPlatform + Replacements),
     ) -> bool {
         let events = &console.events;
-        let started_at = *self.started_at.get_or_insert(site.now());
-        let failed_hook = site.failed_hook();
+        let started_at = *self.started_at.get_or_insert(platform.now());
+        let failed_hook = platform.failed_hook();
         let step_failure = if let Some(Blocker::RecoveryStepFailed { step_failure }) =
             plan.report.blockers.first()
         {
@@ -83,13 +83,13 @@ impl Watch {
                 .then(|| step_failure.clone())
         } else {
             self.since = None;
-            self.of_new_node(events, begun, site, failed_hook).await
+            self.of_new_node(events, begun, platform, failed_hook).await
         };
         let Some(step_failure) = step_failure else { return false };
 
         let (option, error) = match &step_failure {
             StepFailure::ReplacementEnded { host, node } => {
-                (format!("--lost {host}"), site.last_error(node, begun.began_at).await)
+                (format!("--lost {host}"), platform.last_error(node, begun.began_at).await)
             }
             StepFailure::ReplacementFailed { .. } => (retry(begun), None),
             StepFailure::SettingIgnored { .. } => (String::new(), None),
@@ -104,7 +104,8 @@ impl Watch {
             && io::stdin().is_terminal()
             && console.asks(&format!("{step_failure} Begin the replacement again?")).await
         {
-            if let Some(journal) = site.object().status.as_mut().and_then(|it| it.journal.as_mut())
+            if let Some(journal) =
+                platform.object().status.as_mut().and_then(|it| it.journal.as_mut())
             {
                 journal.update_recovery(RecoveryState::retry);
             }
@@ -124,21 +125,22 @@ impl Watch {
         &mut self,
         events: &Events,
         begun: &RecoveryState,
-        site: &(impl Site + Replacements),
+        platform: &(impl ServerPlatform + Replacements),
         failed_hook: Option<String>,
     ) -> Option<StepFailure> {
-        let (host, last) = begun.replacing().filter(|(host, _)| site.awaits_successor(*host))?;
+        let (host, last) =
+            begun.replacing().filter(|(host, _)| platform.awaits_replacement(*host))?;
 
         let mut logged = None;
         if failed_hook.is_some() || self.read.is_none_or(|at| at.elapsed() >= LASTS) {
-            logged = site.last_error(&last.node.name, last.at).await;
+            logged = platform.last_error(&last.node.name, last.at).await;
             self.read = Some(Instant::now());
         }
         if let Some(error) = logged.or(failed_hook) {
             return Some(StepFailure::ReplacementFailed { host, error });
         }
 
-        if site.now().duration_since(last.at) >= APPEARS_WITHIN
+        if platform.now().duration_since(last.at) >= APPEARS_WITHIN
             && self.told.replace(last.at) != Some(last.at)
         {
             let text = format!(

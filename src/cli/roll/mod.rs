@@ -122,11 +122,11 @@ pub(super) async fn start(
     };
     let recorded_at = (!reader.source.is_live()).then_some(cluster.cluster_facts.at);
     let reading = reader.reading(cluster, recorded_at.is_none());
-    let mut site = Sampled::new(request, (journal_store, stored), (reader, reading), channels);
-    site.recorded_at = recorded_at;
+    let mut platform = Sampled::new(request, (journal_store, stored), (reader, reading), channels);
+    platform.recorded_at = recorded_at;
     let procedure =
-        Rolling::at(&mut site, !options.details && options.cluster.output == Output::Text);
-    drive(&mut site, procedure, console, Warnings::default()).await
+        Rolling::at(&mut platform, !options.details && options.cluster.output == Output::Text);
+    drive(&mut platform, procedure, console, Warnings::default()).await
 }
 
 async fn chosen(

@@ -39,10 +39,10 @@ use crate::{
         journal::{
             Record,
             roll::{Members, RollJournal},
-            store::{JournalStore, Media, Sent},
+            store::{JournalStore, Sent, Storage},
         },
+        platform::{Replacements, RunError, ServerPlatform},
         progress::Events,
-        site::{Halt, Replacements, Site},
         standin,
     },
     stored::journal::Action,
@@ -129,44 +129,50 @@ pub async fn run(
         .map_err(wrong)?
         .unwrap_or_default();
     let journal_store = JournalStore::new(world, record, &journal, console.events.clone());
-    let mut site =
+    let mut platform =
         Simulated { journal_store, object: standin::new_object(), roll: None, inspections, needs };
     let mut request = match Line::try_parse_from(line).map_err(wrong)? {
         Line::Roll(it) => it.request()?,
         Line::Upgrade(it) => it.request()?,
         Line::Recover(it) => {
             let lost = it.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect();
-            let stored =
-                valid(serde_json::from_value(journal).map_err(wrong)?, &mut site.journal_store)?;
+            let stored = valid(
+                serde_json::from_value(journal).map_err(wrong)?,
+                &mut platform.journal_store,
+            )?;
             let terms =
                 Terms { is_dry_run: false, lacks_consent: lacks_consent(&it, stored.as_ref()) };
             let procedure = Recovery::new(Vec::new(), false, terms);
-            site.object = declared(&it, stored, &lost);
-            return drive(&mut site, procedure, console, Warnings::default())
+            platform.object = declared(&it, stored, &lost);
+            return drive(&mut platform, procedure, console, Warnings::default())
                 .await
                 .map(|it| it.exit_code);
         }
     };
     let local = serde_json::from_value(journal).map_err(wrong)?;
-    let stored = RollJournal::valid(local, &mut site.journal_store, &request)?;
+    let stored = RollJournal::valid(local, &mut platform.journal_store, &request)?;
     if line.contains(&"--abandon") {
         if let Some(ended) = stored.abandoned(&request) {
-            site.journal_store.write(&ended).await.map_err(wrong)?;
-            site.journal_store.confirm().await.map_err(|_| wrong("the record is not confirmed"))?;
+            platform.journal_store.write(&ended).await.map_err(wrong)?;
+            platform
+                .journal_store
+                .confirm()
+                .await
+                .map_err(|_| wrong("the record is not confirmed"))?;
         }
         return Ok(0);
     }
 
-    let stored = site.roll.insert(stored);
+    let stored = platform.roll.insert(stored);
     stored.complete(&mut request)?;
     if let Err(end) =
-        inherited::confirm(stored, &request, &mut site.journal_store.trusted, &console).await
+        inherited::confirm(stored, &request, &mut platform.journal_store.trusted, &console).await
     {
         return Ok(end.exit_code);
     }
-    site.object = stored.resume(request, site.journal_store.media.time());
-    let procedure = Rolling::at(&mut site, false);
-    drive(&mut site, procedure, console, Warnings::default()).await.map(|it| it.exit_code)
+    platform.object = stored.resume(request, platform.journal_store.storage.time());
+    let procedure = Rolling::at(&mut platform, false);
+    drive(&mut platform, procedure, console, Warnings::default()).await.map(|it| it.exit_code)
 }
 
 struct Simulated<'a, W> {
@@ -179,7 +185,7 @@ struct Simulated<'a, W> {
     needs: Option<Needs>,
 }
 
-impl<W: World> Media for &mut W {
+impl<W: World> Storage for &mut W {
     fn now(&self) -> Timestamp {
         self.time()
     }
@@ -211,7 +217,7 @@ impl<W: World> Media for &mut W {
 
 impl<W: World> Platform for Simulated<'_, W> {
     fn now(&self) -> Timestamp {
-        self.journal_store.media.time()
+        self.journal_store.storage.time()
     }
 
     async fn read(&mut self) -> Result<Option<Stored>, Failure> {
@@ -236,7 +242,7 @@ impl<W: World> Platform for Simulated<'_, W> {
             self.roll.is_none() || self.needs.as_ref().is_some_and(|it| it.heartbeats);
         let (mut nodes, mut hosting) =
             (BTreeMap::new(), Hosting { inspects_on_demand: true, is_brief, ..Hosting::default() });
-        for (name, (mut node, home)) in self.journal_store.media.look() {
+        for (name, (mut node, home)) in self.journal_store.storage.look() {
             if let Part::Known { value, .. } = &mut node {
                 value.details.take_if(|_| is_brief);
                 value.heartbeats.take_if(|_| !has_heartbeats);
@@ -256,32 +262,36 @@ impl<W: World> Platform for Simulated<'_, W> {
 
     async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {
         self.journal_store.confirm().await?;
-        self.journal_store.media.apply(action).await.inspect(|()| self.inspections.outdate(action))
+        self.journal_store
+            .storage
+            .apply(action)
+            .await
+            .inspect(|()| self.inspections.outdate(action))
     }
 
     async fn event(&mut self, _: &Event) {}
 }
 
-impl<W: World> Site for Simulated<'_, W> {
+impl<W: World> ServerPlatform for Simulated<'_, W> {
     fn object(&mut self) -> &mut Group0Upgrade {
         &mut self.object
     }
 
-    async fn lock(&mut self) -> Result<(), Halt> {
-        let was_unlocked = std::mem::take(self.journal_store.media.is_unlocked());
-        self.journal_store.verify(was_unlocked).await.map_err(Halt::Locked)
+    async fn lock(&mut self) -> Result<(), RunError> {
+        let was_unlocked = std::mem::take(self.journal_store.storage.is_unlocked());
+        self.journal_store.verify(was_unlocked).await.map_err(RunError::Locked)
     }
 
     async fn close(&mut self, reason: Option<String>) {
         self.journal_store.close(reason).await;
     }
 
-    async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), Halt> {
-        self.journal_store.media.wait(pause);
+    async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), RunError> {
+        self.journal_store.storage.wait(pause);
         self.lock().await?;
         self.inspections.renew(
-            needs.machines.iter().map(|it| (it.clone(), self.journal_store.media.inspect(it))),
-            self.journal_store.media.time(),
+            needs.machines.iter().map(|it| (it.clone(), self.journal_store.storage.inspect(it))),
+            self.journal_store.storage.time(),
         );
         self.needs = Some(needs.clone());
         Ok(())
@@ -290,7 +300,7 @@ impl<W: World> Site for Simulated<'_, W> {
 
 /// `tests/scylla/recover` has replacements that fail.
 impl<W> Replacements for Simulated<'_, W> {
-    fn awaits_successor(&self, _: HostId) -> bool {
+    fn awaits_replacement(&self, _: HostId) -> bool {
         false
     }
 

@@ -47,14 +47,14 @@ pub(super) async fn start(options: &Options, events: Events) -> Result<End, Erro
         events: console.events.clone(),
     };
     let (journal_store, _) = JournalStore::open(opening).await?;
-    let mut site = machines(
+    let mut platform = machines(
         (journal_store, stored.unwrap_or_else(new_object)),
         &source,
         cluster,
         hooks,
         console.events.clone(),
     );
-    drive(&mut site, Move::default(), console, source.warnings).await
+    drive(&mut platform, Move::default(), console, source.warnings).await
 }
 
 /// Returns why the move cannot be requested from here. Only a node's own REST API shows its repairs.

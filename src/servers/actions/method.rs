@@ -5,7 +5,7 @@ use crate::{
     plan::act::Failure,
     scylla::procedure::{commands::Commands, pods::ignore_setting, writes::REPLACE_KEY},
     servers::{
-        host::{Host, Successor},
+        host::{Host, Replacement},
         progress::Events,
     },
     stored::journal::DatabaseTask,
@@ -61,7 +61,7 @@ impl TaskKind {
     }
 
     /// A command of the user wins over ssh.
-    pub fn way(self, Host { hooks, route, .. }: Host<'_>, has_rest: bool) -> Way {
+    pub fn way(self, Host { hooks, route, .. }: Host<'_>, has_rest: bool) -> Method {
         let command = match self {
             Self::Configure => hooks.configure.clone(),
             Self::Restart => hooks
@@ -73,16 +73,16 @@ impl TaskKind {
         };
 
         match (self, command, route.ssh()) {
-            (Self::Request, None, _) | (Self::Request, _, None) if has_rest => Way::Rest,
-            (_, Some(command), _) => Way::Hook(command),
-            (Self::Replace, ..) | (.., None) => Way::Person,
-            (.., Some(_)) => Way::BuiltIn,
+            (Self::Request, None, _) | (Self::Request, _, None) if has_rest => Method::Rest,
+            (_, Some(command), _) => Method::Hook(command),
+            (Self::Replace, ..) | (.., None) => Method::Person,
+            (.., Some(_)) => Method::BuiltIn,
         }
     }
 }
 
 /// How a task is done on one node.
-pub(crate) enum Way {
+pub(crate) enum Method {
     Rest,
     Hook(String),
     BuiltIn,
@@ -104,7 +104,7 @@ pub(crate) fn instruct(
     commands: &Commands,
     node: &Route,
     task: &DatabaseTask,
-    successor: impl Fn(Uuid) -> Successor,
+    successor: impl Fn(Uuid) -> Replacement,
 ) {
     let mut lines = commands.task(&node.to_string(), task);
     match task {
@@ -126,8 +126,8 @@ pub(crate) fn instruct(
 }
 
 /// Describes the node that a person must start. Each line is a comment, so that pasting it runs nothing.
-fn new_node(successor: &Successor) -> Vec<String> {
-    let Successor { lost, is_arbiter, seeds, release, ignored, data_center, rack, settings } =
+fn new_node(successor: &Replacement) -> Vec<String> {
+    let Replacement { lost, is_arbiter, seeds, release, ignored, data_center, rack, settings } =
         successor;
 
     let mut file = vec![format!("{REPLACE_KEY}: {lost}"), format!("seeds: {seeds}")];

@@ -2,7 +2,7 @@
 
 use super::{
     install::Installer,
-    method::{TaskKind, Way, can_press_enter},
+    method::{Method, TaskKind, can_press_enter},
 };
 use crate::{
     client::{route::Route, scylla::ask::Access},
@@ -38,7 +38,7 @@ pub(crate) async fn try_routes(
     let has_person = plan.led.is_none() || can_press_enter();
     let trials = nodes.iter().map(async |&(node, route)| {
         let Ok(facts) = &node.answer else { return Vec::new() };
-        let trial = Trial {
+        let trial = SurvivorCheck {
             host: Host { access, hooks, route },
             facts,
             has_rest: node.api.mode.is_some(),
@@ -136,14 +136,14 @@ fn gaps(hooks: &Hooks, plan: &RecoveryPlan, has_ssh: bool) -> Vec<Entry> {
 }
 
 /// One survivor.
-struct Trial<'a> {
+struct SurvivorCheck<'a> {
     host: Host<'a>,
     facts: &'a Facts,
     has_rest: bool,
     has_person: bool,
 }
 
-impl Trial<'_> {
+impl SurvivorCheck<'_> {
     async fn all(
         &self,
         kinds: BTreeSet<TaskKind>,
@@ -169,18 +169,18 @@ impl Trial<'_> {
         let (what, option) = (kind.name(), kind.option());
         let status = || gossip::by_nodetool(self.host, [self.facts.host_id].into_iter());
         match (kind, kind.way(self.host, self.has_rest)) {
-            (_, Way::Rest) => Ok(format!("{what}: its REST API")),
-            (TaskKind::Request, Way::Hook(command)) => {
+            (_, Method::Rest) => Ok(format!("{what}: its REST API")),
+            (TaskKind::Request, Method::Hook(command)) => {
                 status().await.map(|_| format!("{what}: your {option}: {command}"))
             }
-            (_, Way::Hook(command)) => {
+            (_, Method::Hook(command)) => {
                 Ok(format!("{what}: your {option}, which was not tried: {command}"))
             }
-            (_, Way::BuiltIn) => Ok(format!("{what}: {}", self.built_in(kind).await?)),
-            (_, Way::Person) if self.has_person || kind == TaskKind::Restart => Ok(format!(
+            (_, Method::BuiltIn) => Ok(format!("{what}: {}", self.built_in(kind).await?)),
+            (_, Method::Person) if self.has_person || kind == TaskKind::Restart => Ok(format!(
                 "{what}: by you, when you are asked. With --ssh or {option}, this program does it"
             )),
-            (_, Way::Person) => Err(format!(
+            (_, Method::Person) => Err(format!(
                 "there is no route for {what}, and no terminal to ask you. Add --ssh, or give \
                  {option}"
             )),

@@ -56,7 +56,7 @@ pub(super) struct Restart {
 }
 
 /// The new node in the place of a lost host.
-pub(crate) struct Successor {
+pub(crate) struct Replacement {
     pub lost: Uuid,
     /// ScyllaDB replaces a node without tokens only by another such node.
     pub is_arbiter: bool,
@@ -394,7 +394,7 @@ impl<'a> Host<'a> {
     }
 
     /// A replacement wipes a disk or orders a machine, so it is never built in.
-    pub async fn replace(self, successor: &Successor) -> Result<(), Failure> {
+    pub async fn replace(self, successor: &Replacement) -> Result<(), Failure> {
         let command = self.hooks.replace.as_ref().ok_or_else(|| lacking("--replace"))?;
         let ignored: Vec<_> = successor.ignored.iter().map(Uuid::to_string).collect();
 

@@ -23,7 +23,7 @@ use uuid::Uuid;
 
 /// So many machines of each data centre get every write. With all, the cost of a roll would grow with the square
 /// of its nodes.
-const KEEPERS: usize = 3;
+const REPLICAS: usize = 3;
 /// A machine that has just died delays a write by this time at most.
 const ANSWER_WITHIN: Duration = Duration::from_secs(20);
 
@@ -31,7 +31,7 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(20);
 #[derive(Default)]
 pub(crate) struct Copies {
     pub(super) routes: BTreeMap<Uuid, Route>,
-    keepers: Vec<Uuid>,
+    replicas: Vec<Uuid>,
     cluster: Identity,
 }
 
@@ -85,7 +85,7 @@ impl Copies {
         }
         for mut place in places.into_values() {
             place.sort_unstable();
-            all.keepers.extend(place.iter().take(KEEPERS).map(|it| it.1));
+            all.replicas.extend(place.iter().take(REPLICAS).map(|it| it.1));
         }
         all
     }
@@ -97,7 +97,7 @@ impl Copies {
         (task, user): (&str, User),
         variables: &[(&str, &str)],
     ) -> Vec<(Uuid, Result<Output, String>)> {
-        let chosen = self.routes.iter().filter(|it| on_all || self.keepers.contains(it.0));
+        let chosen = self.routes.iter().filter(|it| on_all || self.replicas.contains(it.0));
         let each = chosen.filter_map(|(host, route)| Some((*host, route.ssh()?))).map(
             |(host, machine)| async move {
                 wire::log(machine.host(), format!("ssh: {task} the record in /var/lib/group0"));
@@ -130,11 +130,14 @@ impl Copies {
                 &[("also_ended", if also_ended { "yes" } else { "" })],
             )
             .await;
-        let of_keepers = || {
-            answers.iter().filter(|it| self.keepers.contains(&it.0)).map(|it| it.1.as_ref().err())
+        let of_replicas = || {
+            answers.iter().filter(|it| self.replicas.contains(&it.0)).map(|it| it.1.as_ref().err())
         };
-        let gap =
-            of_keepers().next().flatten().filter(|_| of_keepers().all(|it| it.is_some())).cloned();
+        let gap = of_replicas()
+            .next()
+            .flatten()
+            .filter(|_| of_replicas().all(|it| it.is_some()))
+            .cloned();
         let (mut found, mut highest) = (Found { gap, ..Found::default() }, 0);
         for (host, output) in answers.iter().filter_map(|it| Some((it.0, it.1.as_ref().ok()?))) {
             let mut parts = output.bytes.splitn(2, |it| *it == b'\n');

@@ -2,7 +2,7 @@
 
 use super::{
     Kind, Recorded,
-    store::{JournalStore, Media},
+    store::{JournalStore, Storage},
     trust::{self, Command, Trusted},
 };
 use crate::{
@@ -98,7 +98,7 @@ impl RollJournal {
     /// Returns the journal with which this request begins: the local one, that of the record, or an empty one.
     pub fn valid(
         local: Option<Self>,
-        journal_store: &mut JournalStore<impl Media>,
+        journal_store: &mut JournalStore<impl Storage>,
         request: &Request,
     ) -> Result<Self, Error> {
         // A record must not bring back the commands of a run that has ended.

@@ -4,7 +4,7 @@ use super::{
     Record,
     copies::Copies,
     file::JournalFile,
-    store::{JournalStore, Media, Sent},
+    store::{JournalStore, Sent, Storage},
 };
 use crate::{
     error::Error,
@@ -14,7 +14,7 @@ use crate::{
 use k8s_openapi::jiff::Timestamp;
 use serde_json::Value;
 
-pub(crate) struct Store {
+pub(crate) struct LiveStorage {
     /// `None` in a dry run, which stores nothing and takes no lock.
     file: Option<JournalFile>,
     lock: Lock,
@@ -30,7 +30,7 @@ pub(crate) struct Opening {
     pub events: Events,
 }
 
-impl JournalStore<Store> {
+impl JournalStore<LiveStorage> {
     /// Reads the record on every machine. Also returns why an open one cannot be read.
     pub async fn open(
         Opening { command, file, is_dry_run, copies, events }: Opening,
@@ -46,7 +46,7 @@ impl JournalStore<Store> {
             ));
         }
         let local = file.as_ref().map_or(Value::Null, |file| file.content.clone());
-        let store = Store {
+        let store = LiveStorage {
             file: file.filter(|_| !is_dry_run),
             lock: Lock::new(command, events.clone()),
             copies,
@@ -58,7 +58,7 @@ impl JournalStore<Store> {
     }
 
     pub const fn is_dry_run(&self) -> bool {
-        self.media.file.is_none()
+        self.storage.file.is_none()
     }
 
     /// Takes the lock, or makes it whole again, on the machines that answer now. The error names the other run.
@@ -66,15 +66,15 @@ impl JournalStore<Store> {
         if self.is_dry_run() {
             return Ok(());
         }
-        let was_unlocked = self.media.lock.hold(&copies.routes).await?;
+        let was_unlocked = self.storage.lock.hold(&copies.routes).await?;
         if !copies.routes.is_empty() {
-            self.media.copies = copies;
+            self.storage.copies = copies;
         }
         self.verify(was_unlocked).await
     }
 }
 
-impl Media for Store {
+impl Storage for LiveStorage {
     fn now(&self) -> Timestamp {
         Timestamp::now()
     }

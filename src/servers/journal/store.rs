@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 const OVERTAKEN: &str = "Another run has acted on this cluster since this one has read its record. Ask that person, and see `health --ssh`, before you run any command again.";
 
 /// The places of a journal.
-pub(crate) trait Media {
+pub(crate) trait Storage {
     fn now(&self) -> Timestamp;
 
     /// Names the user, the computer and the process.
@@ -49,7 +49,7 @@ enum State {
 }
 
 pub(crate) struct JournalStore<M> {
-    pub media: M,
+    pub storage: M,
     /// Only the local file gets these.
     pub trusted: Trusted,
     record: Record,
@@ -73,9 +73,9 @@ fn are_alike(a: &[OpenRun], b: &[OpenRun]) -> bool {
     a.iter().map(|it| (&it.what, &it.halt)).eq(b.iter().map(|it| (&it.what, &it.halt)))
 }
 
-impl<M: Media> JournalStore<M> {
+impl<M: Storage> JournalStore<M> {
     /// `local` is the content of the local file, or null.
-    pub fn new(media: M, record: Record, local: &Value, events: Events) -> Self {
+    pub fn new(storage: M, record: Record, local: &Value, events: Events) -> Self {
         let (base, mark) = (record.counter, Mark::of(local).unwrap_or_else(new_mark));
         let record = Record {
             format: FORMAT,
@@ -84,7 +84,7 @@ impl<M: Media> JournalStore<M> {
             ..record
         };
         Self {
-            media,
+            storage,
             trusted: Trusted::of(local),
             record,
             base,
@@ -168,7 +168,7 @@ impl<M: Media> JournalStore<M> {
         let Some(mut journal) = self.present.as_ref().map(|it| it.1.clone()) else { return Ok(()) };
         journal["record"] = json!(self.mark);
         self.trusted.store_in(&mut journal);
-        self.media.save(journal).await
+        self.storage.save(journal).await
     }
 
     async fn flush(&mut self) {
@@ -177,18 +177,18 @@ impl<M: Media> JournalStore<M> {
         else {
             return;
         };
-        if !self.media.has_lock().await {
+        if !self.storage.has_lock().await {
             return;
         }
         // Every machine learns of a new writer, of a halt and of the end, so that these outlive any loss.
         let to_all = self.state != State::Kept || !are_alike(&open, self.recorded(kind));
         for it in &mut open {
-            (it.by, it.at) = (self.media.author(), Some(self.media.now()));
+            (it.by, it.at) = (self.storage.author(), Some(self.storage.now()));
         }
         let mut next = Record { counter: self.record.counter + 1, ..self.record.clone() };
         let mark = Mark { counter: next.counter, ..self.mark };
         next.runs.insert(kind, Entry { mark, open, journal });
-        self.state = match (self.media.send(&mut next, self.base, to_all).await, self.state) {
+        self.state = match (self.storage.send(&mut next, self.base, to_all).await, self.state) {
             (Sent::Kept, _) => {
                 (self.record, self.mark, self.is_due) = (next, mark, false);
                 // If this fails, the next run takes the same journal from the record.
@@ -221,7 +221,7 @@ impl<M: Media> JournalStore<M> {
     /// The same for an action that no successor needs to know of.
     pub async fn confirm_lock(&mut self) -> Result<(), Failure> {
         let is_unsure = matches!(self.state, State::Outdated | State::Overtaken);
-        if !is_unsure && self.media.has_lock().await { Ok(()) } else { Err(Failure::Running) }
+        if !is_unsure && self.storage.has_lock().await { Ok(()) } else { Err(Failure::Running) }
     }
 
     /// Fails if another run has acted. Call it before each observation, with whether the lock was taken anew.

@@ -2,7 +2,7 @@
 
 use super::{
     Machines,
-    gossip::{self, Witness},
+    gossip::{self, Survivor},
     snapshot,
 };
 use crate::{
@@ -12,8 +12,8 @@ use crate::{
     reconcile::act::Platform as _,
     scylla::{procedure::commands, recovery::version_upgrade::lacks, release::Release},
     servers::{
-        actions::method::{self, TaskKind, Way},
-        host::{Restart, Successor},
+        actions::method::{self, Method, TaskKind},
+        host::{Replacement, Restart},
         journal::file,
     },
     stored::journal::{Action, DatabaseTask, MaintenanceTask, Mark, Preparation},
@@ -88,11 +88,12 @@ impl Machines {
             // Only the REST API shows whether the repair of a table still runs, so that waits for it.
             None
             | Some(
-                (_, Way::Rest) | (DatabaseTask::RepairTable { .. }, Way::BuiltIn | Way::Person),
+                (_, Method::Rest)
+                | (DatabaseTask::RepairTable { .. }, Method::BuiltIn | Method::Person),
             ) => {
                 self.job.perform(&self.shared.access, &route, action).await?;
             }
-            Some((task, Way::Person)) => {
+            Some((task, Method::Person)) => {
                 if !is_told {
                     method::instruct(&self.events, &self.commands, &route, task, |host| {
                         self.successor(host)
@@ -261,7 +262,7 @@ impl Machines {
     }
 
     /// Returns what the new node for this lost host must know.
-    fn successor(&self, lost: Uuid) -> Successor {
+    fn successor(&self, lost: Uuid) -> Replacement {
         let survivors = self.survivors();
         let releases =
             survivors.iter().filter_map(|node| node.facts.version.parse::<Release>().ok());
@@ -272,7 +273,7 @@ impl Machines {
             details.is_some_and(|details| details.without_tokens.contains(&lost))
         });
 
-        let own_address = |Witness { facts, .. }: &Witness| {
+        let own_address = |Survivor { facts, .. }: &Survivor| {
             let own = facts.members.iter().find(|member| member.host_id == Some(facts.host_id))?;
             Some(own.peer.to_string())
         };
@@ -293,7 +294,7 @@ impl Machines {
             machine.follow.last().known()?.samples.vitals.as_ref()?.options.clone()
         });
 
-        Successor {
+        Replacement {
             data_center: place.and_then(|peer| peer.data_center.clone()).unwrap_or_default(),
             rack: place.and_then(|peer| peer.rack.clone()).unwrap_or_default(),
             settings: options.map(|options| options.shared_by_members()).unwrap_or_default(),

@@ -22,23 +22,23 @@ use uuid::Uuid;
 const READ_EVERY: Duration = Duration::from_secs(5);
 
 /// A survivor, and its last answer.
-pub(super) struct Witness {
+pub(super) struct Survivor {
     pub route: Route,
     pub facts: Facts,
 }
 
 /// The views that a poll of the survivors does not bring.
 #[derive(Default)]
-pub(super) struct Witnesses {
+pub(super) struct GossipViews {
     seen_up: BTreeMap<Uuid, BTreeSet<Uuid>>,
     /// When the survivors were asked, and how many of them.
     asked: Option<(Instant, usize)>,
 }
 
-impl Witnesses {
+impl GossipViews {
     /// Asks these survivors anew.
-    pub async fn read(&mut self, access: &Access, hooks: &Hooks, survivors: &[Witness]) -> Views {
-        let ask = async |Witness { route, facts }: &Witness| {
+    pub async fn read(&mut self, access: &Access, hooks: &Hooks, survivors: &[Survivor]) -> Views {
+        let ask = async |Survivor { route, facts }: &Survivor| {
             Some((facts.host_id, read(access, hooks, route, facts.host_id).await.ok()?))
         };
         self.seen_up = join_all(survivors.iter().map(ask)).await.into_iter().flatten().collect();
@@ -54,10 +54,10 @@ impl Witnesses {
         &mut self,
         access: &Access,
         hooks: &Hooks,
-        survivors: &[Witness],
+        survivors: &[Survivor],
         lost: &BTreeSet<Uuid>,
     ) {
-        let is_needed = |node: &Witness| {
+        let is_needed = |node: &Survivor| {
             node.facts.lacks_gossip && lost.iter().any(|host| node.facts.admits(*host))
         };
         if !survivors.iter().any(is_needed) {
@@ -94,7 +94,7 @@ pub(super) const fn guards(task: &DatabaseTask) -> bool {
 /// Fails unless each lost host is dead, or can no longer take part.
 pub(super) fn permit(
     views: &Views,
-    survivors: &[Witness],
+    survivors: &[Survivor],
     lost: &BTreeSet<Uuid>,
     is_assumed_down: bool,
 ) -> Result<(), Failure> {

@@ -40,15 +40,15 @@ use crate::{
             hooks::Hooks,
             inspections::{self, Inspections},
         },
-        journal::{copies::Copies, storage::Store, store::JournalStore},
+        journal::{copies::Copies, storage::LiveStorage, store::JournalStore},
+        platform::{Replacements, RunError, ServerPlatform},
         progress::Events,
-        site::{Halt, Replacements, Site},
         standin,
     },
     stored::journal::{Action, RecoveryState},
 };
 use futures::{StreamExt as _, future::join_all, stream};
-use gossip::{Witness, Witnesses};
+use gossip::{GossipViews, Survivor};
 use k8s_openapi::jiff::Timestamp;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -81,7 +81,7 @@ struct Machine {
 /// A cluster on machines.
 pub(crate) struct Machines {
     object: Group0Upgrade,
-    journal_store: JournalStore<Store>,
+    journal_store: JournalStore<LiveStorage>,
     /// When the machines have last got the journal before an action.
     confirmed_at: Option<Instant>,
     /// The connections for members that join later.
@@ -98,7 +98,7 @@ pub(crate) struct Machines {
     inspections: Inspections,
     /// The machines whose file the user knows to be unread.
     uncovered: BTreeSet<PodName>,
-    witnesses: Witnesses,
+    witnesses: GossipViews,
     hooks: Hooks,
     shared: Shared,
     every: Duration,
@@ -114,7 +114,7 @@ pub(crate) struct Machines {
 impl Machines {
     /// Begins to poll these members.
     pub fn new(
-        (journal_store, object): (JournalStore<Store>, Group0Upgrade),
+        (journal_store, object): (JournalStore<LiveStorage>, Group0Upgrade),
         access: Access,
         members: Vec<Member>,
         hooks: Hooks,
@@ -142,7 +142,7 @@ impl Machines {
             copying: Copying::default(),
             failed_hook: None,
             commands: Commands::default(),
-            witnesses: Witnesses::default(),
+            witnesses: GossipViews::default(),
             hooks,
             shared,
             every,
@@ -266,7 +266,7 @@ impl Machines {
     }
 
     /// Returns the nodes that answer, and are not declared lost.
-    fn survivors(&self) -> Vec<Witness> {
+    fn survivors(&self) -> Vec<Survivor> {
         let lost = self.lost();
         let mut survivors = Vec::new();
 
@@ -274,7 +274,8 @@ impl Machines {
             if let Some(node) = machine.follow.last().known()
                 && !lost.contains(&node.facts.host_id)
             {
-                survivors.push(Witness { route: machine.route.clone(), facts: node.facts.clone() });
+                survivors
+                    .push(Survivor { route: machine.route.clone(), facts: node.facts.clone() });
             }
         }
 
@@ -300,22 +301,22 @@ impl Machines {
     }
 }
 
-impl Site for Machines {
+impl ServerPlatform for Machines {
     fn object(&mut self) -> &mut Group0Upgrade {
         &mut self.object
     }
 
-    async fn lock(&mut self) -> Result<(), Halt> {
+    async fn lock(&mut self) -> Result<(), RunError> {
         self.first_answers().await;
         let copies = Copies::of(self.survivors().iter().map(|node| (&node.facts, &node.route)));
-        self.journal_store.hold(copies).await.map_err(Halt::Locked)
+        self.journal_store.hold(copies).await.map_err(RunError::Locked)
     }
 
     async fn close(&mut self, reason: Option<String>) {
         self.journal_store.close(reason).await;
     }
 
-    async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), Halt> {
+    async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), RunError> {
         drop(timeout(pause.min(Duration::from_secs(1)), self.shared.changed.notified()).await);
         self.lock().await?;
         self.inspect(&needs.machines).await;
@@ -348,7 +349,7 @@ impl Replacements for Machines {
         self.failed_hook.take()
     }
 
-    fn awaits_successor(&self, host: HostId) -> bool {
+    fn awaits_replacement(&self, host: HostId) -> bool {
         let (lost, survivors) = (self.lost(), self.survivors());
         let is_known =
             |id| lost.contains(&id) || survivors.iter().any(|node| node.facts.host_id == id);

@@ -13,7 +13,7 @@ use crate::{
         request::Risk,
     },
     servers::{
-        actions::method::{TaskKind, Way},
+        actions::method::{Method, TaskKind},
         host::Host,
         progress::Events,
     },
@@ -33,18 +33,18 @@ pub(super) async fn take(
     let arguments = snapshot_arguments(&work.tag, &work.keyspaces);
 
     match TaskKind::Request.way(host, has_rest) {
-        Way::Rest => {
+        Method::Rest => {
             // A jump has no way without its snapshots.
             let consent =
                 work.release.is_none().then(|| format!("add --accept {}", Risk::NoSnapshot.name()));
             access.take_snapshot(route, work, consent).await
         }
-        Way::Hook(_) | Way::BuiltIn => {
+        Method::Hook(_) | Method::BuiltIn => {
             // An interrupted snapshot would keep its tag, and lack tables.
             host.nodetool(&format!("clear{arguments}")).await?;
             host.nodetool(&arguments).await.map(drop)
         }
-        Way::Person => {
+        Method::Person => {
             if let Some((events, commands)) = person {
                 let order = NodeRequest::new(&route.to_string(), Request::Nodetool(arguments));
                 let text =

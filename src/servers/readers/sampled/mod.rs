@@ -20,9 +20,9 @@ use crate::{
     scylla::{facts::heartbeats::HeartbeatLog, request::Request},
     servers::{
         host::{Host, hooks::Hooks, inspections::Inspections},
-        journal::{copies::Copies, roll::RollJournal, storage::Store, store::JournalStore},
+        journal::{copies::Copies, roll::RollJournal, storage::LiveStorage, store::JournalStore},
+        platform::{RunError, ServerPlatform},
         progress::Events,
-        site::{Halt, Site},
         standin,
     },
     stored::journal::{Action, Maintenance},
@@ -57,7 +57,7 @@ pub(crate) struct Channels {
 
 pub(crate) struct Sampled<R> {
     object: Group0Upgrade,
-    journal_store: JournalStore<Store>,
+    journal_store: JournalStore<LiveStorage>,
     stored: RollJournal,
     channels: Channels,
     reader: R,
@@ -83,7 +83,7 @@ pub(crate) struct Sampled<R> {
 impl<R: Reader> Sampled<R> {
     pub fn new(
         request: Request,
-        (journal_store, stored): (JournalStore<Store>, RollJournal),
+        (journal_store, stored): (JournalStore<LiveStorage>, RollJournal),
         (reader, reading): (R, Reading),
         channels: Channels,
     ) -> Self {
@@ -163,25 +163,25 @@ impl<R: Reader> Sampled<R> {
     }
 }
 
-impl<R: Reader> Site for Sampled<R> {
+impl<R: Reader> ServerPlatform for Sampled<R> {
     fn object(&mut self) -> &mut Group0Upgrade {
         &mut self.object
     }
 
-    async fn lock(&mut self) -> Result<(), Halt> {
+    async fn lock(&mut self) -> Result<(), RunError> {
         let answering = self
             .reading
             .routes
             .iter()
             .filter_map(|(name, route)| Some((&self.reading.answer(name)?.facts, route)));
-        self.journal_store.hold(Copies::of(answering)).await.map_err(Halt::Locked)
+        self.journal_store.hold(Copies::of(answering)).await.map_err(RunError::Locked)
     }
 
     async fn close(&mut self, reason: Option<String>) {
         self.journal_store.close(reason).await;
     }
 
-    async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), Halt> {
+    async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), RunError> {
         let is_brief = !needs.awaited.is_empty();
         let pause = if needs.traffic.is_some() { pause.min(KNOCK_EVERY) } else { pause };
         if is_brief {
@@ -194,7 +194,7 @@ impl<R: Reader> Site for Sampled<R> {
         // A process is read before the reading that permits its stop, so a request never hits a later one.
         self.inspect_all(&needs.machines.iter().chain(self.errors.keys()).cloned().collect()).await;
         self.errors.clear();
-        self.reading = self.reader.read(is_brief).await.map_err(Halt::Error)?;
+        self.reading = self.reader.read(is_brief).await.map_err(RunError::Error)?;
         if needs.heartbeats {
             self.add_heartbeats().await;
         } else {
