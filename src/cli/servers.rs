@@ -1,4 +1,4 @@
-//! Connects a command to a ScyllaDB cluster on machines.
+//! Connects a command to a ScyllaDB cluster on servers.
 
 use super::{
     connection::{
@@ -11,48 +11,49 @@ use crate::{
     crd::Group0Upgrade,
     error::Error,
     observation::Service,
-    scylla::{facts::answer::Node, recovery::snapshot},
+    scylla::recovery::snapshot,
     servers::{
-        host::{hooks::Hooks, inspections},
-        journal::{storage::LiveStorage, store::JournalStore},
+        host::{Connections, hooks::Hooks, inspections},
+        journal::{RunJournal, storage::LiveStorage},
         progress::Events,
-        readers::polled::{Machines, Member},
+        readers::polled::{Member, PolledReader},
     },
     stored::journal::{Journal, RecoveryState},
     text::{outline::Section, printable, shell_word},
 };
 use clap::Arg;
-use std::{collections::BTreeSet, path::Path};
+use std::{collections::BTreeSet, path::Path, sync::Arc};
 use uuid::Uuid;
 
+pub(super) fn connections(source: &Source, hooks: Hooks, events: Events) -> Connections {
+    Connections { access: Arc::new(source.settings.access.clone()), hooks, events }
+}
+
 /// Begins to poll the members of this cluster.
-pub(super) fn machines(
-    mut journal: (JournalStore<LiveStorage>, Group0Upgrade),
+pub(super) fn poll(
     source: &Source,
     cluster: Cluster,
-    hooks: Hooks,
-    events: Events,
-) -> Machines {
+    connections: &Connections,
+    journal: &RunJournal<LiveStorage>,
+) -> PolledReader {
     let mut commands = source.commands(&cluster);
-    commands.0.unit.clone_from(&hooks.unit);
-    let (access, routes) = (source.settings.access.clone(), cluster.found.routes);
-    journal.1.spec.deadlines.rpc = access.limit.into();
+    commands.0.unit.clone_from(&connections.hooks.unit);
 
-    let member = |node: Node| {
-        let host = node.host_id?;
-        Some(Member {
-            route: routes.get(&node.name)?.clone(),
+    let mut members = Vec::new();
+    for node in cluster.cluster_facts.nodes {
+        let (Some(host), Some(route)) = (node.host_id, cluster.found.routes.get(&node.name)) else {
+            continue;
+        };
+        members.push(Member {
+            name: node.name,
+            route: route.clone(),
             host,
             stillness: cluster.stillness.get(&host).copied(),
             is_lost_and_silent: node.answer.is_err() && source.lost.contains(&host),
-            name: node.name,
-        })
-    };
-    let members = cluster.cluster_facts.nodes.into_iter().filter_map(member).collect();
+        });
+    }
 
-    let mut platform = Machines::new(journal, access, members, hooks, events);
-    (platform.ssh, platform.commands) = (source.ssh.clone(), commands);
-    platform
+    PolledReader::new(connections.access.clone(), source.ssh.clone(), commands, members, journal)
 }
 
 pub(super) fn demand_hosts(arguments: &CheckArguments) -> Result<(), Error> {
@@ -77,9 +78,10 @@ pub(super) async fn read(
 
     let cluster = source.read(Purpose::Recovery).await?.swap_remove(0);
     let nodes = &cluster.cluster_facts.nodes;
-    let journal = stored.and_then(|it| it.status.as_ref()?.journal.as_deref());
+    let journal = stored.and_then(|object| object.status.as_ref()?.journal.as_deref());
 
-    if let Some(Err(why)) = nodes.first().map(|it| &it.answer).filter(|_| cluster.name().is_none())
+    if cluster.name().is_none()
+        && let Some(Err(why)) = nodes.first().map(|node| &node.answer)
     {
         let recovery = journal.and_then(Journal::active_recovery_state);
         let text = ended_server(&source, &cluster, hooks, recovery.as_ref()).await;
@@ -88,19 +90,19 @@ pub(super) async fn read(
         })));
     }
 
-    let known: BTreeSet<_> =
-        journal.iter().flat_map(|it| it.nodes.values()).filter_map(|it| it.host).collect();
-    if !known.is_empty()
-        && !nodes.iter().any(|node| known.iter().any(|host| node.host_id == Some(host.0)))
-    {
+    let stored_nodes = journal.iter().flat_map(|journal| journal.nodes.values());
+    let stored_hosts: BTreeSet<_> = stored_nodes.filter_map(|node| Some(node.host?.0)).collect();
+    let mut hosts = nodes.iter().filter_map(|node| node.host_id);
+    if !stored_hosts.is_empty() && !hosts.any(|host| stored_hosts.contains(&host)) {
         return Err(Error::mistake(
             "the journal belongs to another cluster; give another file with --journal",
         ));
     }
+
     Ok((source, cluster))
 }
 
-/// Quotes the log of a server that has ended, and returns the ways on.
+/// Quotes the log of a server that has ended, and returns the next steps.
 async fn ended_server(
     source: &Source,
     cluster: &Cluster,
@@ -130,7 +132,7 @@ async fn ended_server(
     Some(text)
 }
 
-/// Hides the options of `check` that mean nothing for a live cluster on machines.
+/// Hides the options of `check` that mean nothing for a live cluster on servers.
 pub(crate) fn on_machines(option: Arg) -> Arg {
     let others = ["namespace", "kubeconfig", "as_user", "as_groups", "credentials_secret", "from"];
     if others.contains(&option.get_id().as_str()) { option.hide(true) } else { option }

@@ -1,14 +1,21 @@
-//! The platform of ScyllaDB clusters on machines. The journal lives in a [`mod@file`] and in a [`record`] on the
-//! machines. Each machine is a [`host`], and a [`lock`] keeps other runs out.
+//! The platform of ScyllaDB clusters on servers, for `roll`, `upgrade` and `recover`.
 //!
-//! It reads the nodes in one of two ways. A recovery must not wait for dead nodes, so each is [`polled`] alone.
-//! A stop needs one fresh reading of a cluster of any size, so a roll's nodes are [`sampled`] together.
+//! | module | job |
+//! |---|---|
+//! | [`platform`] | joins the parts below for the engine |
+//! | [`actions`] | carries out each write |
+//! | [`readers`] | reads the nodes, each alone or all together |
+//! | [`journal`] | stores the run in a local file, and in a record on the servers |
+//! | [`lock`] | keeps other runs out |
+//! | [`host`] | operates one server, by ssh and systemd or by the user's hooks |
+//! | [`progress`], [`input`] | talks to the user |
 
-pub mod actions;
+pub(crate) mod actions;
 pub(crate) mod host;
+pub(crate) mod input;
 pub(crate) mod journal;
 mod lock;
 pub(crate) mod platform;
 pub(crate) mod progress;
-pub mod readers;
+pub(crate) mod readers;
 pub(crate) mod standin;

@@ -1,46 +1,201 @@
-//! The contract between a platform and a command that drives the engine from a terminal.
+//! The platform on which a command runs the engine.
 
+use super::{
+    actions::{Execution, Executor, install::Installer},
+    host::{Connections, inspections::Inspections},
+    journal::{RunJournal, storage::LiveStorage, store::Storage},
+    readers::Reader,
+    standin,
+};
 use crate::{
-    client::route::Route, crd::Group0Upgrade, error::Error, observation::HostId,
-    plan::details::Needs, reconcile::act::Platform,
+    client::route::Route,
+    crd::Group0UpgradeStatus,
+    error::Error,
+    observation::{HostId, PodName},
+    plan::{
+        act::{Event, Failure, Order, Stored},
+        details::Needs,
+    },
+    reconcile::{act::Platform, database::Observed},
+    stored::journal::Action,
 };
 use k8s_openapi::jiff::Timestamp;
 use std::time::Duration;
+use tokio::time::timeout;
 
-/// Why a site cannot go on.
+/// Why a run cannot continue.
 pub(crate) enum RunError {
     /// Another run holds the lock, or has acted.
     Locked(String),
     Error(Error),
 }
 
+/// The calls that a command makes between two reconciles. The simulator implements them, too. It has
+/// neither ssh nor hooks, and so keeps the default methods.
 pub(crate) trait ServerPlatform: Platform {
-    /// Returns the object, in which the person's answers are noted.
-    fn object(&mut self) -> &mut Group0Upgrade;
+    fn journal(&mut self) -> &mut RunJournal<impl Storage>;
 
-    /// Takes the lock on the cluster, or makes it whole again.
+    /// Takes the lock on the cluster, or the leases that it has lost.
     async fn lock(&mut self) -> Result<(), RunError>;
 
-    /// Waits for about this time, unless there is news. Then reads what the next observation needs.
+    /// Waits for about this time, unless a node changes. Then reads what the next observation needs.
     async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), RunError>;
-
-    /// Records the last state of the run, and why it has stopped.
-    async fn close(&mut self, reason: Option<String>);
 
     /// Returns the routes on which a failure of ssh matters, unless the reader reports those itself.
     fn failing_routes(&self) -> Vec<&Route> {
         Vec::new()
     }
-}
 
-/// The signs of a replacement that no node shows.
-pub(crate) trait Replacements {
     /// Whether the survivors list this lost host, and no member that is still joining.
-    fn awaits_replacement(&self, host: HostId) -> bool;
+    fn awaits_replacement(&self, _lost: HostId) -> bool {
+        false
+    }
 
     /// Returns once why the user's `--replace` has failed. The journal counts it as begun all the same.
-    fn failed_hook(&mut self) -> Option<String>;
+    fn take_hook_failure(&mut self) -> Option<String> {
+        None
+    }
 
-    /// Returns ScyllaDB's own error, if a server has started and ended on this machine since then.
-    async fn last_error(&self, node: &str, since: Timestamp) -> Option<String>;
+    /// Returns ScyllaDB's own error, if it has started and ended on this server since then.
+    async fn last_error(&self, _node: &str, _since: Timestamp) -> Option<String> {
+        None
+    }
+}
+
+/// A cluster on real servers.
+pub(crate) struct Servers {
+    connections: Connections,
+    journal: RunJournal<LiveStorage>,
+    reader: Reader,
+    inspections: Inspections,
+    executor: Executor,
+}
+
+impl Servers {
+    pub fn new(connections: Connections, journal: RunJournal<LiveStorage>, reader: Reader) -> Self {
+        Self {
+            connections,
+            journal,
+            reader,
+            inspections: Inspections::default(),
+            executor: Executor::default(),
+        }
+    }
+
+    /// Lets a recovery install a newer release.
+    pub fn with_installer(mut self, installer: Installer) -> Self {
+        self.executor.installer = installer;
+        self
+    }
+}
+
+impl Platform for Servers {
+    fn now(&self) -> Timestamp {
+        self.reader.now()
+    }
+
+    async fn read(&mut self) -> Result<Option<Stored>, Failure> {
+        Ok(Some(self.journal.stored()))
+    }
+
+    async fn write(&mut self, _: &str, status: &Group0UpgradeStatus) -> Result<String, Failure> {
+        self.journal.write(status).await?;
+        Ok(String::new())
+    }
+
+    async fn observe(&mut self) -> Observed {
+        let reading = Box::pin(self.reader.reading(&self.connections, &self.journal)).await;
+        standin::observed(reading, &self.inspections, self.now())
+    }
+
+    async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {
+        // Only one process uses the journal, so no StatefulSet has to be claimed.
+        let Some(node) = action.pod() else { return Ok(()) };
+
+        let route = self.reader.route(node)?;
+        let execution = Execution {
+            action,
+            node,
+            host: self.connections.host(&route),
+            is_repeated: self.executor.has_begun(action) && !self.journal.is_roll(),
+            connections: &self.connections,
+            journal: &mut self.journal,
+            reader: &mut self.reader,
+            inspections: &self.inspections,
+            executor: &mut self.executor,
+        };
+        Box::pin(execution.run()).await?;
+
+        self.inspections.outdate(action);
+        Ok(())
+    }
+
+    async fn event(&mut self, _: &Event) {}
+}
+
+impl ServerPlatform for Servers {
+    fn journal(&mut self) -> &mut RunJournal<impl Storage> {
+        &mut self.journal
+    }
+
+    async fn lock(&mut self) -> Result<(), RunError> {
+        let copies = self.reader.copies(&self.journal.lost_hosts()).await;
+        self.journal.store.hold(copies).await.map_err(RunError::Locked)
+    }
+
+    async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), RunError> {
+        match &mut self.reader {
+            Reader::Polled(reader) => reader.await_change(pause).await,
+            Reader::Sampled(reader) => {
+                reader.wait(&self.connections, &mut self.executor.restarts, needs, pause).await;
+                Box::pin(reader.measure(&self.connections, &self.journal, needs)).await;
+            }
+        }
+
+        self.lock().await?;
+
+        let Self { connections, journal, reader, inspections, executor } = self;
+        match reader {
+            Reader::Polled(reader) => {
+                let inspected = reader.inspect(connections, journal, &needs.machines).await;
+                inspections.renew(inspected, Timestamp::now());
+            }
+            Reader::Sampled(reader) => {
+                // A process is inspected before the sample that permits its stop, so that a request
+                // never hits a later process.
+                let inspected =
+                    reader.inspect(connections, journal, &mut executor.restarts, needs).await;
+                inspections.renew(inspected, Timestamp::now());
+
+                reader.resample(connections, needs).await.map_err(RunError::Error)?;
+                journal.set_members(reader.members());
+            }
+        }
+
+        Ok(())
+    }
+
+    fn failing_routes(&self) -> Vec<&Route> {
+        match &self.reader {
+            Reader::Polled(reader) => reader.failing_routes(&self.journal.lost_hosts()),
+            Reader::Sampled(_) => Vec::new(),
+        }
+    }
+
+    fn awaits_replacement(&self, lost: HostId) -> bool {
+        let reader = self.reader.polled();
+        reader.is_ok_and(|reader| reader.awaits_replacement(lost.0, &self.journal.lost_hosts()))
+    }
+
+    fn take_hook_failure(&mut self) -> Option<String> {
+        self.executor.hook_failure.take()
+    }
+
+    async fn last_error(&self, node: &str, since: Timestamp) -> Option<String> {
+        let route = self.reader.route(&PodName::of_machine(node)).ok()?;
+        let seconds = Timestamp::now().duration_since(since).as_secs() + 1;
+
+        let read = self.connections.host(&route).last_error(seconds);
+        timeout(self.connections.access.limit, read).await.ok()?
+    }
 }

@@ -1,15 +1,14 @@
 //! Describes machines to the engine. Each stands in for a pod, and all of them for one StatefulSet.
 
+use super::{host::inspections::Inspections, readers::Reading};
 use crate::{
     crd::{ClusterRef, Dialect, Group0Upgrade, Group0UpgradeSpec},
-    observation::{
-        Hosting, KubernetesNode, Object, Owner, Part, Pod, PodName, PodState, Reach, Set,
-    },
+    observation::{Hosting, KubernetesNode, Object, Owner, Part, Pod, PodState, Reach, Set},
     reconcile::database::Observed,
     scylla::{NodeView, Observation, ScyllaNode},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// The name and the UID of the object, and the name of its StatefulSet.
 const NAME: &str = "machines";
@@ -20,7 +19,7 @@ pub(crate) fn new_object() -> Group0Upgrade {
     Group0Upgrade::new(NAME, Group0UpgradeSpec::new_for(cluster))
 }
 
-pub(crate) const fn known<T>(value: T) -> Part<T> {
+const fn known<T>(value: T) -> Part<T> {
     Part::Known { value, age: SignedDuration::ZERO }
 }
 
@@ -58,11 +57,21 @@ fn set(nodes: usize) -> Set {
     }
 }
 
-pub(crate) fn observed(
-    nodes: BTreeMap<PodName, Part<ScyllaNode>>,
-    refusing: BTreeSet<PodName>,
-    hosting: Hosting,
-) -> Observed {
+pub(crate) fn observed(reading: Reading, inspections: &Inspections, now: Timestamp) -> Observed {
+    let Reading { nodes, mut servers, refusing, commands, copied, is_brief, is_saved } = reading;
+    for (name, server) in &mut servers {
+        server.inspection = inspections.of(name, now);
+    }
+
+    let hosting = Hosting {
+        is_on_machines: true,
+        homes: servers,
+        commands,
+        copied,
+        is_brief,
+        inspects_on_demand: !is_saved,
+        ..Hosting::default()
+    };
     Observed::Scylla(Observation {
         object: Object { uid: NAME.into(), generation: 1, ..Object::default() },
         sets: vec![known(set(nodes.len()))],
@@ -71,10 +80,6 @@ pub(crate) fn observed(
             .into_iter()
             .map(|(name, node)| (name, NodeView { pod: known(pod(&node)), node }))
             .collect(),
-        reach: Reach {
-            refusing,
-            remote: BTreeMap::new(),
-            hosting: Hosting { is_on_machines: true, ..hosting },
-        },
+        reach: Reach { refusing, remote: BTreeMap::new(), hosting },
     })
 }

@@ -7,7 +7,7 @@ use super::{
 use crate::{
     error::Error,
     servers::{
-        journal::{Recorded, copies::Copies, storage::LiveStorage, store::JournalStore},
+        journal::{copies::Copies, record::Recorded, storage::LiveStorage, store::JournalStore},
         progress::{End, Outcome},
     },
     stored::open_run::OpenRun,

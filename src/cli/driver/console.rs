@@ -3,7 +3,7 @@
 use crate::{
     cli::terminal::{self, Output, text_width, wrapped},
     servers::{
-        actions::method::read_line,
+        input::read_line,
         progress::{Event, Events},
     },
     text::{

@@ -1,6 +1,6 @@
 //! Drives the engine from a terminal, for `upgrade`, `roll` and `recover`.
 //!
-//! The one loop reconciles, shows the plan to a [`Procedure`], and has the site read what the plan needs. A
+//! The one loop reconciles, shows the plan to a [`Procedure`], and has the platform read what the plan needs. A
 //! procedure prints, asks, and chooses the exit code. It decides no action.
 
 pub(super) mod abandon;
@@ -21,6 +21,7 @@ use crate::{
         platform::{RunError, ServerPlatform},
         progress::{End, Outcome},
     },
+    stored::journal::Journal,
     text::outline::Entry,
     unique,
 };
@@ -28,69 +29,72 @@ use console::Console;
 use end::STOPPED;
 use std::time::Duration;
 
-pub(super) trait Procedure<S: ServerPlatform> {
+pub(super) trait Procedure {
     /// The exit code if another run holds the lock from the start.
     const LOCKED_OUT: u8 = 1;
 
-    /// Has the last word, however the command ends.
-    fn leave(&mut self, _: &mut S, _: &Console, _is_interrupted: bool) {}
+    /// Prints the last messages, however the command ends.
+    fn leave(&mut self, _: Option<&Journal>, _: &Console, _is_interrupted: bool) {}
 
     /// Tells the person about one reconcile. Returns the result if the command ends.
     async fn show(
         &mut self,
         plan: &Plan,
-        platform: &mut S,
+        platform: &mut impl ServerPlatform,
         console: &mut Console,
     ) -> Result<Option<End>, Error>;
 }
 
 /// `warnings` has the failures of ssh that the person has seen.
-pub(super) async fn drive<S: ServerPlatform, P: Procedure<S>>(
-    platform: &mut S,
-    mut procedure: P,
+pub(super) async fn drive(
+    platform: &mut impl ServerPlatform,
+    mut procedure: impl Procedure,
     mut console: Console,
     warnings: Warnings,
 ) -> Result<End, Error> {
-    let last_words = console.listen();
-    let listens = console.has_input;
-    let (result, is_interrupted) = tokio::select! {
+    let last_message = console.listen();
+    let has_input = console.has_input;
+
+    let result = tokio::select! {
         biased;
-        Some(end) = end::interrupt(), if listens => (Ok(end), true),
-        result = Box::pin(repeat(platform, &mut procedure, &mut console, warnings)) => (result, false),
+        Some(end) = end::interrupt(), if has_input => Ok(end),
+        result = Box::pin(repeat(platform, &mut procedure, &mut console, warnings)) => result,
     };
-    let outcome = result.as_ref().map_or(Outcome::Error, |it| it.outcome);
-    let reason = last_words().filter(|_| matches!(outcome, Outcome::Halted | Outcome::Stopped));
-    // After another run, this one knows nothing that is worth telling.
-    if outcome != Outcome::OtherRun {
-        procedure.leave(platform, &console, is_interrupted);
+
+    // After another run, this one knows nothing that is worth telling or storing.
+    let outcome = result.as_ref().map_or(Outcome::Error, |end| end.outcome);
+    if outcome == Outcome::OtherRun {
+        return result;
     }
-    if !matches!(outcome, Outcome::OtherRun | Outcome::Interrupted) {
-        Box::pin(platform.close(reason)).await;
+
+    let halt = match outcome {
+        Outcome::Halted | Outcome::Stopped => last_message(),
+        _ => None,
+    };
+    let is_interrupted = outcome == Outcome::Interrupted;
+    let journal = platform.journal();
+
+    procedure.leave(journal.state(), &console, is_interrupted);
+    if !is_interrupted {
+        Box::pin(journal.store.close(halt)).await;
     }
     result
 }
 
-async fn repeat<S: ServerPlatform, P: Procedure<S>>(
-    platform: &mut S,
+async fn repeat<P: Procedure>(
+    platform: &mut impl ServerPlatform,
     procedure: &mut P,
     console: &mut Console,
     mut warnings: Warnings,
 ) -> Result<End, Error> {
-    let (mut operator, mut ready, mut has_acted) =
-        (Operator::default(), Box::pin(platform.lock()).await, false);
+    let mut operator = Operator::default();
+    let mut locked_out_code = P::LOCKED_OUT;
+
+    if let Err(error) = Box::pin(platform.lock()).await {
+        return give_up(error, console, locked_out_code);
+    }
+
     loop {
-        match ready {
-            Ok(()) => {}
-            Err(RunError::Error(error)) => return Err(error),
-            Err(RunError::Locked(why)) => {
-                console.yield_to(why);
-                return Ok(Outcome::OtherRun.with_code(if has_acted {
-                    STOPPED.exit_code
-                } else {
-                    P::LOCKED_OUT
-                }));
-            }
-        }
         let plan = match Box::pin(operator.reconcile(platform, &unique::id().to_string())).await {
             Ok(Reconciled::Planned(plan, _)) => plan,
             Ok(_) => return Err(Error::failure("the journal has changed; run the command again")),
@@ -99,18 +103,35 @@ async fn repeat<S: ServerPlatform, P: Procedure<S>>(
                 return Ok(STOPPED);
             }
         };
-        has_acted |= !plan.actions.is_empty();
+        if !plan.actions.is_empty() {
+            locked_out_code = STOPPED.exit_code;
+        }
+
         if let Some(why @ Blocker::ChangeReverted { .. }) = plan.report.blockers.first() {
             console.refuse(true, vec![Entry::Item(why.to_string())]);
             return Ok(STOPPED);
-        } else if let Some(end) = Box::pin(procedure.show(&plan, platform, console)).await? {
+        }
+        if let Some(end) = Box::pin(procedure.show(&plan, platform, console)).await? {
             return Ok(end);
         }
         for line in warnings.unseen(platform.failing_routes().into_iter()) {
             console.events.say(line);
         }
-        let pause = Duration::try_from(plan.reconcile_at.duration_since(platform.now()))
-            .unwrap_or_default();
-        ready = Box::pin(platform.refresh(&plan.report.needs, pause)).await;
+
+        let until_next = plan.reconcile_at.duration_since(platform.now());
+        let pause = Duration::try_from(until_next).unwrap_or(Duration::ZERO);
+        if let Err(error) = Box::pin(platform.refresh(&plan.report.needs, pause)).await {
+            return give_up(error, console, locked_out_code);
+        }
+    }
+}
+
+fn give_up(error: RunError, console: &Console, locked_out_code: u8) -> Result<End, Error> {
+    match error {
+        RunError::Error(error) => Err(error),
+        RunError::Locked(why) => {
+            console.yield_to(why);
+            Ok(Outcome::OtherRun.with_code(locked_out_code))
+        }
     }
 }

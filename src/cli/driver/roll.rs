@@ -14,13 +14,19 @@ use crate::{
         blocker::Blocker,
         details::{Advice, Notice},
     },
-    scylla::{request::Risk, upgrade::roll::summary},
+    scylla::{
+        request::{Risk, Scope},
+        upgrade::roll::summary,
+    },
     servers::{
         platform::ServerPlatform,
         progress::{End, Event, Events},
     },
-    stored::journal::{Action, Journal, Maintenance, Roll, TurnStage},
-    text::{outline::Entry, short_plan},
+    stored::journal::{Action, Journal, Maintenance, Roll, Turn, TurnStage},
+    text::{
+        outline::{Entry, Section},
+        short_plan,
+    },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 
@@ -29,28 +35,36 @@ const SHOW_AFTER: SignedDuration = SignedDuration::from_secs(5);
 
 #[derive(Default)]
 pub(crate) struct Rolling {
-    /// The roll as the person has last seen it, and when it began.
-    shown: Option<(Timestamp, Roll)>,
+    /// The rolling restart as the person has last seen it.
+    shown: Option<ShownRoll>,
     /// Since when the next step is forbidden.
-    held: Option<Timestamp>,
+    held_since: Option<Timestamp>,
     waits: Waits,
     news: Waits,
-    /// Whether the person has the commands that lead on.
+    /// Whether the person has the commands for the next step.
     is_advised: bool,
     /// Whether the plan is shown in its short form.
     is_short: bool,
 }
 
-/// Notes the person's answer, or the end, durably.
-async fn note(
+struct ShownRoll {
+    began_at: Timestamp,
+    roll: Roll,
+}
+
+impl ShownRoll {
+    fn of(journal: &Journal) -> Option<Self> {
+        let job = journal.maintenance.as_ref()?.job.as_ref()?;
+        Some(Self { began_at: job.began_at, roll: journal.roll.clone()? })
+    }
+}
+
+/// Stores the person's answer, or the end of the run.
+async fn store(
     platform: &mut impl ServerPlatform,
     change: impl FnOnce(&mut Maintenance),
 ) -> Result<(), Error> {
-    let mut status = platform.object().status.clone().unwrap_or_default();
-    if let Some(run) = status.journal.as_mut().and_then(|it| it.maintenance.as_mut()) {
-        change(run);
-    }
-    platform.write("", &status).await.map(drop).map_err(|it| Error::mistake(it.reason()))
+    platform.journal().write_run(change).await.map_err(|failure| Error::mistake(failure.reason()))
 }
 
 const fn end_of_refusal(run: &Maintenance) -> End {
@@ -58,21 +72,235 @@ const fn end_of_refusal(run: &Maintenance) -> End {
 }
 
 fn refuse(console: &Console, run: &Maintenance, reasons: Vec<Entry>) -> End {
-    console.refuse(end_of_refusal(run) == STOPPED, reasons);
-    end_of_refusal(run)
+    let end = end_of_refusal(run);
+    console.refuse(end == STOPPED, reasons);
+    end
 }
 
-fn roll_of(journal: &Journal) -> Option<(Timestamp, Roll)> {
-    Some((journal.maintenance.as_ref()?.job.as_ref()?.began_at, journal.roll.clone()?))
+/// Says what has happened to a node since it was in the `former` stage.
+fn show_turn(events: &Events, roll: &Roll, turn: &Turn, former: TurnStage) {
+    let was_restarted = matches!(former, TurnStage::Done | TurnStage::Restarting);
+    let is_due = matches!(turn.stage, TurnStage::Waiting | TurnStage::Prepared);
+    if was_restarted && is_due && !turn.is_retried {
+        events.say(format!("{} no longer has the change, so it needs another turn.", turn.node));
+    }
+
+    if turn.stage == TurnStage::Done
+        && let Some(remark) = &turn.remark
+    {
+        events.say(format!("{}: {remark}.", turn.node));
+    }
+
+    events.emit(Event::Node {
+        node: turn.node.clone(),
+        host_id: turn.host,
+        state: turn.stage,
+        done: roll.in_stage(TurnStage::Done).count(),
+        total: roll.turns.len(),
+    });
+}
+
+const fn interruption(run: &Maintenance) -> &'static str {
+    if !run.is_open {
+        "Interrupted. Nothing has changed."
+    } else if run.owes_repair {
+        "Interrupted before system_auth was repaired, so logins may fail. Run the same command \
+         again now."
+    } else if run.moving_at.is_some() {
+        "Interrupted. The move to Raft goes on by itself, and has no rollback. Restart, add and \
+         remove no node until the same command has finished."
+    } else {
+        "Interrupted. No further node stops. To go on, run the same command again."
+    }
+}
+
+impl Procedure for Rolling {
+    fn leave(&mut self, journal: Option<&Journal>, console: &Console, is_interrupted: bool) {
+        let Some(journal) = journal else { return };
+        let Some(run) = journal.maintenance.as_deref() else { return };
+        if self.is_advised || run.request.is_dry_run {
+            return;
+        }
+
+        let events = &console.events;
+        if is_interrupted {
+            events.say(interruption(run));
+            let text = "A node that restarts finishes that by itself. A prepared node has the new \
+                        scylla.yaml for its next start.";
+            self.summarize(events, journal, text);
+        } else if run.request.undoes.is_some() {
+            self.advise(events, run, None);
+        } else {
+            self.summarize(events, journal, "");
+        }
+    }
+
+    async fn show(
+        &mut self,
+        plan: &Plan,
+        platform: &mut impl ServerPlatform,
+        console: &mut Console,
+    ) -> Result<Option<End>, Error> {
+        let Some(run) = plan.journal.maintenance.as_deref() else {
+            return Err(Error::failure("the journal has no roll"));
+        };
+        let now = platform.now();
+
+        self.show_nodes(&console.events, &plan.journal, now);
+        for line in &plan.report.terminal.news {
+            self.news.say_once(&console.events, line.clone());
+        }
+
+        if let Some(why @ Blocker::AuditFailed { .. }) = plan.report.blockers.first() {
+            return Ok(Some(refuse(console, run, vec![Entry::Item(why.to_string())])));
+        }
+
+        if !plan.actions.is_empty() {
+            match &plan.journal.failed_action {
+                // The next plan explains a task that has failed.
+                Some(failed) if matches!(failed.action, Action::Maintain { .. }) => {
+                    return Ok(None);
+                }
+                Some(failed) => {
+                    let reason = Entry::Item(format!("{}: {}", failed.action, failed.error));
+                    return Ok(self.hold(console, run, vec![reason], now, GIVE_UP_AFTER));
+                }
+                None => {
+                    self.held_since = None;
+                    self.waits = Waits::default();
+                }
+            }
+        }
+
+        match plan.report.terminal.notice.clone() {
+            Some(notice) => self.show_notice(notice, &plan.journal, run, platform, console).await,
+            None => Ok(self.show_blockers(console, run, plan, now)),
+        }
+    }
 }
 
 impl Rolling {
-    pub fn at(platform: &mut impl ServerPlatform, is_short: bool) -> Self {
-        Self {
-            is_short,
-            shown: platform.object().status.as_ref().and_then(|it| roll_of(it.journal.as_ref()?)),
-            ..Self::default()
+    /// `journal` has the run that this command continues.
+    pub fn new(journal: Option<&Journal>, is_short: bool) -> Self {
+        Self { is_short, shown: journal.and_then(ShownRoll::of), ..Self::default() }
+    }
+
+    async fn show_notice(
+        &mut self,
+        notice: Notice,
+        journal: &Journal,
+        run: &Maintenance,
+        platform: &mut impl ServerPlatform,
+        console: &mut Console,
+    ) -> Result<Option<End>, Error> {
+        let events = &console.events.clone();
+        let now = platform.now();
+
+        let end = match notice {
+            Notice::Ask(scope, sections) => {
+                self.ask(scope, sections, run, platform, console).await?
+            }
+            Notice::AskLast(text) => self.ask_last(text, journal, platform, console).await?,
+            Notice::Remark(text) => {
+                events.say(text);
+                None
+            }
+            Notice::Returning(lacks) => {
+                self.show_returning(events, journal, run, &lacks, now);
+                None
+            }
+            Notice::Held(reasons) => self.hold(console, run, reasons, now, SignedDuration::ZERO),
+            Notice::Refused(reasons) => Some(refuse(console, run, reasons)),
+            Notice::Detour { mut reasons, next } => {
+                reasons.push(Entry::item("This shows the plan of the first run:"));
+                reasons.push(Entry::Command(commands::plan_of_upgrade(next)));
+                Some(refuse(console, run, reasons))
+            }
+            Notice::Paused(text) => {
+                if journal.roll.as_ref().is_none_or(Roll::is_done) {
+                    events.say(&text);
+                }
+                self.summarize(events, journal, &text);
+                Some(PAUSED)
+            }
+            Notice::Failed { summary, advice } => {
+                events.say(summary);
+                self.advise(events, run, advice);
+
+                let mut failed =
+                    journal.roll.iter().flat_map(|roll| roll.in_stage(TurnStage::Failed));
+                Some(End { risk: failed.find_map(|turn| turn.alarm).map(Risk::name), ..HALTED })
+            }
+            Notice::Stalled { text, dead, survivors } => {
+                self.summarize(events, journal, "");
+
+                let recovery = commands::recovery(&survivors, &dead, run.request.access.has_hooks);
+                events.instruct(text, vec![recovery]);
+                Some(end_of_refusal(run))
+            }
+            Notice::Complete(text) => {
+                events.say(text);
+                self.advise(events, run, None);
+
+                // This comes after the last message: the same command then begins anew.
+                store(platform, |run| run.is_open = false).await?;
+                Some(COMPLETE)
+            }
+        };
+
+        Ok(end)
+    }
+
+    async fn ask(
+        &mut self,
+        scope: Scope,
+        sections: Vec<Section>,
+        run: &Maintenance,
+        platform: &mut impl ServerPlatform,
+        console: &mut Console,
+    ) -> Result<Option<End>, Error> {
+        console.show_plan(if self.is_short { short_plan::of(&sections) } else { sections });
+        if run.request.is_dry_run {
+            return Ok(Some(PLANNED));
         }
+
+        let question =
+            if run.request.is_upgrade { "Carry this plan out?" } else { "Restart these nodes?" };
+        if !console.confirms(question).await {
+            return Ok(Some(NOT_CONFIRMED));
+        }
+
+        self.held_since = None;
+        let approve = |run: &mut Maintenance| {
+            run.approved = Some(scope);
+            run.is_open = true;
+        };
+        store(platform, approve).await?;
+        Ok(None)
+    }
+
+    async fn ask_last(
+        &mut self,
+        consequence: String,
+        journal: &Journal,
+        platform: &mut impl ServerPlatform,
+        console: &Console,
+    ) -> Result<Option<End>, Error> {
+        console.events.say(consequence);
+        if !console.asks("Upgrade the last node?").await {
+            let text = "The last node keeps its release. To go on, run the same command again.";
+            self.summarize(&console.events, journal, text);
+            return Ok(Some(NOT_CONFIRMED));
+        }
+
+        self.held_since = None;
+        let approve = |run: &mut Maintenance| {
+            if let Some(scope) = &mut run.approved {
+                scope.has_last = true;
+            }
+        };
+        store(platform, approve).await?;
+        Ok(None)
     }
 
     /// Ends the output with the clean-up of the snapshots, and with this advice.
@@ -82,64 +310,81 @@ impl Rolling {
         run: &Maintenance,
         advice: impl IntoIterator<Item = Advice>,
     ) {
-        for mut it in summary::clean_up(run).into_iter().chain(advice) {
-            it.commands.extend(it.rollback.map(commands::rollback));
-            events.instruct(it.text, it.commands);
+        for mut task in summary::clean_up(run).into_iter().chain(advice) {
+            task.commands.extend(task.rollback.map(commands::rollback));
+            events.instruct(task.text, task.commands);
         }
+
         self.is_advised = true;
     }
 
-    /// Says where an unfinished roll stands, and how to undo it.
-    fn take_stock(&mut self, events: &Events, journal: &Journal, text: &str) {
+    /// Says where an unfinished rolling restart stands, and how to undo it.
+    fn summarize(&mut self, events: &Events, journal: &Journal, text: &str) {
         let Some(run) = journal.maintenance.as_deref() else { return };
-        let unfinished =
-            run.job.as_ref().zip(journal.roll.as_ref()).filter(|it| run.is_open && !it.1.is_done());
-        let advice = unfinished.map(|(job, roll)| {
-            summary::with_rollback(
-                format!("{} {text}", summary::states(roll)).trim_end(),
-                job,
-                roll,
-            )
-        });
-        self.advise(events, run, advice.filter(|it| !text.is_empty() || it.rollback.is_some()));
+
+        let mut advice = None;
+        if let (Some(job), Some(roll)) = (&run.job, &journal.roll)
+            && run.is_open
+            && !roll.is_done()
+        {
+            let states = format!("{} {text}", summary::states(roll));
+            advice = Some(summary::with_rollback(states.trim_end(), job, roll));
+        }
+
+        let is_useful = |advice: &Advice| !text.is_empty() || advice.rollback.is_some();
+        self.advise(events, run, advice.filter(is_useful));
     }
 
     fn show_nodes(&mut self, events: &Events, journal: &Journal, now: Timestamp) {
-        let Some((began_at, roll)) = roll_of(journal) else { return };
-        let mut before = self.shown.take().filter(|it| it.0 == began_at).unwrap_or_default().1;
-        let (done, total) = (roll.in_stage(TurnStage::Done).count(), roll.turns.len());
+        let Some(present) = ShownRoll::of(journal) else { return };
+        let roll = &present.roll;
+        let mut before = match self.shown.take() {
+            Some(shown) if shown.began_at == present.began_at => shown.roll,
+            _ => Roll::default(),
+        };
+
         for turn in &roll.turns {
-            let former = before.turn(turn.host).map(|it| it.stage).unwrap_or_default();
-            if matches!(
-                (former, turn.stage),
-                (TurnStage::Done | TurnStage::Restarting, TurnStage::Waiting | TurnStage::Prepared)
-            ) && !turn.is_retried
-            {
-                events.say(format!(
-                    "{} no longer has the change, so it needs another turn.",
-                    turn.node
-                ));
-            }
+            let former = before.turn(turn.host).map(|turn| turn.stage).unwrap_or_default();
             if former != turn.stage {
-                if let Some(text) = turn.remark.as_ref().filter(|_| turn.stage == TurnStage::Done) {
-                    events.say(format!("{}: {text}.", turn.node));
-                }
-                events.emit(Event::Node {
-                    node: turn.node.clone(),
-                    host_id: turn.host,
-                    state: turn.stage,
-                    done,
-                    total,
-                });
+                show_turn(events, roll, turn, former);
             }
         }
-        if done > before.in_stage(TurnStage::Done).count()
-            && let Some(minutes @ 2..) = roll.time_left(now).map(|it| it.as_mins())
+
+        let done = |roll: &Roll| roll.in_stage(TurnStage::Done).count();
+        if done(roll) > done(&before)
+            && let Some(minutes @ 2..) = roll.time_left(now).map(|left| left.as_mins())
         {
             let hours = if minutes < 60 { String::new() } else { format!("{} h ", minutes / 60) };
             events.say(format!("About {hours}{} min are left of this roll.", minutes % 60));
         }
-        self.shown = Some((began_at, roll));
+
+        self.shown = Some(present);
+    }
+
+    fn show_returning(
+        &mut self,
+        events: &Events,
+        journal: &Journal,
+        run: &Maintenance,
+        lacks: &[String],
+        now: Timestamp,
+    ) {
+        self.held_since = None;
+        if run.approved.is_none() {
+            let text = "Nodes of an earlier run have not passed their checks, so this run waits \
+                        for them first.";
+            self.waits.say_once(events, text.into());
+        }
+
+        let turns = journal.roll.iter().flat_map(|roll| &roll.turns);
+        let last_stop = turns.filter_map(|turn| turn.requested_at).max();
+        if last_stop.is_some_and(|at| now.duration_since(at) < SHOW_AFTER * 2) {
+            return;
+        }
+
+        for lack in lacks {
+            self.waits.remind(events, format!("waiting for {lack}"), now);
+        }
     }
 
     /// Ends the run once `--wait` has passed. `usual` is the time that these reasons take in any case.
@@ -148,13 +393,16 @@ impl Rolling {
         console: &Console,
         run: &Maintenance,
         reasons: Vec<Entry>,
-        (now, usual): (Timestamp, SignedDuration),
+        now: Timestamp,
+        usual: SignedDuration,
     ) -> Option<End> {
         let first = reasons.first()?.line();
-        let lasted = now.duration_since(*self.held.get_or_insert(now));
+        let lasted = now.duration_since(*self.held_since.get_or_insert(now));
+
         if lasted >= run.patience().max(usual) {
             return Some(refuse(console, run, reasons));
-        } else if lasted >= SHOW_AFTER.max(usual / 2) {
+        }
+        if lasted >= SHOW_AFTER.max(usual / 2) {
             self.waits.remind(&console.events, format!("waiting: {}", first.trim_start()), now);
         }
         None
@@ -168,191 +416,21 @@ impl Rolling {
         plan: &Plan,
         now: Timestamp,
     ) -> Option<End> {
-        let reasons = plan.report.blockers.iter().map(|it| Entry::Item(it.to_string())).collect();
-        match plan.report.blockers.first()? {
+        let blockers = &plan.report.blockers;
+
+        let usual = match blockers.first()? {
             Blocker::TopologySettling { .. } => {
-                self.held = None;
-                self.waits.say_once(
-                    &console.events,
-                    "The move to Raft has ended. The cluster now rests for a minute.".into(),
-                );
-                None
+                self.held_since = None;
+                let text = "The move to Raft has ended. The cluster now rests for a minute.";
+                self.waits.say_once(&console.events, text.into());
+                return None;
             }
-            Blocker::NoProofOfLife { .. } => self.hold(console, run, reasons, (now, GIVE_UP_AFTER)),
-            _ if plan.report.phase == Phase::Synchronizing => {
-                self.hold(console, run, reasons, (now, GIVE_UP_AFTER))
-            }
-            _ => self.hold(console, run, reasons, (now, SignedDuration::ZERO)),
-        }
-    }
-}
+            Blocker::NoProofOfLife { .. } => GIVE_UP_AFTER,
+            _ if plan.report.phase == Phase::Synchronizing => GIVE_UP_AFTER,
+            _ => SignedDuration::ZERO,
+        };
 
-impl<S: ServerPlatform> Procedure<S> for Rolling {
-    fn leave(&mut self, platform: &mut S, console: &Console, is_interrupted: bool) {
-        let Some(journal) = platform.object().status.as_ref().and_then(|it| it.journal.as_deref())
-        else {
-            return;
-        };
-        let Some(run) =
-            journal.maintenance.as_deref().filter(|it| !self.is_advised && !it.request.is_dry_run)
-        else {
-            return;
-        };
-        if is_interrupted {
-            console.events.say(if !run.is_open {
-                "Interrupted. Nothing has changed."
-            } else if run.owes_repair {
-                "Interrupted before system_auth was repaired, so logins may fail. Run the same \
-                 command again now."
-            } else if run.moving_at.is_some() {
-                "Interrupted. The move to Raft goes on by itself, and has no rollback. Restart, \
-                 add and remove no node until the same command has finished."
-            } else {
-                "Interrupted. No further node stops. To go on, run the same command again."
-            });
-            self.take_stock(
-                &console.events,
-                journal,
-                "A node that restarts finishes that by itself. A prepared node has the new \
-                 scylla.yaml for its next start.",
-            );
-        } else if run.request.undoes.is_some() {
-            self.advise(&console.events, run, None);
-        } else {
-            self.take_stock(&console.events, journal, "");
-        }
-    }
-
-    async fn show(
-        &mut self,
-        plan: &Plan,
-        platform: &mut S,
-        console: &mut Console,
-    ) -> Result<Option<End>, Error> {
-        let (events, now) = (&console.events.clone(), platform.now());
-        let run = plan
-            .journal
-            .maintenance
-            .as_deref()
-            .ok_or_else(|| Error::failure("the journal has no roll"))?;
-        self.show_nodes(events, &plan.journal, now);
-        for line in &plan.report.terminal.news {
-            self.news.say_once(events, line.clone());
-        }
-        if let Some(why @ Blocker::AuditFailed { .. }) = plan.report.blockers.first() {
-            return Ok(Some(refuse(console, run, vec![Entry::Item(why.to_string())])));
-        }
-        match plan.journal.failed_action.as_ref().filter(|_| !plan.actions.is_empty()) {
-            // The next plan explains a task that has failed.
-            Some(failed) if matches!(failed.action, Action::Maintain { .. }) => return Ok(None),
-            Some(failed) => {
-                let reason = Entry::Item(format!("{}: {}", failed.action, failed.error));
-                return Ok(self.hold(console, run, vec![reason], (now, GIVE_UP_AFTER)));
-            }
-            None if plan.actions.is_empty() => {}
-            None => (self.held, self.waits) = Default::default(),
-        }
-        let Some(notice) = plan.report.terminal.notice.clone() else {
-            return Ok(self.show_blockers(console, run, plan, now));
-        };
-        match notice {
-            Notice::Ask(scope, sections) => {
-                console.show_plan(if self.is_short { short_plan::of(&sections) } else { sections });
-                let question = if run.request.is_upgrade {
-                    "Carry this plan out?"
-                } else {
-                    "Restart these nodes?"
-                };
-                if run.request.is_dry_run {
-                    return Ok(Some(PLANNED));
-                } else if !console.confirms(question).await {
-                    return Ok(Some(NOT_CONFIRMED));
-                }
-                self.held = None;
-                note(platform, |it| (it.approved, it.is_open) = (Some(scope), true)).await?;
-            }
-            Notice::AskLast(text) => {
-                events.say(text);
-                if !console.asks("Upgrade the last node?").await {
-                    self.take_stock(
-                        events,
-                        &plan.journal,
-                        "The last node keeps its release. To go on, run the same command again.",
-                    );
-                    return Ok(Some(NOT_CONFIRMED));
-                }
-                self.held = None;
-                note(platform, |it| it.approved.iter_mut().for_each(|it| it.has_last = true))
-                    .await?;
-            }
-            Notice::Paused(text) => {
-                if plan.journal.roll.as_ref().is_none_or(Roll::is_done) {
-                    events.say(&text);
-                }
-                self.take_stock(events, &plan.journal, &text);
-                return Ok(Some(PAUSED));
-            }
-            Notice::Remark(text) => events.say(text),
-            Notice::Returning(lacks) => {
-                self.held = None;
-                if run.approved.is_none() {
-                    self.waits.say_once(
-                        events,
-                        "Nodes of an earlier run have not passed their checks, so this run waits for them first."
-                            .into(),
-                    );
-                }
-                let stopped = plan
-                    .journal
-                    .roll
-                    .iter()
-                    .flat_map(|it| &it.turns)
-                    .filter_map(|it| it.requested_at)
-                    .max();
-                for lack in lacks
-                    .iter()
-                    .filter(|_| stopped.is_none_or(|at| now.duration_since(at) >= SHOW_AFTER * 2))
-                {
-                    self.waits.remind(events, format!("waiting for {lack}"), now);
-                }
-            }
-            Notice::Held(reasons) => {
-                return Ok(self.hold(console, run, reasons, (now, SignedDuration::ZERO)));
-            }
-            Notice::Refused(reasons) => return Ok(Some(refuse(console, run, reasons))),
-            Notice::Detour { mut reasons, next } => {
-                reasons.extend([
-                    Entry::item("This shows the plan of the first run:"),
-                    Entry::Command(commands::plan_of_upgrade(next)),
-                ]);
-                return Ok(Some(refuse(console, run, reasons)));
-            }
-            Notice::Failed { summary, advice } => {
-                events.say(summary);
-                self.advise(events, run, advice);
-                let mut failed =
-                    plan.journal.roll.iter().flat_map(|it| it.in_stage(TurnStage::Failed));
-                return Ok(Some(End {
-                    risk: failed.find_map(|it| it.alarm).map(Risk::name),
-                    ..HALTED
-                }));
-            }
-            Notice::Stalled { text, dead, survivors } => {
-                self.take_stock(events, &plan.journal, "");
-                events.instruct(
-                    text,
-                    vec![commands::recovery(&survivors, &dead, run.request.access.has_hooks)],
-                );
-                return Ok(Some(end_of_refusal(run)));
-            }
-            Notice::Complete(text) => {
-                events.say(text);
-                self.advise(events, run, None);
-                // This comes after the last message: the same command then begins anew.
-                note(platform, |it| it.is_open = false).await?;
-                return Ok(Some(COMPLETE));
-            }
-        }
-        Ok(None)
+        let reasons = blockers.iter().map(|blocker| Entry::Item(blocker.to_string())).collect();
+        self.hold(console, run, reasons, now, usual)
     }
 }

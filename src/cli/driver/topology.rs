@@ -20,45 +20,52 @@ use crate::{
 };
 
 #[derive(Default)]
-pub(crate) struct Move(Waits);
+pub(crate) struct TopologyUpgrade {
+    waits: Waits,
+}
 
-impl<S: ServerPlatform> Procedure<S> for Move {
+impl Procedure for TopologyUpgrade {
     async fn show(
         &mut self,
         plan: &Plan,
-        platform: &mut S,
+        platform: &mut impl ServerPlatform,
         console: &mut Console,
     ) -> Result<Option<End>, Error> {
-        let events = console.events.clone();
         if plan.report.phase == Phase::Complete {
-            events.say(
-                "The topology is on Raft. `group0-operator check` says what the next release \
-                 needs.",
-            );
-            let comparison = plan.journal.comparison.as_ref();
-            if let Some(text) = comparison.and_then(Comparison::text) {
-                events.say(text);
-            }
-            return Ok(Some(if let Some(Comparison::Differs(_)) = comparison {
-                HALTED
-            } else {
-                COMPLETE
-            }));
-        } else if let Some(Blocker::AwaitingApproval { of: Approval::Topology { run_id } }) =
+            return Ok(Some(conclude(console, plan.journal.comparison.as_ref())));
+        }
+
+        if let Some(Blocker::AwaitingApproval { of: Approval::Topology { run_id } }) =
             plan.report.blockers.first()
         {
             console.show_plan(vec![Section::new(profile(Dialect::ScyllaDb).after_approval, [])]);
             if !console.confirms("Move the topology now?").await {
                 return Ok(Some(NOT_CONFIRMED));
             }
-            platform.object().spec.approved_run_id = Some(run_id.clone());
-        } else if self.0.show(&events, plan, platform.now()) >= GIVE_UP_AFTER
-            && plan.journal.point_of_no_return_at.is_none()
-        {
-            events
-                .say("Nothing was changed. `group0-operator check` lists all that the move needs.");
+
+            platform.journal().approve_topology(run_id.clone());
+            return Ok(None);
+        }
+
+        let waited = self.waits.show(&console.events, plan, platform.now());
+        if waited >= GIVE_UP_AFTER && plan.journal.point_of_no_return_at.is_none() {
+            let text =
+                "Nothing was changed. `group0-operator check` lists all that the move needs.";
+            console.events.say(text);
             return Ok(Some(FORBIDDEN));
         }
+
         Ok(None)
     }
+}
+
+fn conclude(console: &Console, comparison: Option<&Comparison>) -> End {
+    let events = &console.events;
+    events
+        .say("The topology is on Raft. `group0-operator check` says what the next release needs.");
+    if let Some(text) = comparison.and_then(Comparison::text) {
+        events.say(text);
+    }
+
+    if let Some(Comparison::Differs(_)) = comparison { HALTED } else { COMPLETE }
 }

@@ -1,4 +1,4 @@
-//! `recover` runs the operator's recovery on a ScyllaDB cluster on machines, with a person at the
+//! `recover` runs the operator's recovery on a ScyllaDB cluster on servers, with a person at the
 //! terminal in place of the `Group0Upgrade`. It opens the journal, has the plan reviewed, and drives the engine.
 
 pub(super) mod args;
@@ -20,7 +20,7 @@ use super::{
         drive,
         end::{NOT_CONFIRMED, with_result},
     },
-    servers::{demand_hosts, machines, read},
+    servers::{connections, demand_hosts, poll, read},
     terminal::Output,
 };
 use crate::{
@@ -29,12 +29,15 @@ use crate::{
     servers::{
         host::hooks::Hooks,
         journal::{
-            Recorded as _,
+            RunJournal,
             file::{JournalFile, beside},
+            record::Recorded as _,
             storage::{LiveStorage, Opening},
             store::JournalStore,
         },
+        platform::Servers,
         progress::{End, Events},
+        readers::Reader,
         standin::new_object,
     },
     stored::journal::Completion,
@@ -163,18 +166,18 @@ async fn carry_out(run: Run<'_>) -> Result<End, Error> {
         lacks_consent: is_jump && version_upgrade::lacks_consent(arguments, begun.as_ref()),
     };
 
-    let mut platform = machines(
-        (journal_store, object::declared(arguments, begun, &lost)),
-        &source,
-        cluster,
-        hooks,
-        events,
-    );
-    platform.is_assumed_down = arguments.assume_down;
-    platform.to_replace = to_replace;
-    platform.metrics_port = arguments.metrics_port;
-    platform.installer = installer;
+    let mut object = object::declared(arguments, begun, &lost);
+    object.spec.deadlines.rpc = source.settings.access.limit.into();
+    let journal = RunJournal::of_object(journal_store, object);
+    let connections = connections(&source, hooks, events);
 
+    let mut reader = poll(&source, cluster, &connections, &journal);
+    reader.is_assumed_down = arguments.assume_down;
+    reader.to_replace = to_replace;
+    reader.metrics_port = arguments.metrics_port;
+
+    let mut platform =
+        Servers::new(connections, journal, Reader::Polled(reader)).with_installer(installer);
     drive(&mut platform, Recovery::new(remarks, is_brief, terms), console, source.warnings).await
 }
 

@@ -6,7 +6,7 @@ use crate::{
     error::Error,
     servers::{
         journal::{
-            Recorded as _,
+            record::Recorded as _,
             recovery::sanitized,
             store::{JournalStore, Storage},
         },

@@ -19,10 +19,12 @@ use crate::{
     },
     scylla::recovery::{steps::StepKind, text},
     servers::{
-        platform::{Replacements, ServerPlatform},
+        platform::ServerPlatform,
         progress::{End, Events},
     },
-    stored::journal::{Action, DatabaseTask, MaintenanceTask, RecoveryOutcome, RecoveryState},
+    stored::journal::{
+        Action, DatabaseTask, Journal, MaintenanceTask, RecoveryOutcome, RecoveryState,
+    },
     text::outline::{Entry, Section},
 };
 
@@ -38,10 +40,10 @@ pub(in crate::cli) struct Recovery {
     waits: Waits,
 }
 
-impl<S: ServerPlatform + Replacements> Procedure<S> for Recovery {
+impl Procedure for Recovery {
     const LOCKED_OUT: u8 = RECOVERY_REFUSED.exit_code;
 
-    fn leave(&mut self, _: &mut S, console: &Console, is_interrupted: bool) {
+    fn leave(&mut self, _: Option<&Journal>, console: &Console, is_interrupted: bool) {
         if is_interrupted && !self.terms.is_dry_run {
             console.events.say("Interrupted. A recovery that has begun must be finished: run the same command again.");
         }
@@ -50,7 +52,7 @@ impl<S: ServerPlatform + Replacements> Procedure<S> for Recovery {
     async fn show(
         &mut self,
         plan: &Plan,
-        platform: &mut S,
+        platform: &mut impl ServerPlatform,
         console: &mut Console,
     ) -> Result<Option<End>, Error> {
         let events = &console.events.clone();
@@ -87,7 +89,7 @@ impl<S: ServerPlatform + Replacements> Procedure<S> for Recovery {
             Some(Blocker::AwaitingApproval { of: Approval::DatabaseRecovery { hash, .. } }) => {
                 let end = self.ask(plan, console).await;
                 if end.is_none() {
-                    platform.object().spec.recovery.approved_plan_hash = Some(hash.clone());
+                    platform.journal().approve_recovery(hash.clone());
                 }
                 Ok(end)
             }

@@ -8,10 +8,7 @@ use crate::{
         finding::{Code, Severity},
         step_failure::StepFailure,
     },
-    servers::{
-        platform::{Replacements, ServerPlatform},
-        progress::Events,
-    },
+    servers::{platform::ServerPlatform, progress::Events},
     stored::journal::RecoveryState,
     text::shell_word,
 };
@@ -70,11 +67,11 @@ impl Watch {
         console: &Console,
         plan: &Plan,
         begun: &RecoveryState,
-        platform: &mut (impl ServerPlatform + Replacements),
+        platform: &mut impl ServerPlatform,
     ) -> bool {
         let events = &console.events;
         let started_at = *self.started_at.get_or_insert(platform.now());
-        let failed_hook = platform.failed_hook();
+        let failed_hook = platform.take_hook_failure();
         let step_failure = if let Some(Blocker::RecoveryStepFailed { step_failure }) =
             plan.report.blockers.first()
         {
@@ -104,11 +101,7 @@ impl Watch {
             && io::stdin().is_terminal()
             && console.asks(&format!("{step_failure} Begin the replacement again?")).await
         {
-            if let Some(journal) =
-                platform.object().status.as_mut().and_then(|it| it.journal.as_mut())
-            {
-                journal.update_recovery(RecoveryState::retry);
-            }
+            platform.journal().update_recovery(RecoveryState::retry);
             self.since = None;
             return false;
         }
@@ -125,7 +118,7 @@ impl Watch {
         &mut self,
         events: &Events,
         begun: &RecoveryState,
-        platform: &(impl ServerPlatform + Replacements),
+        platform: &impl ServerPlatform,
         failed_hook: Option<String>,
     ) -> Option<StepFailure> {
         let (host, last) =

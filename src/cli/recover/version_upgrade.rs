@@ -23,7 +23,7 @@ pub(super) fn installer(arguments: &RecoverArguments) -> Result<Installer, Error
         changes.scripts.insert(name.clone(), script(path)?);
     }
 
-    Ok(Installer { changes, journal: arguments.journal.clone() })
+    Ok(Installer { changes })
 }
 
 /// Returns the release of the jump, which may be that of a recovery that has begun. Fails if an option

@@ -4,7 +4,10 @@ use crate::{
     cli::connection::source::Cluster,
     client::scylla::ask::Access,
     scylla::facts::answer::Node,
-    servers::{host::hooks::Hooks, readers::polled::gossip},
+    servers::{
+        host::{Host, hooks::Hooks},
+        readers::polled::gossip,
+    },
     text::printable,
 };
 use futures::future::join_all;
@@ -19,7 +22,7 @@ pub(super) async fn add(access: &Access, hooks: &Hooks, cluster: &mut Cluster) {
     let add = async |Node { name, answer, .. }: &mut Node| {
         let facts = answer.as_mut().ok().filter(|facts| facts.lacks_gossip);
         let Some((facts, route)) = facts.zip(routes.get(name)) else { return };
-        match gossip::read(access, hooks, route, facts.host_id).await {
+        match gossip::read(Host { access, hooks, route }, facts.host_id).await {
             Ok(up) => facts.add_view(&up),
             Err(why) => {
                 eprintln!("{name} does not say which nodes it sees up: {}.", printable(&why));

@@ -1,4 +1,4 @@
-//! `roll` restarts the nodes of a ScyllaDB cluster on machines. It turns its options into a request
+//! `roll` restarts the nodes of a ScyllaDB cluster on servers. It turns its options into a request
 //! for the engine.
 
 pub mod args;
@@ -15,6 +15,7 @@ use super::{
         abandon::abandon, commands, console::Console, drive, end::with_result, inherited,
         roll::Rolling,
     },
+    servers::connections,
     terminal::Output,
     words,
 };
@@ -29,11 +30,19 @@ use crate::{
     servers::{
         host::hooks::Hooks,
         journal::{
-            Recorded as _, file::JournalFile, roll::RollJournal, storage::Opening,
+            RunJournal,
+            file::JournalFile,
+            record::Recorded as _,
+            roll::RollJournal,
+            storage::{LiveStorage, Opening},
             store::JournalStore,
         },
+        platform::Servers,
         progress::{End, Events},
-        readers::sampled::{Channels, Sampled},
+        readers::{
+            Reader,
+            sampled::{SampledReader, sample::Sampler as _},
+        },
     },
     text::{meant, printable},
 };
@@ -57,76 +66,106 @@ pub(super) async fn start(
     roll: Option<&RollArguments>,
     events: Events,
 ) -> Result<End, Error> {
-    let (mut source, sessions) = (Source::of(&options.cluster).await?, Sessions::default());
-    (source.sessions, source.reads_files) = (Some(sessions.clone()), false);
+    let sessions = Sessions::default();
+    let mut source = Source::of(&options.cluster).await?;
+    source.sessions = Some(sessions.clone());
+    source.reads_files = false;
+    request.access.connection = connection_settings(&source, options);
+
+    let (file, local) = if options.dry_run && !(source.is_live() && options.journal.exists()) {
+        (None, None)
+    } else {
+        let (file, local) = JournalFile::open::<RollJournal>(&options.journal)?;
+        (Some(file), local)
+    };
+
+    let addresses = local.as_ref().map(|journal| journal.addresses(&request)).unwrap_or_default();
+    let mut members = MemberReader::new(source, addresses, options.hooks.unit.clone());
+    let cluster = members.first(&options.cluster.hosts).await?;
+    if let Some((arguments, view)) = roll.zip(cluster.view()) {
+        request.chosen = chosen(arguments, &members.source, &view).await?;
+        check_keys(arguments, &members.source, &cluster, &view).await?;
+    }
+
+    let console = Console::new(events.clone(), options.yes, cluster.title());
+    let opening = Opening {
+        command: if roll.is_some() { "roll" } else { "upgrade" },
+        file,
+        is_dry_run: options.dry_run,
+        copies: cluster.copies(),
+        events: events.clone(),
+    };
+    let mut store = open_store(opening, local.as_ref()).await?;
+    let mut stored = RollJournal::valid(local, &mut store, &request)?;
+
+    if options.abandon {
+        let run = stored.open_runs().into_iter().next().zip(stored.abandoned(&request));
+        return abandon(run, (store, cluster.copies()), console).await;
+    }
+    if request.undoes.is_some() && store.has_later(RollJournal::KIND) {
+        events.say(
+            "The machines know of another run than this journal has. To undo that one, give \
+             --journal an unused name.",
+        );
+    }
+
+    stored.complete(&mut request)?;
+    if let Err(end) = inherited::confirm(&mut stored, &request, &mut store.trusted, &console).await
+    {
+        return Ok(end);
+    }
+    request.options = commands::passed_on(words::given());
+    if let Some(view) = cluster.view() {
+        let first = first(options, &request, &members.source, &view).await;
+        request.first = first.map_err(|why| Error::mistake(printable(&why)))?;
+    }
+
+    let journal = RunJournal::of_roll(store, stored, request, members.members().clone());
+    let is_short = !options.details && options.cluster.output == Output::Text;
+    let procedure = Rolling::new(journal.state(), is_short);
+
+    let keeps_output_clean = options.cluster.output == Output::Json;
+    let hooks = Hooks { keeps_output_clean, ..options.hooks.clone() };
+    let connections = connections(&members.source, hooks, events);
+
+    let is_live = members.source.is_live();
+    let saved_at = (!is_live).then_some(cluster.cluster_facts.at);
+    let sample = members.to_sample(cluster, is_live);
+    let reader = SampledReader::new(Box::new(members), sessions, sample, saved_at);
+
+    let mut platform = Servers::new(connections, journal, Reader::Sampled(reader));
+    drive(&mut platform, procedure, console, Warnings::default()).await
+}
+
+fn connection_settings(source: &Source, options: &Options) -> ConnectionSettings {
     let access = &source.settings.access;
-    request.access.connection = ConnectionSettings {
+
+    ConnectionSettings {
         has_login: access.login.is_some(),
         has_tls: access.tls.is_some(),
         has_certificate: access.tls.as_ref().is_some_and(Tls::has_certificate),
         cql_port: access.cql_port,
         api_port: access.api_port,
         metrics_port: options.metrics_port,
-    };
-    let is_needed = !options.dry_run || (source.is_live() && options.journal.exists());
-    let (file, stored) =
-        is_needed.then(|| JournalFile::open(&options.journal)).transpose()?.unzip();
-    let local: Option<RollJournal> = stored.flatten();
-    let addresses = local.as_ref().map(|it| it.addresses(&request)).unwrap_or_default();
-    let mut reader = MemberReader::new(source, addresses, options.hooks.unit.clone());
-    let cluster = reader.first(&options.cluster.hosts).await?;
-    if let Some((arguments, view)) = roll.zip(cluster.view()) {
-        request.chosen = chosen(arguments, &reader.source, &view).await?;
-        check_keys(arguments, &reader.source, &cluster, &view).await?;
     }
-    let console = Console::new(events.clone(), options.yes, cluster.title());
-    let command = if roll.is_some() { "roll" } else { "upgrade" };
-    let opening =
-        Opening { command, file, is_dry_run: options.dry_run, copies: cluster.copies(), events };
-    let (mut journal_store, unread) = JournalStore::open(opening).await?;
-    if let Some(why) = unread.filter(|_| local.as_ref().is_none_or(|it| it.open_runs().is_empty()))
-    {
-        return Err(Error::mistake(format!(
-            "{why}; log in as a user with sudo, or give the --journal of that run. If all copies are damaged, delete them"
-        )));
-    }
-    let mut stored = RollJournal::valid(local, &mut journal_store, &request)?;
-    if options.abandon {
-        let run = stored.open_runs().into_iter().next().zip(stored.abandoned(&request));
-        return abandon(run, (journal_store, cluster.copies()), console).await;
-    } else if request.undoes.is_some() && journal_store.has_later(RollJournal::KIND) {
-        console.events.say("The machines know of another run than this journal has. To undo that one, give --journal an unused name.");
-    }
-    stored.complete(&mut request)?;
-    if let Err(end) =
-        inherited::confirm(&mut stored, &request, &mut journal_store.trusted, &console).await
-    {
-        return Ok(end);
-    }
-    request.options = commands::passed_on(words::given());
-    if let Some(view) = cluster.view() {
-        request.first = first(options, &request, &reader.source, &view)
-            .await
-            .map_err(|why| Error::mistake(printable(&why)))?;
-    }
+}
 
-    let hooks = Hooks {
-        keeps_output_clean: options.cluster.output == Output::Json,
-        ..options.hooks.clone()
-    };
-    let channels = Channels {
-        access: reader.source.settings.access.clone(),
-        sessions,
-        hooks,
-        events: console.events.clone(),
-    };
-    let recorded_at = (!reader.source.is_live()).then_some(cluster.cluster_facts.at);
-    let reading = reader.reading(cluster, recorded_at.is_none());
-    let mut platform = Sampled::new(request, (journal_store, stored), (reader, reading), channels);
-    platform.recorded_at = recorded_at;
-    let procedure =
-        Rolling::at(&mut platform, !options.details && options.cluster.output == Output::Text);
-    drive(&mut platform, procedure, console, Warnings::default()).await
+/// Fails if the servers have an unfinished run that neither their record nor the `local` journal shows.
+async fn open_store(
+    opening: Opening,
+    local: Option<&RollJournal>,
+) -> Result<JournalStore<LiveStorage>, Error> {
+    let (store, unread) = JournalStore::open(opening).await?;
+
+    match unread {
+        Some(why) if local.is_none_or(|journal| journal.open_runs().is_empty()) => {
+            Err(Error::mistake(format!(
+                "{why}; log in as a user with sudo, or give the --journal of that run. If all \
+                 copies are damaged, delete them"
+            )))
+        }
+        _ => Ok(store),
+    }
 }
 
 async fn chosen(
@@ -139,12 +178,11 @@ async fn chosen(
         (data_center, rack) => chosen::in_place(&view.members, data_center, rack),
     };
     let chosen = chosen.map_err(|why| Error::mistake(printable(&why)))?;
-    match chosen.iter().find(|it| view.member(**it).is_none()) {
-        Some(host) => {
-            Err(Error::mistake(format!("host {host} is no member; `health` says what to do")))
-        }
-        None => Ok(chosen),
+
+    if let Some(host) = chosen.iter().find(|host| view.member(**host).is_none()) {
+        return Err(Error::mistake(format!("host {host} is no member; `health` says what to do")));
     }
+    Ok(chosen)
 }
 
 /// Checks the data centre of the request, and returns the host that the user wants first.
@@ -154,12 +192,11 @@ async fn first(
     source: &Source,
     view: &View<'_>,
 ) -> Result<Option<Uuid>, String> {
-    let place = request
-        .data_center
-        .as_deref()
-        .map(|it| chosen::in_place(&view.members, Some(it), None))
-        .transpose()?;
-    let hosts = place.as_ref().unwrap_or(&request.chosen);
+    let hosts = match &request.data_center {
+        Some(data_center) => chosen::in_place(&view.members, Some(data_center), None)?,
+        None => request.chosen.clone(),
+    };
+
     match chosen::named(view, source, options.first.as_slice()).await?.pop_first() {
         Some(host) if !hosts.is_empty() && !hosts.contains(&host) => {
             Err(format!("--first: {} is not among the nodes of this run", view.name(host)))
@@ -168,29 +205,34 @@ async fn first(
     }
 }
 
-/// ScyllaDB starts in spite of a mistyped key, so the whole roll would be in vain.
+/// ScyllaDB starts in spite of a mistyped key, so the whole rolling restart would be in vain.
 async fn check_keys(
     arguments: &RollArguments,
     source: &Source,
     cluster: &Cluster,
     view: &View<'_>,
 ) -> Result<(), Error> {
-    let route = cluster.found.routes.get(&view.name(view.reference.host_id));
-    let Some(route) = route.filter(|_| !arguments.set.is_empty() && source.is_live()) else {
+    if arguments.set.is_empty() || !source.is_live() {
+        return Ok(());
+    }
+    let Some(route) = cluster.found.routes.get(&view.name(view.reference.host_id)) else {
         return Ok(());
     };
-    let known = source.settings.access.setting_names(route).await;
-    let known = known.map_err(|it| {
-        Error::mistake(printable(&format!("{}; run the command again", it.reason())))
+
+    let known = source.settings.access.setting_names(route).await.map_err(|failure| {
+        Error::mistake(printable(&format!("{}; run the command again", failure.reason())))
     })?;
-    arguments.set.iter().map(|it| top(&it.0)).find(|key| known.iter().all(|it| it != key)).map_or(
-        Ok(()),
-        |key| {
+
+    for (key, _) in &arguments.set {
+        let key = top(key);
+        if known.iter().all(|name| name != key) {
             let hint = printable(&meant(key, known.iter().cloned()));
-            Err(Error::mistake(format!(
+            return Err(Error::mistake(format!(
                 "--set: system.config has no key {key}.{hint} To write it all the same, use \
                  --prepare"
-            )))
-        },
-    )
+            )));
+        }
+    }
+
+    Ok(())
 }

@@ -10,10 +10,11 @@ use crate::{
     observation::{PodName, command_settings::CommandSettings},
     servers::{
         journal::roll::Members,
-        readers::sampled::sample::{self, Reader, Reading},
+        readers::sampled::sample::{self, Sample, Sampler},
     },
     text::printable,
 };
+use futures::future::LocalBoxFuture;
 use std::{collections::BTreeMap, time::Duration};
 use tokio::time::{Instant, sleep};
 
@@ -35,23 +36,25 @@ impl MemberReader {
     /// Fails unless a node answers.
     pub async fn first(&mut self, given: &[Host]) -> Result<Cluster, Error> {
         let mut cluster = self.cluster(Purpose::Return).await?;
+
         // A mistyped address of another cluster must not lead to the cluster of this journal.
-        if cluster.name().is_none()
-            && given.iter().any(|host| self.members.values().any(|it| it.0 == host.name))
-        {
+        let is_member = |host: &Host| self.members.values().any(|(name, _)| *name == host.name);
+        if cluster.name().is_none() && given.iter().any(is_member) {
             self.ask_members();
             cluster = self.cluster(Purpose::Return).await?;
         }
+
         self.is_restless = false;
         if cluster.name().is_some() {
             return Ok(cluster);
         }
-        let why = cluster
-            .cluster_facts
-            .nodes
-            .iter()
-            .find_map(|it| Some(format!(": {}: {}", it.name, it.answer.as_ref().err()?)));
-        Err(Error::mistake(printable(&format!("no node can be read{}", why.unwrap_or_default()))))
+
+        let mut nodes = cluster.cluster_facts.nodes.iter();
+        let text = match nodes.find_map(|node| Some((&node.name, node.answer.as_ref().err()?))) {
+            Some((node, why)) => format!("no node can be read: {node}: {why}"),
+            None => "no node can be read".into(),
+        };
+        Err(Error::mistake(printable(&text)))
     }
 
     async fn cluster(&mut self, purpose: Purpose) -> Result<Cluster, Error> {
@@ -59,10 +62,12 @@ impl MemberReader {
         else {
             return Err(Error::mistake("the file must have the facts of exactly one cluster"));
         };
-        let cluster_facts = &cluster.cluster_facts;
+
+        let facts = &cluster.cluster_facts;
         self.is_restless = purpose == Purpose::Return
-            && !cluster_facts.is_quiet()
-            && cluster_facts.nodes.iter().all(|it| it.answer.is_ok());
+            && !facts.is_quiet()
+            && facts.nodes.iter().all(|node| node.answer.is_ok());
+
         if cluster.name().is_some() {
             self.remember(&cluster)?;
         }
@@ -70,19 +75,28 @@ impl MemberReader {
     }
 
     fn remember(&mut self, Cluster { cluster_facts, found, .. }: &Cluster) -> Result<(), Error> {
-        let known = &self.members;
-        if !known.is_empty() && cluster_facts.facts().all(|it| !known.contains_key(&it.host_id)) {
+        let has_member = cluster_facts.facts().any(|node| self.members.contains_key(&node.host_id));
+        if !self.members.is_empty() && !has_member {
             return Err(Error::mistake(
                 "the journal belongs to another cluster; give another file with --journal",
             ));
         }
-        let members = cluster_facts.nodes.iter().filter_map(|node| {
-            let (host, route) = (node.host_id?, found.routes.get(&node.name)?);
-            // The others know a silent node only by the address that it announces.
-            let former = known.get(&host).filter(|_| node.answer.is_err()).cloned();
-            Some((host, former.unwrap_or_else(|| (route.to_string(), route.cql_port()))))
-        });
-        self.members = members.collect();
+
+        let mut members = Members::new();
+        for node in &cluster_facts.nodes {
+            let (Some(host), Some(route)) = (node.host_id, found.routes.get(&node.name)) else {
+                continue;
+            };
+
+            // The others know an unresponsive node only by the address that it announces.
+            let address = match self.members.get(&host) {
+                Some(former) if node.answer.is_err() => former.clone(),
+                _ => (route.to_string(), route.cql_port()),
+            };
+            members.insert(host, address);
+        }
+        self.members = members;
+
         if self.source.is_live() {
             self.ask_members();
         }
@@ -90,35 +104,34 @@ impl MemberReader {
     }
 
     fn ask_members(&mut self) {
-        self.source.ask_at(
-            self.members.values().cloned().map(|(name, port)| Host { name, port }).collect(),
-        );
+        let hosts = self.members.values().cloned().map(|(name, port)| Host { name, port });
+        self.source.ask_at(hosts.collect());
     }
 
-    pub fn reading(&self, cluster: Cluster, is_brief: bool) -> Reading {
-        let nodes = cluster.cluster_facts.nodes.iter();
-        let hosts: BTreeMap<_, _> =
-            nodes.filter_map(|it| Some((PodName::of_machine(&it.name), it.host_id?))).collect();
-        let route = |(node, host): (&PodName, _)| {
-            let (name, port) = self.members.get(host)?;
-            let port = port.unwrap_or(self.source.settings.access.cql_port);
-            Some((node.clone(), Route::to_machine(name, port, self.source.ssh.as_ref())))
-        };
-        Reading {
-            routes: hosts.iter().filter_map(route).collect(),
-            commands: CommandSettings {
-                unit: self.unit.clone(),
-                ..self.source.commands(&cluster).0
-            },
-            nodes: sample::answers(cluster.cluster_facts, cluster.placement),
-            hosts,
-            is_brief,
+    pub fn to_sample(&self, cluster: Cluster, is_brief: bool) -> Sample {
+        let mut hosts = BTreeMap::new();
+        let mut routes = BTreeMap::new();
+        for node in &cluster.cluster_facts.nodes {
+            let Some(host) = node.host_id else { continue };
+            let name = PodName::of_machine(&node.name);
+
+            if let Some((address, port)) = self.members.get(&host) {
+                let port = port.unwrap_or(self.source.settings.access.cql_port);
+                routes.insert(
+                    name.clone(),
+                    Route::to_machine(address, port, self.source.ssh.as_ref()),
+                );
+            }
+            hosts.insert(name, host);
         }
-    }
-}
 
-impl Reader for MemberReader {
-    async fn read(&mut self, is_brief: bool) -> Result<Reading, Error> {
+        let commands =
+            CommandSettings { unit: self.unit.clone(), ..self.source.commands(&cluster).0 };
+        let nodes = sample::answers(cluster.cluster_facts, cluster.placement);
+        Sample { nodes, hosts, routes, commands, is_brief }
+    }
+
+    async fn read(&mut self, is_brief: bool) -> Result<Sample, Error> {
         // The return of a node often sets a change off. Beside that, a full reading would wait for its second
         // sample, even if the change ends at once.
         let end = Instant::now() + GAP;
@@ -126,9 +139,16 @@ impl Reader for MemberReader {
             sleep(ASK_EVERY).await;
             self.cluster(Purpose::Return).await?;
         }
-        let cluster =
-            self.cluster(if is_brief { Purpose::Return } else { Purpose::StopCheck }).await?;
-        Ok(self.reading(cluster, is_brief))
+
+        let purpose = if is_brief { Purpose::Return } else { Purpose::StopCheck };
+        let cluster = self.cluster(purpose).await?;
+        Ok(self.to_sample(cluster, is_brief))
+    }
+}
+
+impl Sampler for MemberReader {
+    fn sample(&mut self, is_brief: bool) -> LocalBoxFuture<'_, Result<Sample, Error>> {
+        Box::pin(self.read(is_brief))
     }
 
     fn members(&self) -> &Members {

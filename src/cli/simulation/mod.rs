@@ -1,4 +1,4 @@
-//! Runs the commands for machines in a simulated world, with their own options, driver, planner and journal.
+//! Runs the commands for servers in a simulated world, with their own options, driver, planner and journal.
 //! Only the connections are left out.
 
 mod operator;
@@ -10,7 +10,7 @@ pub use volumes::{BoundPvc, Volumes};
 use super::{
     check::args::Lost,
     connection::ssh::Warnings,
-    driver::{console::Console, drive, inherited, roll::Rolling},
+    driver::{Procedure, console::Console, drive, end::COMPLETE, inherited, roll::Rolling},
     recover::{
         args::RecoverArguments,
         dialogue::Terms,
@@ -22,9 +22,9 @@ use super::{
     upgrade::args::UpgradeArguments,
 };
 use crate::{
-    crd::{Group0Upgrade, Group0UpgradeStatus},
+    crd::Group0UpgradeStatus,
     error::Error,
-    observation::{Home, HostId, Hosting, Part, PodName},
+    observation::{Home, Part, PodName},
     plan::{
         act::{Event, Failure, Order, Stored},
         details::Needs,
@@ -33,16 +33,19 @@ use crate::{
     scylla::{
         ScyllaNode,
         facts::cluster::{Activity, Samples},
+        request::Request,
     },
     servers::{
         host::inspections::Inspections,
         journal::{
-            Record,
+            RunJournal,
+            record::Record,
             roll::{Members, RollJournal},
             store::{JournalStore, Sent, Storage},
         },
-        platform::{Replacements, RunError, ServerPlatform},
-        progress::Events,
+        platform::{RunError, ServerPlatform},
+        progress::{End, Events},
+        readers::Reading,
         standin,
     },
     stored::journal::Action,
@@ -51,27 +54,27 @@ use clap::Parser;
 use k8s_openapi::jiff::Timestamp;
 use serde_json::{Value, json};
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     sync::{Arc, mpsc::Sender},
     time::Duration,
 };
 
-/// A cluster on machines. A future that never ends stands for a kill.
+/// A cluster on servers. A future that never ends stands for a kill.
 #[expect(async_fn_in_trait, reason = "it runs on one thread")]
 pub trait World {
     /// The clock.
     fn time(&self) -> Timestamp;
     /// Lets at least this time pass.
     fn wait(&mut self, pause: Duration);
-    /// Returns the answer of each member, and its machine.
+    /// Returns the answer of each member, and its server.
     fn look(&mut self) -> BTreeMap<PodName, (Part<ScyllaNode>, Home)>;
-    /// Inspects one machine.
+    /// Inspects one server.
     fn inspect(&self, node: &PodName) -> crate::observation::Inspection;
     /// Carries an action out.
     async fn apply(&mut self, action: &Action) -> Result<(), Failure>;
     /// Replaces the file of the journal.
     async fn store(&mut self, journal: Value);
-    /// Returns the record on the machines, or null.
+    /// Returns the record on the servers, or null.
     fn record(&self) -> Value;
     /// Replaces that record.
     async fn keep(&mut self, record: Value);
@@ -105,7 +108,7 @@ pub fn reopened(journal: Value) -> Result<Value, Error> {
     Ok(json!(serde_json::from_value::<RollJournal>(journal).map_err(wrong)?))
 }
 
-/// Reads a record of the machines, or null, and returns it as this release writes it.
+/// Reads a record of the servers, or null, and returns it as this release writes it.
 pub fn reopened_record(record: Value) -> Result<Value, Error> {
     Ok(json!(serde_json::from_value::<Option<Record>>(record).map_err(wrong)?))
 }
@@ -117,69 +120,87 @@ pub async fn run(
     world: &mut impl World,
     output: Sender<Value>,
 ) -> Result<u8, Error> {
-    let events = Events(Arc::new(move |it| drop(output.send(json!(it)))));
+    let events = Events(Arc::new(move |event| drop(output.send(json!(event)))));
     let console = Console {
         events,
         is_confirmed: line.contains(&"--yes"),
         has_input: false,
         cluster: String::new(),
     };
-    let (inspections, needs) = Default::default();
-    let record = serde_json::from_value::<Option<Record>>(world.record())
-        .map_err(wrong)?
-        .unwrap_or_default();
-    let journal_store = JournalStore::new(world, record, &journal, console.events.clone());
-    let mut platform =
-        Simulated { journal_store, object: standin::new_object(), roll: None, inspections, needs };
-    let mut request = match Line::try_parse_from(line).map_err(wrong)? {
-        Line::Roll(it) => it.request()?,
-        Line::Upgrade(it) => it.request()?,
-        Line::Recover(it) => {
-            let lost = it.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect();
-            let stored = valid(
-                serde_json::from_value(journal).map_err(wrong)?,
-                &mut platform.journal_store,
-            )?;
-            let terms =
-                Terms { is_dry_run: false, lacks_consent: lacks_consent(&it, stored.as_ref()) };
-            let procedure = Recovery::new(Vec::new(), false, terms);
-            platform.object = declared(&it, stored, &lost);
-            return drive(&mut platform, procedure, console, Warnings::default())
-                .await
-                .map(|it| it.exit_code);
+
+    let record: Option<Record> = serde_json::from_value(world.record()).map_err(wrong)?;
+    let store =
+        JournalStore::new(world, record.unwrap_or_default(), &journal, console.events.clone());
+
+    let abandons = line.contains(&"--abandon");
+    let end = match Line::try_parse_from(line).map_err(wrong)? {
+        Line::Roll(arguments) => {
+            roll(arguments.request()?, abandons, journal, store, console).await
         }
+        Line::Upgrade(arguments) => {
+            roll(arguments.request()?, abandons, journal, store, console).await
+        }
+        Line::Recover(arguments) => recover(&arguments, journal, store, console).await,
     };
-    let local = serde_json::from_value(journal).map_err(wrong)?;
-    let stored = RollJournal::valid(local, &mut platform.journal_store, &request)?;
-    if line.contains(&"--abandon") {
+    Ok(end?.exit_code)
+}
+
+async fn roll(
+    mut request: Request,
+    abandons: bool,
+    local: Value,
+    mut store: JournalStore<&mut impl World>,
+    console: Console,
+) -> Result<End, Error> {
+    let local = serde_json::from_value(local).map_err(wrong)?;
+    let mut stored = RollJournal::valid(local, &mut store, &request)?;
+
+    if abandons {
         if let Some(ended) = stored.abandoned(&request) {
-            platform.journal_store.write(&ended).await.map_err(wrong)?;
-            platform
-                .journal_store
-                .confirm()
-                .await
-                .map_err(|_| wrong("the record is not confirmed"))?;
+            store.write(&ended).await.map_err(wrong)?;
+            store.confirm().await.map_err(|_| wrong("the record is not confirmed"))?;
         }
-        return Ok(0);
+        return Ok(COMPLETE);
     }
 
-    let stored = platform.roll.insert(stored);
     stored.complete(&mut request)?;
-    if let Err(end) =
-        inherited::confirm(stored, &request, &mut platform.journal_store.trusted, &console).await
+    if let Err(end) = inherited::confirm(&mut stored, &request, &mut store.trusted, &console).await
     {
-        return Ok(end.exit_code);
+        return Ok(end);
     }
-    platform.object = stored.resume(request, platform.journal_store.storage.time());
-    let procedure = Rolling::at(&mut platform, false);
-    drive(&mut platform, procedure, console, Warnings::default()).await.map(|it| it.exit_code)
+
+    let journal = RunJournal::of_roll(store, stored, request, Members::new());
+    let procedure = Rolling::new(journal.state(), false);
+    simulate(journal, procedure, console).await
+}
+
+async fn recover(
+    arguments: &RecoverArguments,
+    local: Value,
+    mut store: JournalStore<&mut impl World>,
+    console: Console,
+) -> Result<End, Error> {
+    let stored = valid(serde_json::from_value(local).map_err(wrong)?, &mut store)?;
+    let terms =
+        Terms { is_dry_run: false, lacks_consent: lacks_consent(arguments, stored.as_ref()) };
+
+    let lost = arguments.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect();
+    let journal = RunJournal::of_object(store, declared(arguments, stored, &lost));
+    simulate(journal, Recovery::new(Vec::new(), false, terms), console).await
+}
+
+async fn simulate(
+    journal: RunJournal<&mut impl World>,
+    procedure: impl Procedure,
+    console: Console,
+) -> Result<End, Error> {
+    let mut platform = Simulated { journal, inspections: Inspections::default(), needs: None };
+    Box::pin(drive(&mut platform, procedure, console, Warnings::default())).await
 }
 
 struct Simulated<'a, W> {
-    journal_store: JournalStore<&'a mut W>,
-    object: Group0Upgrade,
-    /// `None` in a recovery.
-    roll: Option<RollJournal>,
+    /// Its storage is the world.
+    journal: RunJournal<&'a mut W>,
     inspections: Inspections,
     /// `None` before the first plan.
     needs: Option<Needs>,
@@ -203,9 +224,11 @@ impl<W: World> Storage for &mut W {
         !*self.is_unlocked()
     }
 
-    /// `tests/scylla/ssh` runs the script that makes this comparison on a machine.
+    /// `tests/scylla/ssh` runs the script that makes this comparison on a server.
     async fn send(&mut self, record: &mut Record, base: u64, _: bool) -> Sent {
-        let (old, new) = (self.record(), json!(record));
+        let old = self.record();
+        let new = json!(record);
+
         if old["writer"] != new["writer"] && old["counter"].as_u64() > Some(base) {
             Sent::Overtaken
         } else {
@@ -217,98 +240,77 @@ impl<W: World> Storage for &mut W {
 
 impl<W: World> Platform for Simulated<'_, W> {
     fn now(&self) -> Timestamp {
-        self.journal_store.storage.time()
+        self.journal.store.storage.time()
     }
 
     async fn read(&mut self) -> Result<Option<Stored>, Failure> {
-        Ok(Some(Stored { object: self.object.clone(), version: String::new() }))
+        Ok(Some(self.journal.stored()))
     }
 
     async fn write(&mut self, _: &str, status: &Group0UpgradeStatus) -> Result<String, Failure> {
-        self.object.status = Some(status.clone());
-        match self.roll.as_ref().map(|it| it.after(status, &Members::new())) {
-            None => self.journal_store.write(&self.object).await?,
-            Some(Some(next)) => self.journal_store.write(self.roll.insert(next)).await?,
-            Some(None) => {}
-        }
+        self.journal.write(status).await?;
         Ok(String::new())
     }
 
     /// Withholds what the last plan has not asked for.
     async fn observe(&mut self) -> Observed {
-        let is_brief =
-            self.roll.is_some() && self.needs.as_ref().is_none_or(|it| !it.awaited.is_empty());
-        let has_heartbeats =
-            self.roll.is_none() || self.needs.as_ref().is_some_and(|it| it.heartbeats);
-        let (mut nodes, mut hosting) =
-            (BTreeMap::new(), Hosting { inspects_on_demand: true, is_brief, ..Hosting::default() });
-        for (name, (mut node, home)) in self.journal_store.storage.look() {
+        let needs = self.needs.as_ref();
+        let is_roll = self.journal.is_roll();
+        let is_brief = is_roll && needs.is_none_or(|needs| !needs.awaited.is_empty());
+        let has_heartbeats = !is_roll || needs.is_some_and(|needs| needs.heartbeats);
+        let has_traffic = needs.is_some_and(|needs| needs.traffic.is_some());
+
+        let mut reading = Reading { is_brief, ..Reading::default() };
+        for (name, (mut node, mut server)) in self.journal.store.storage.look() {
             if let Part::Known { value, .. } = &mut node {
-                value.details.take_if(|_| is_brief);
-                value.heartbeats.take_if(|_| !has_heartbeats);
+                if is_brief {
+                    value.details = None;
+                }
+                if !has_heartbeats {
+                    value.heartbeats = None;
+                }
             }
-            let traffic = home
-                .traffic
-                .clone()
-                .filter(|_| self.needs.as_ref().is_some_and(|it| it.traffic.is_some()));
-            hosting.homes.insert(
-                name.clone(),
-                Home { inspection: self.inspections.of(&name, self.now()), traffic, ..home },
-            );
-            nodes.insert(name, node);
+            if !has_traffic {
+                server.traffic = None;
+            }
+
+            reading.servers.insert(name.clone(), server);
+            reading.nodes.insert(name, node);
         }
-        standin::observed(nodes, BTreeSet::new(), hosting)
+
+        standin::observed(reading, &self.inspections, self.now())
     }
 
     async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {
-        self.journal_store.confirm().await?;
-        self.journal_store
-            .storage
-            .apply(action)
-            .await
-            .inspect(|()| self.inspections.outdate(action))
+        self.journal.store.confirm().await?;
+        self.journal.store.storage.apply(action).await?;
+
+        self.inspections.outdate(action);
+        Ok(())
     }
 
     async fn event(&mut self, _: &Event) {}
 }
 
 impl<W: World> ServerPlatform for Simulated<'_, W> {
-    fn object(&mut self) -> &mut Group0Upgrade {
-        &mut self.object
+    fn journal(&mut self) -> &mut RunJournal<impl Storage> {
+        &mut self.journal
     }
 
     async fn lock(&mut self) -> Result<(), RunError> {
-        let was_unlocked = std::mem::take(self.journal_store.storage.is_unlocked());
-        self.journal_store.verify(was_unlocked).await.map_err(RunError::Locked)
-    }
-
-    async fn close(&mut self, reason: Option<String>) {
-        self.journal_store.close(reason).await;
+        let was_unlocked = std::mem::take(self.journal.store.storage.is_unlocked());
+        self.journal.store.verify(was_unlocked).await.map_err(RunError::Locked)
     }
 
     async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), RunError> {
-        self.journal_store.storage.wait(pause);
+        self.journal.store.storage.wait(pause);
         self.lock().await?;
-        self.inspections.renew(
-            needs.machines.iter().map(|it| (it.clone(), self.journal_store.storage.inspect(it))),
-            self.journal_store.storage.time(),
-        );
+
+        let world = &self.journal.store.storage;
+        let inspected = needs.machines.iter().map(|node| (node.clone(), world.inspect(node)));
+        self.inspections.renew(inspected, world.time());
+
         self.needs = Some(needs.clone());
         Ok(())
-    }
-}
-
-/// `tests/scylla/recover` has replacements that fail.
-impl<W> Replacements for Simulated<'_, W> {
-    fn awaits_replacement(&self, _: HostId) -> bool {
-        false
-    }
-
-    fn failed_hook(&mut self) -> Option<String> {
-        None
-    }
-
-    async fn last_error(&self, _: &str, _: Timestamp) -> Option<String> {
-        None
     }
 }

@@ -16,7 +16,7 @@ use crate::{
         recovery::refusal::Refusal,
         request::Intent,
     },
-    servers::journal::Record,
+    servers::journal::record::Record,
     stored::{
         journal::{
             Comparison, Exposure, Job, Journal, Loss, Maintenance, Roll, RolloutHistory, Step,

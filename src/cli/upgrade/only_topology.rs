@@ -1,20 +1,24 @@
-//! `upgrade --only-topology` moves the topology to Raft. It restarts no node and writes no file on a machine, so it
+//! `upgrade --only-topology` moves the topology to Raft. It restarts no node and writes no file on a server, so it
 //! needs no sudo.
 
 use crate::{
     cli::{
         connection::source::Cluster,
-        driver::{console::Console, drive, end::FORBIDDEN, topology::Move},
+        driver::{console::Console, drive, end::FORBIDDEN, topology::TopologyUpgrade},
         roll::args::Options,
-        servers::{demand_hosts, machines, read},
+        servers::{connections, demand_hosts, poll, read},
     },
     crd::Group0Upgrade,
     error::Error,
     scylla::facts::node::Migration,
     servers::{
         host::hooks::Hooks,
-        journal::{copies::Copies, file::JournalFile, storage::Opening, store::JournalStore},
+        journal::{
+            RunJournal, copies::Copies, file::JournalFile, storage::Opening, store::JournalStore,
+        },
+        platform::Servers,
         progress::{End, Events},
+        readers::Reader,
         standin::new_object,
     },
     text::listed,
@@ -23,56 +27,71 @@ use std::collections::BTreeSet;
 
 pub(super) async fn start(options: &Options, events: Events) -> Result<End, Error> {
     demand_hosts(&options.cluster)?;
+
     let (file, stored) = JournalFile::open(&options.journal)?;
     let hooks = Hooks { unit: options.hooks.unit.clone(), only_reads: true, ..Hooks::default() };
     let (source, cluster) =
         read((&options.cluster, &hooks), stored.as_ref(), None, BTreeSet::new()).await?;
-    let is_open = |it: &Group0Upgrade| {
-        it.status
-            .as_ref()
-            .is_some_and(|it| it.point_of_no_return_at.is_some() && it.completed_at.is_none())
-    };
-    let (stored, console) =
-        (stored.filter(is_open), Console::new(events, options.yes, cluster.title()));
-    if let Some(why) = against_move(&cluster, source.ssh.is_some()).filter(|_| stored.is_none()) {
-        console.events.say(why);
+    let console = Console::new(events.clone(), options.yes, cluster.title());
+
+    let begun = stored.filter(is_under_way);
+    if begun.is_none()
+        && let Some(why) = missing_rest(&cluster, source.ssh.is_some())
+    {
+        events.say(why);
         return Ok(FORBIDDEN);
     }
-    // The nodes show all of a move, so it has no record.
+
+    // The nodes show all progress of this upgrade, so it has no record.
     let opening = Opening {
         command: "upgrade",
         file: Some(file),
         is_dry_run: false,
         copies: Copies::default(),
-        events: console.events.clone(),
+        events: events.clone(),
     };
-    let (journal_store, _) = JournalStore::open(opening).await?;
-    let mut platform = machines(
-        (journal_store, stored.unwrap_or_else(new_object)),
-        &source,
-        cluster,
-        hooks,
-        console.events.clone(),
-    );
-    drive(&mut platform, Move::default(), console, source.warnings).await
+    let (store, _) = JournalStore::open(opening).await?;
+
+    let mut object = begun.unwrap_or_else(new_object);
+    object.spec.deadlines.rpc = source.settings.access.limit.into();
+    let journal = RunJournal::of_object(store, object);
+
+    let connections = connections(&source, hooks, events);
+    let reader = poll(&source, cluster, &connections, &journal);
+    let mut platform = Servers::new(connections, journal, Reader::Polled(reader));
+    drive(&mut platform, TopologyUpgrade::default(), console, source.warnings).await
 }
 
-/// Returns why the move cannot be requested from here. Only a node's own REST API shows its repairs.
-fn against_move(cluster: &Cluster, has_ssh: bool) -> Option<String> {
-    let answering = || cluster.cluster_facts.nodes.iter().filter(|node| node.answer.is_ok());
-    let is_left = answering().flat_map(|it| &it.answer).all(|it| it.topology == Migration::NotYet);
-    let without: Vec<_> =
-        answering().filter(|it| it.api.mode.is_none()).map(|it| &it.name).collect();
-    let remedy = if has_ssh {
+fn is_under_way(object: &Group0Upgrade) -> bool {
+    let Some(status) = &object.status else { return false };
+    status.point_of_no_return_at.is_some() && status.completed_at.is_none()
+}
+
+/// Returns why the upgrade cannot be requested from here. Only a node's own REST API shows its repairs.
+fn missing_rest(cluster: &Cluster, has_ssh: bool) -> Option<String> {
+    let mut without_rest = Vec::new();
+    for node in &cluster.cluster_facts.nodes {
+        let Ok(facts) = &node.answer else { continue };
+
+        // The upgrade has begun, and needs no further request.
+        if facts.topology != Migration::NotYet {
+            return None;
+        }
+        if node.api.mode.is_none() {
+            without_rest.push(&node.name);
+        }
+    }
+    if without_rest.is_empty() {
+        return None;
+    }
+
+    let fix = if has_ssh {
         "Make --ssh work for these machines, and check --api-port"
     } else {
         "ScyllaDB offers it only on 127.0.0.1 by default. Add --ssh"
     };
-    (is_left && !without.is_empty()).then(|| {
-        format!(
-            "Nothing was changed. The move needs the REST API of {}, which cannot be reached. \
-             {remedy}.",
-            listed(&without)
-        )
-    })
+    Some(format!(
+        "Nothing was changed. The move needs the REST API of {}, which cannot be reached. {fix}.",
+        listed(&without_rest)
+    ))
 }

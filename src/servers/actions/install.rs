@@ -1,28 +1,19 @@
 //! Gives the survivors of a recovery a newer release, by the means of `upgrade`.
 
 use crate::{
-    client::{route::Route, scylla::ask::Access},
     plan::act::Failure,
     scylla::request::{Changes, Target},
-    servers::{
-        host::{Host, script::Script},
-        journal::file,
-    },
+    servers::host::{Host, script::Script},
 };
-use std::{
-    path::{Path, PathBuf},
-    time::Duration,
-};
+use std::time::Duration;
 
 /// The time for which a download may print nothing.
 const DOWNLOAD_PATIENCE: Duration = Duration::from_mins(30);
 
-/// The user's `--install`. No journal has it, so no record can bring a command to a machine.
+/// The user's `--install`. No journal has it, so no record can bring a command to a server.
 #[derive(Default)]
 pub(crate) struct Installer {
     pub changes: Changes,
-    /// The files of the recovery lie beside it.
-    pub journal: PathBuf,
 }
 
 impl Installer {
@@ -35,8 +26,8 @@ impl Installer {
         Ok(Script { name, changes: &self.changes })
     }
 
-    /// Fails if the install cannot work on this machine. Changes nothing.
-    pub(crate) async fn try_on(&self, host: Host<'_>, target: Target) -> Result<(), String> {
+    /// Fails if the install cannot work on this server. Changes nothing.
+    pub(super) async fn check(&self, host: Host<'_>, target: Target) -> Result<(), String> {
         let script = self.script().map_err(|why| why.reason().to_owned())?;
         if !self.changes.installs_packages() {
             return host.check(script).await;
@@ -53,7 +44,7 @@ impl Installer {
     }
 
     /// Fetches the packages, so that no node waits for a repository while it is stopped.
-    pub(crate) async fn download(&self, host: Host<'_>, release: &str) -> Result<(), Failure> {
+    pub(super) async fn download(&self, host: Host<'_>, release: &str) -> Result<(), Failure> {
         let script = self.script()?;
         if !self.changes.installs_packages() {
             return Ok(());
@@ -62,29 +53,14 @@ impl Installer {
         host.prepare(&script.run(Some(release), "download"), DOWNLOAD_PATIENCE).await
     }
 
-    /// Returns the command that runs while the server is stopped. On the machine itself, it fails
+    /// Returns the command that runs while ScyllaDB is stopped. On the server itself, it fails
     /// if the former release is left, which must not start without its group.
-    pub(crate) fn command(&self, host: Host<'_>, target: Target) -> Result<String, Failure> {
+    pub(super) fn command(&self, host: Host<'_>, target: Target) -> Result<String, Failure> {
         let install = self.script()?.run(Some(&target.to_string()), "");
         if host.hooks.run_server() {
             return Ok(install);
         }
 
         Ok(format!("(\n{install}\n)\nrelease={target}\n{}", include_str!("check-release.sh")))
-    }
-
-    pub(crate) async fn save_schema(
-        &self,
-        access: &Access,
-        route: &Route,
-        name: &str,
-    ) -> Result<(), Failure> {
-        let path = file::beside(&self.journal, name);
-        if Path::new(&path).exists() {
-            return Ok(());
-        }
-
-        let text = access.schema(route).await?.join("\n\n") + "\n";
-        file::replace(&path, text.as_bytes()).map_err(Failure::Refused)
     }
 }

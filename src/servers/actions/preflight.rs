@@ -2,7 +2,7 @@
 
 use super::{
     install::Installer,
-    method::{Method, TaskKind, can_press_enter},
+    method::{Method, TaskKind},
 };
 use crate::{
     client::{route::Route, scylla::ask::Access},
@@ -14,7 +14,8 @@ use crate::{
         release::version_upgrade::Target,
     },
     servers::{
-        host::{Host, READING_MAX, hooks::Hooks},
+        host::{Host, hooks::Hooks, read_in_time},
+        input,
         readers::polled::gossip,
     },
     text::{
@@ -24,7 +25,6 @@ use crate::{
 };
 use futures::future::join_all;
 use std::collections::{BTreeMap, BTreeSet};
-use tokio::time::timeout;
 
 /// Says how each kind of step is carried out. The error lists each route that does not work.
 pub(crate) async fn try_routes(
@@ -32,37 +32,37 @@ pub(crate) async fn try_routes(
     hooks: &Hooks,
     plan: &RecoveryPlan,
     nodes: &[(&Node, &Route)],
-    jump: Option<(Target, &Installer)>,
+    upgrade: Option<(Target, &Installer)>,
 ) -> Result<Section, Section> {
     // Only the procedure with a leader has tasks whose end no node shows.
-    let has_person = plan.led.is_none() || can_press_enter();
-    let trials = nodes.iter().map(async |&(node, route)| {
+    let has_person = plan.led.is_none() || input::is_available();
+    let checks = nodes.iter().map(async |&(node, route)| {
         let Ok(facts) = &node.answer else { return Vec::new() };
-        let trial = SurvivorCheck {
+        let check = SurvivorCheck {
             host: Host { access, hooks, route },
             facts,
             has_rest: node.api.mode.is_some(),
             has_person,
         };
 
-        trial.all(open_kinds(plan, &node.name), jump).await
+        check.all(open_kinds(plan, &node.name), upgrade).await
     });
 
     let mut by_result = BTreeMap::<_, BTreeSet<_>>::new();
-    for ((node, _), results) in nodes.iter().zip(join_all(trials).await) {
+    for ((node, _), results) in nodes.iter().zip(join_all(checks).await) {
         for result in results {
             by_result.entry(result).or_default().insert(&node.name);
         }
     }
 
-    let mut ways = Section::text("How the steps are carried out:");
+    let mut methods = Section::text("How the steps are carried out:");
     let mut failures = Section::text(
         "The plan needs these routes, which do not work. This run has changed nothing.",
     );
     for (result, names) in by_result {
         let names = listed(&Vec::from_iter(names));
         match result {
-            Ok(way) => ways.entries.push(Entry::Item(format!("{names}: {way}"))),
+            Ok(method) => methods.entries.push(Entry::Item(format!("{names}: {method}"))),
             Err(why) => failures.entries.push(Entry::Item(format!("{names}: {why}"))),
         }
     }
@@ -71,9 +71,9 @@ pub(crate) async fn try_routes(
     }
 
     let has_ssh = nodes.iter().any(|(_, route)| route.ssh().is_some());
-    ways.entries.extend(of_replacements(hooks, plan));
-    ways.entries.extend(gaps(hooks, plan, has_ssh));
-    Ok(ways)
+    methods.entries.extend(of_replacements(hooks, plan));
+    methods.entries.extend(gaps(hooks, plan, has_ssh));
+    Ok(methods)
 }
 
 /// Returns the kinds of tasks that this node still has.
@@ -135,7 +135,7 @@ fn gaps(hooks: &Hooks, plan: &RecoveryPlan, has_ssh: bool) -> Vec<Entry> {
     gaps
 }
 
-/// One survivor.
+/// The preflight check of one survivor.
 struct SurvivorCheck<'a> {
     host: Host<'a>,
     facts: &'a Facts,
@@ -147,15 +147,14 @@ impl SurvivorCheck<'_> {
     async fn all(
         &self,
         kinds: BTreeSet<TaskKind>,
-        jump: Option<(Target, &Installer)>,
+        upgrade: Option<(Target, &Installer)>,
     ) -> Vec<Result<String, String>> {
         let mut results = Vec::new();
         for kind in kinds {
-            let result = timeout(READING_MAX, self.of(kind)).await;
-            results.push(result.unwrap_or_else(|_| Err("its machine does not answer".into())));
+            results.push(read_in_time(self.of(kind)).await);
         }
 
-        if let Some((target, installer)) = jump
+        if let Some((target, installer)) = upgrade
             && lacks(self.facts, target)
         {
             results.push(self.install(target, installer).await);
@@ -166,21 +165,23 @@ impl SurvivorCheck<'_> {
 
     /// Returns how a kind of task is done, or why it cannot be done.
     async fn of(&self, kind: TaskKind) -> Result<String, String> {
-        let (what, option) = (kind.name(), kind.option());
-        let status = || gossip::by_nodetool(self.host, [self.facts.host_id].into_iter());
-        match (kind, kind.way(self.host, self.has_rest)) {
+        let what = kind.name();
+        let option = kind.option();
+
+        match (kind, kind.method(self.host, self.has_rest)) {
             (_, Method::Rest) => Ok(format!("{what}: its REST API")),
             (TaskKind::Request, Method::Hook(command)) => {
-                status().await.map(|_| format!("{what}: your {option}: {command}"))
+                gossip::by_nodetool(self.host, [self.facts.host_id].into_iter()).await?;
+                Ok(format!("{what}: your {option}: {command}"))
             }
             (_, Method::Hook(command)) => {
                 Ok(format!("{what}: your {option}, which was not tried: {command}"))
             }
-            (_, Method::BuiltIn) => Ok(format!("{what}: {}", self.built_in(kind).await?)),
-            (_, Method::Person) if self.has_person || kind == TaskKind::Restart => Ok(format!(
+            (_, Method::Ssh) => Ok(format!("{what}: {}", self.by_ssh(kind).await?)),
+            (_, Method::Manual) if self.has_person || kind == TaskKind::Restart => Ok(format!(
                 "{what}: by you, when you are asked. With --ssh or {option}, this program does it"
             )),
-            (_, Method::Person) => Err(format!(
+            (_, Method::Manual) => Err(format!(
                 "there is no route for {what}, and no terminal to ask you. Add --ssh, or give \
                  {option}"
             )),
@@ -206,55 +207,52 @@ impl SurvivorCheck<'_> {
         let Some(name) = &installer.changes.install else {
             return Ok(format!("the install of {target}: give --install"));
         };
-        installer.try_on(self.host, target).await?;
+        installer.check(self.host, target).await?;
         Ok(format!("the install of {target}: {name}"))
     }
 
-    async fn built_in(&self, kind: TaskKind) -> Result<String, String> {
-        self.host
-            .identify(self.facts.host_id)
-            .await
-            .map_err(|failure| failure.reason().to_owned())?;
+    async fn by_ssh(&self, kind: TaskKind) -> Result<String, String> {
+        let identified = self.host.identify(self.facts.host_id).await;
+        identified.map_err(|failure| failure.reason().to_owned())?;
 
-        Ok(match kind {
-            TaskKind::Restart => {
-                let seen = self.host.inspect(None).await;
-                match (seen.fault, seen.service) {
-                    (Some(why), _) => return Err(why),
-                    (_, Some(Service::Ended(why))) => {
-                        let why = why.lines().next().unwrap_or_default();
-                        return Err(format!("{why}. Name its unit with --unit, or give --restart"));
-                    }
-                    _ => format!("sudo systemctl restart {}", self.host.hooks.unit()),
-                }
-            }
-            TaskKind::Configure => {
-                let file = self
-                    .host
-                    .inspect(None)
-                    .await
-                    .configuration
-                    .ok_or("its file cannot be read")??;
-                file.changed(&[(LEADER_KEY.into(), Some("trial".into()))].into())?;
-                let mut dead: Vec<_> = file.seeds().collect();
-                dead.retain(|seed| {
-                    self.facts
-                        .members
-                        .iter()
-                        .any(|member| !member.up && member.peer.to_string() == *seed)
-                });
-                let seeds = if dead.is_empty() {
-                    String::new()
-                } else {
-                    format!(
-                        ". Its seed {} is lost, so a new node needs other seeds: --replace gets \
-                         them as $SEEDS",
-                        listed(&dead)
-                    )
-                };
-                format!("{} is replaced with sudo, and a copy is kept beside it{seeds}", file.place)
-            }
-            TaskKind::Request | TaskKind::Replace => "nodetool on its machine".into(),
-        })
+        match kind {
+            TaskKind::Restart => self.restart_by_ssh().await,
+            TaskKind::Configure => self.configure_by_ssh().await,
+            TaskKind::Request | TaskKind::Replace => Ok("nodetool on its machine".into()),
+        }
+    }
+
+    async fn restart_by_ssh(&self) -> Result<String, String> {
+        let inspection = self.host.inspect(None).await;
+        if let Some(why) = inspection.fault {
+            return Err(why);
+        }
+        if let Some(Service::Ended(why)) = inspection.service {
+            let why = why.lines().next().unwrap_or_default();
+            return Err(format!("{why}. Name its unit with --unit, or give --restart"));
+        }
+
+        Ok(format!("sudo systemctl restart {}", self.host.hooks.unit()))
+    }
+
+    async fn configure_by_ssh(&self) -> Result<String, String> {
+        let inspection = self.host.inspect(None).await;
+        let file = inspection.configuration.ok_or("its file cannot be read")??;
+        file.changed(&[(LEADER_KEY.into(), Some("trial".into()))].into())?;
+
+        let down = self.facts.members.iter().filter(|member| !member.up);
+        let down: Vec<_> = down.map(|member| member.peer.to_string()).collect();
+        let lost_seeds: Vec<_> =
+            file.seeds().filter(|seed| down.iter().any(|address| address == seed)).collect();
+
+        let method = format!("{} is replaced with sudo, and a copy is kept beside it", file.place);
+        if lost_seeds.is_empty() {
+            return Ok(method);
+        }
+        Ok(format!(
+            "{method}. Its seed {} is lost, so a new node needs other seeds: --replace gets them \
+             as $SEEDS",
+            listed(&lost_seeds)
+        ))
     }
 }

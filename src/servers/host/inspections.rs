@@ -1,6 +1,6 @@
 //! Keeps the last inspection of each machine. A plan asks for a new one, because each costs a session and sudo.
 
-use super::{Host, hooks::Hooks};
+use super::{Host, SESSIONS_MAX, hooks::Hooks};
 use crate::{
     client::{route::Route, scylla::ask::Access},
     observation::{Inspection, PodName},
@@ -9,9 +9,6 @@ use crate::{
 use futures::{StreamExt as _, stream};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// The machines that are inspected at the same time. Each takes a process.
-pub(crate) const AT_ONCE: usize = 16;
 
 /// Inspects each machine once that ssh reaches, for a command that has no plan yet.
 pub(crate) async fn read<'a>(
@@ -27,7 +24,7 @@ pub(crate) async fn read<'a>(
             })
             .collect();
 
-    stream::iter(all).buffered(AT_ONCE).collect().await
+    stream::iter(all).buffered(SESSIONS_MAX).collect().await
 }
 
 #[derive(Default)]

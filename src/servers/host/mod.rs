@@ -4,6 +4,7 @@
 pub(crate) mod hooks;
 pub(crate) mod inspections;
 mod log;
+pub(crate) mod restarts;
 pub(super) mod script;
 mod systemd;
 
@@ -30,6 +31,9 @@ use systemd::Systemd;
 use tokio::time::{sleep, timeout};
 use uuid::Uuid;
 
+/// The most ssh sessions that run at the same time. Each takes a process.
+pub(super) const SESSIONS_MAX: usize = 16;
+
 /// The time for a command that only reads. The `nodetool` of earlier releases starts a JVM.
 pub(super) const READING_MAX: Duration = Duration::from_mins(1);
 
@@ -43,7 +47,7 @@ const ENDED: &str = "the server has ended";
 
 /// A request to restart a server.
 #[derive(Default)]
-pub(super) struct Restart {
+pub(crate) struct Restart {
     /// Under systemd nothing happens unless this text of an inspection is empty, or still holds.
     pub precondition: String,
     /// Runs while the server is stopped.
@@ -69,6 +73,27 @@ pub(crate) struct Replacement {
     pub rack: String,
     /// The lines of `scylla.yaml` in which it must agree with the survivors.
     pub settings: Vec<String>,
+}
+
+/// The means to reach the nodes, their servers, and the user.
+#[derive(Clone)]
+pub(crate) struct Connections {
+    pub access: Arc<Access>,
+    pub hooks: Hooks,
+    pub events: Events,
+}
+
+impl Connections {
+    pub fn host<'a>(&'a self, route: &'a Route) -> Host<'a> {
+        Host { access: &self.access, hooks: &self.hooks, route }
+    }
+}
+
+/// Limits a read of a server to [`READING_MAX`].
+pub(super) async fn read_in_time<T>(
+    read: impl Future<Output = Result<T, String>>,
+) -> Result<T, String> {
+    timeout(READING_MAX, read).await.unwrap_or_else(|_| Err("its machine does not answer".into()))
 }
 
 #[derive(Clone, Copy)]
@@ -119,7 +144,7 @@ impl<'a> Host<'a> {
     }
 
     /// A lockout is no failure of the node. The next plan names it, and repeats the task once it has ended.
-    pub fn excusing(self, why: Failure) -> Failure {
+    pub fn unless_locked_out(self, why: Failure) -> Failure {
         self.manager().and(self.lockout()).map_or(why, |_| Failure::Running)
     }
 
@@ -214,7 +239,11 @@ impl<'a> Host<'a> {
     }
 
     /// Adds the installed release and the free disk space. If it `measures`, it also adds the size of the data.
-    pub async fn cluster_facts(self, seen: &mut Inspection, measures: bool) -> Result<(), String> {
+    pub async fn add_release_and_space(
+        self,
+        seen: &mut Inspection,
+        measures: bool,
+    ) -> Result<(), String> {
         let folder = seen.file().and_then(Configuration::data_folder).unwrap_or("/var/lib/scylla");
         let built_in = async { self.manager()?.cluster_facts(folder, measures).await };
         let [flags, mut release, mut free, data] = built_in.await.unwrap_or_default();
@@ -291,7 +320,7 @@ impl<'a> Host<'a> {
     }
 
     /// Runs the user's `--check` on this computer.
-    pub async fn judge(self, command: &str) -> Result<(), String> {
+    pub async fn run_check(self, command: &str) -> Result<(), String> {
         hooks::read("--check", &mut shell(&format!("exec >&2\n{command}"), self.route))
             .await
             .map(drop)

@@ -1,6 +1,9 @@
 //! Reads and writes the copies of the record through ssh.
 
-use super::{FORMAT, Identity, Kind, Record, store::Sent};
+use super::{
+    record::{FORMAT, Identity, Kind, Record},
+    store::Sent,
+};
 use crate::{
     client::{
         route::Route,
@@ -12,7 +15,7 @@ use crate::{
     },
     crd::Group0Upgrade,
     scylla::facts::node::Facts,
-    servers::host::inspections::AT_ONCE,
+    servers::host::SESSIONS_MAX,
     stored::open_run::OpenRun,
 };
 use futures::{StreamExt as _, stream};
@@ -119,7 +122,7 @@ impl Copies {
                 (host, ended.map_err(|why| format!("{}: {why}", machine.host())))
             },
         );
-        stream::iter(each.collect::<Vec<_>>()).buffered(AT_ONCE).collect().await
+        stream::iter(each.collect::<Vec<_>>()).buffered(SESSIONS_MAX).collect().await
     }
 
     pub(super) async fn read(&self, on_all: bool, also_ended: bool) -> Found {

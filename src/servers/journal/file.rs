@@ -17,7 +17,7 @@ const RELEASED_WITHIN: Duration = Duration::from_secs(2);
 
 /// The journal's file, which one process uses at a time.
 pub(crate) struct JournalFile {
-    path: PathBuf,
+    pub(super) path: PathBuf,
     _lock: File,
     /// The content at the start, or null.
     pub content: serde_json::Value,

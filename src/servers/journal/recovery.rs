@@ -1,6 +1,9 @@
 //! Describes the journal of `recover` for the record.
 
-use super::{Kind, Recorded, trust};
+use super::{
+    record::{Kind, Recorded},
+    trust,
+};
 use crate::{
     crd::Group0Upgrade,
     servers::standin,

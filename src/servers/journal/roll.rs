@@ -1,7 +1,7 @@
 //! The file of `roll` and `upgrade`. Every later release must read it, which `tests/project/released` checks.
 
 use super::{
-    Kind, Recorded,
+    record::{Kind, Recorded},
     store::{JournalStore, Storage},
     trust::{self, Command, Trusted},
 };

@@ -1,9 +1,9 @@
 //! The real places of a journal: its file, and the machines under their lock.
 
 use super::{
-    Record,
     copies::Copies,
     file::JournalFile,
+    record::Record,
     store::{JournalStore, Sent, Storage},
 };
 use crate::{
@@ -13,6 +13,7 @@ use crate::{
 };
 use k8s_openapi::jiff::Timestamp;
 use serde_json::Value;
+use std::path::Path;
 
 pub(crate) struct LiveStorage {
     /// `None` in a dry run, which stores nothing and takes no lock.
@@ -59,6 +60,11 @@ impl JournalStore<LiveStorage> {
 
     pub const fn is_dry_run(&self) -> bool {
         self.storage.file.is_none()
+    }
+
+    /// Returns the path of the local file. A dry run has none.
+    pub fn path(&self) -> Option<&Path> {
+        Some(&self.storage.file.as_ref()?.path)
     }
 
     /// Takes the lock, or makes it whole again, on the machines that answer now. The error names the other run.

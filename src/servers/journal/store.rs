@@ -3,7 +3,11 @@
 //! The local file gets every change. The machines get it before each action, when a node stops, returns or fails, and
 //! at the end. They refuse it if another run has written since this one has read them.
 
-use super::{Entry, FORMAT, Kind, Record, Recorded, file::Mark, trust::Trusted};
+use super::{
+    file::Mark,
+    record::{Entry, FORMAT, Kind, Record, Recorded},
+    trust::Trusted,
+};
 use crate::{
     error::Error, plan::act::Failure, servers::progress::Events, stored::open_run::OpenRun, unique,
 };

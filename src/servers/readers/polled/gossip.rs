@@ -1,14 +1,13 @@
 //! Asks survivors which hosts they see up, also where their REST API is out of reach.
 
 use crate::{
-    client::{route::Route, scylla::ask::Access},
+    client::route::Route,
     plan::act::Failure,
     scylla::{
         cluster::liveness::{Liveness, Views},
         facts::node::Facts,
     },
-    servers::host::{Host, READING_MAX, hooks::Hooks},
-    stored::journal::{DatabaseTask, Write},
+    servers::host::{Connections, Host, READING_MAX},
 };
 use futures::future::join_all;
 use std::{
@@ -22,7 +21,7 @@ use uuid::Uuid;
 const READ_EVERY: Duration = Duration::from_secs(5);
 
 /// A survivor, and its last answer.
-pub(super) struct Survivor {
+pub(crate) struct Survivor {
     pub route: Route,
     pub facts: Facts,
 }
@@ -31,101 +30,93 @@ pub(super) struct Survivor {
 #[derive(Default)]
 pub(super) struct GossipViews {
     seen_up: BTreeMap<Uuid, BTreeSet<Uuid>>,
-    /// When the survivors were asked, and how many of them.
-    asked: Option<(Instant, usize)>,
+    read_at: Option<Instant>,
+    /// How many survivors were asked then.
+    asked: usize,
 }
 
 impl GossipViews {
     /// Asks these survivors anew.
-    pub async fn read(&mut self, access: &Access, hooks: &Hooks, survivors: &[Survivor]) -> Views {
-        let ask = async |Survivor { route, facts }: &Survivor| {
-            Some((facts.host_id, read(access, hooks, route, facts.host_id).await.ok()?))
-        };
-        self.seen_up = join_all(survivors.iter().map(ask)).await.into_iter().flatten().collect();
-        self.asked = Some((Instant::now(), survivors.len()));
-        let mut views = Views::default();
-        self.seen_up.iter().for_each(|(witness, up)| views.add(*witness, up));
+    pub async fn read(&mut self, connections: &Connections, survivors: &[Survivor]) -> Views {
+        let reads = survivors.iter().map(async |Survivor { route, facts }| {
+            let up = read(connections.host(route), facts.host_id).await.ok()?;
+            Some((facts.host_id, up))
+        });
+        self.seen_up = join_all(reads).await.into_iter().flatten().collect();
+        self.read_at = Some(Instant::now());
+        self.asked = survivors.len();
 
+        let mut views = Views::default();
+        for (survivor, up) in &self.seen_up {
+            views.add(*survivor, up);
+        }
         views
     }
 
     /// Asks again if that is due, for as long as a lost host could take part again.
     pub async fn refresh(
         &mut self,
-        access: &Access,
-        hooks: &Hooks,
+        connections: &Connections,
         survivors: &[Survivor],
         lost: &BTreeSet<Uuid>,
     ) {
-        let is_needed = |node: &Survivor| {
-            node.facts.lacks_gossip && lost.iter().any(|host| node.facts.admits(*host))
-        };
-        if !survivors.iter().any(is_needed) {
+        let is_needed = survivors.iter().any(|Survivor { facts, .. }| {
+            facts.lacks_gossip && lost.iter().any(|host| facts.admits(*host))
+        });
+        if !is_needed {
             *self = Self::default();
-        } else if self
-            .asked
-            .is_none_or(|(at, count)| at.elapsed() >= READ_EVERY || count != survivors.len())
-        {
-            self.read(access, hooks, survivors).await;
+            return;
+        }
+
+        let is_recent = self.read_at.is_some_and(|at| at.elapsed() < READ_EVERY);
+        if !is_recent || self.asked != survivors.len() {
+            self.read(connections, survivors).await;
         }
     }
 
     /// Adds the node's view to facts that lack it.
     pub fn complete(&self, facts: &mut Facts) {
-        if let Some(up) = self.seen_up.get(&facts.host_id).filter(|_| facts.lacks_gossip) {
+        if facts.lacks_gossip
+            && let Some(up) = self.seen_up.get(&facts.host_id)
+        {
             facts.add_view(up);
         }
     }
 }
 
-/// Whether the views must be read anew right before this task. ScyllaDB checks the others itself, or
-/// they do no harm.
-pub(super) const fn guards(task: &DatabaseTask) -> bool {
-    matches!(
-        task,
-        DatabaseTask::RestartPod { .. }
-            | DatabaseTask::Write {
-                write: Write::OrderRecovery | Write::ForgetGroup | Write::ForgetMembership,
-                ..
-            }
-    )
-}
-
 /// Fails unless each lost host is dead, or can no longer take part.
-pub(super) fn permit(
+pub(super) fn check_down(
     views: &Views,
     survivors: &[Survivor],
     lost: &BTreeSet<Uuid>,
     is_assumed_down: bool,
 ) -> Result<(), Failure> {
-    lost.iter().try_for_each(|host| match views.liveness(*host) {
-        Liveness::Alive => {
-            Err(Failure::Refused(format!("a survivor sees the lost host {host} up")))
-        }
-        Liveness::Unknown
-            if !is_assumed_down && survivors.iter().all(|node| node.facts.admits(*host)) =>
-        {
-            Err(Failure::Refused(format!("no survivor says now whether it sees host {host} up")))
-        }
-        Liveness::Unknown | Liveness::Dead => Ok(()),
-    })
+    for host in lost {
+        let could_return = survivors.iter().all(|survivor| survivor.facts.admits(*host));
+
+        let why = match views.liveness(*host) {
+            Liveness::Alive => format!("a survivor sees the lost host {host} up"),
+            Liveness::Unknown if could_return && !is_assumed_down => {
+                format!("no survivor says now whether it sees host {host} up")
+            }
+            Liveness::Unknown | Liveness::Dead => continue,
+        };
+        return Err(Failure::Refused(why));
+    }
+
+    Ok(())
 }
 
 /// Returns the hosts that the node `own` sees up now: by REST, CQL or `nodetool`, in this order.
-pub(crate) async fn read(
-    access: &Access,
-    hooks: &Hooks,
-    route: &Route,
-    own: Uuid,
-) -> Result<BTreeSet<Uuid>, String> {
-    let facts = access.facts_with_view(route).await.map_err(|why| why.to_string())?;
+pub(crate) async fn read(host: Host<'_>, own: Uuid) -> Result<BTreeSet<Uuid>, String> {
+    let facts = host.access.facts_with_view(host.route).await.map_err(|why| why.to_string())?;
     if facts.host_id != own {
         return Err(format!("another node answers, host {}", facts.host_id));
     }
 
     match facts.seen_up() {
         Some(up) => Ok(up),
-        None => by_nodetool(Host { access, hooks, route }, facts.member_ids()).await,
+        None => by_nodetool(host, facts.member_ids()).await,
     }
 }
 
@@ -141,9 +132,11 @@ pub(crate) async fn by_nodetool(
 
 /// Reads the output of `nodetool status`. A member without a line is not known to be down.
 fn seen_up(status: &str, members: impl Iterator<Item = Uuid>) -> Result<BTreeSet<Uuid>, String> {
-    let (mut up, mut down) = (BTreeSet::new(), BTreeSet::new());
+    let mut up = BTreeSet::new();
+    let mut down = BTreeSet::new();
+
     for line in status.lines() {
-        // Tools such as pdsh put the name of the machine before each line.
+        // Tools such as pdsh put the name of the server before each line.
         let mut words = line.split_whitespace();
         let is_up = words.find_map(|word| match word.strip_suffix(['N', 'L', 'J', 'M'])? {
             "U" | "XU" => Some(true),

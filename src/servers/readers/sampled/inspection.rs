@@ -1,194 +1,231 @@
-//! Reads what a plan needs beside the answers of the nodes: inspections, traffic, and the user's check.
+//! Inspects the servers of a rolling restart. Each detail costs an ssh session, so it is read only
+//! in the stage that needs it.
 
-use super::{Sampled, sample::Reader};
+use super::SampledReader;
 use crate::{
     observation::{Inspection, PodName, Service, StartFailure},
     plan::details::Needs,
     scylla::{facts::gossip_key::GOSSIP_KEY, settings::values::top},
-    servers::host::{Host, READING_MAX, inspections, script::Script},
-    stored::journal::TurnStage,
+    servers::{
+        host::{Connections, Host, SESSIONS_MAX, read_in_time, restarts::Restarts, script::Script},
+        journal::{RunJournal, storage::LiveStorage},
+    },
+    stored::journal::{Maintenance, Roll, TurnStage},
 };
-use futures::{StreamExt as _, future::join_all, stream};
+use futures::{StreamExt as _, stream};
 use k8s_openapi::jiff::Timestamp;
-use std::collections::BTreeSet;
-use tokio::time::timeout;
+use std::collections::{BTreeMap, BTreeSet};
 
-impl<R: Reader> Sampled<R> {
-    async fn inspect(&self, node: &PodName, keys: &BTreeSet<String>) -> Inspection {
-        let Some(route) = self.reading.routes.get(node) else {
-            return Inspection { fault: Some("it has no address".into()), ..Inspection::default() };
+impl SampledReader {
+    /// Inspects the servers that the plan asks for, and those whose restart has failed.
+    pub async fn inspect(
+        &mut self,
+        connections: &Connections,
+        journal: &RunJournal<LiveStorage>,
+        restarts: &mut Restarts,
+        needs: &Needs,
+    ) -> Vec<(PodName, Inspection)> {
+        let restart_errors = restarts.take_errors();
+        let nodes: BTreeSet<_> = needs.machines.iter().chain(restart_errors.keys()).collect();
+
+        let inspector = Inspector {
+            reader: self,
+            connections,
+            run: journal.run(),
+            roll: journal.roll().filter(|roll| !roll.is_done()),
+            restarts,
+            restart_errors: &restart_errors,
+            keys: journal.run().map(changed_keys).unwrap_or_default(),
         };
-        let is_restarting = self.restarts.get(node).is_some_and(|it| !it.is_finished());
-        let is_first =
-            !self.identified.contains(node) || self.run().is_some_and(|it| it.approved.is_none());
-        let own = self
-            .reading
-            .answer(node)
-            .filter(|_| is_first && self.stage(node) != Some(TurnStage::Restarting))
-            .map(|it| it.facts.host_id);
-        let (host, mut seen) = (self.host(route), self.host(route).inspect(own).await);
-        if let Some(text) = self.errors.get(node).cloned() {
-            let crash = seen.start_failure.take().filter(|it| it.is_crash);
-            let start_failure = StartFailure {
-                at: Timestamp::now(),
-                is_crash: crash.is_some(),
-                text: crash.map_or(text, |it| it.text),
-            };
-            return Inspection { start_failure: Some(start_failure), ..seen };
-        } else if seen.fault.is_none() {
-            let details = timeout(READING_MAX, self.add_details(host, node, &mut seen)).await;
-            seen.fault =
-                details.unwrap_or_else(|_| Err("its machine does not answer".into())).err();
+        let mut sessions = Vec::new();
+        for node in nodes {
+            sessions.push(async { (node.clone(), Box::pin(inspector.inspect(node)).await) });
         }
-        seen.packages = self.packages.get(node).cloned();
-        if let Some((script, release)) = self.question_on_packages()
-            && seen.fault.is_none()
-            && seen.packages.is_none()
-            && seen.process_token.is_some()
-        {
-            match host.packages(script, &release).await {
-                Ok(answer) => seen.packages = Some(answer.into()),
-                Err(why) => seen.fault = Some(why),
+        let inspected: Vec<_> =
+            stream::iter(sessions).buffer_unordered(SESSIONS_MAX).collect().await;
+
+        let identified: Vec<_> = inspected
+            .iter()
+            .filter(|(node, inspection)| inspection.fault.is_none() && inspector.is_serving(node))
+            .map(|(node, _)| node.clone())
+            .collect();
+        self.identified.extend(identified);
+
+        for (node, inspection) in &inspected {
+            if let Some(packages) = &inspection.packages {
+                self.packages.insert(node.clone(), packages.clone());
             }
         }
-        if !keys.is_empty() {
-            seen.in_effect =
-                self.channels.sessions.in_effect(&self.channels.access, route, keys).await;
-        }
-        Inspection { service: is_restarting.then_some(Service::Busy).or(seen.service), ..seen }
+
+        inspected
+    }
+}
+
+/// Returns the top-level keys of `scylla.yaml` that this run changes.
+fn changed_keys(run: &Maintenance) -> BTreeSet<String> {
+    let mut keys: Vec<_> = run.request.changes.settings.keys().collect();
+    if let Some(job) = &run.job {
+        keys.extend(job.changes.settings.keys());
+        keys.extend(job.corrected.iter().flatten().map(|(key, _)| key));
     }
 
-    /// Returns the script and the release about which a plan asks. An upgrade that has begun keeps its patch level.
-    fn question_on_packages(&self) -> Option<(Script<'_>, String)> {
-        let request = &self.run()?.request;
-        if request.access.has_hooks || !request.access.can_restart {
-            return None;
-        }
-        let (target, changes) = (request.target?, &request.changes);
-        let answers = self.reading.nodes.values().filter_map(|it| it.known());
-        let reached: Vec<_> = answers
-            .filter_map(|it| it.facts.version.parse().ok())
-            .filter(|it| target.is(*it))
-            .collect();
-        let release = match reached.iter().max() {
-            Some(begun) if reached.len() < self.reading.nodes.len() => begun.to_string(),
-            _ => target.to_string(),
-        };
-        Some((Script { name: changes.package_manager()?, changes }, release))
+    let mut top_keys: BTreeSet<_> = keys.into_iter().map(|key| top(key).to_owned()).collect();
+    if run.request.is_upgrade {
+        top_keys.insert(GOSSIP_KEY.into());
     }
+    top_keys
+}
 
+/// One round of inspections.
+struct Inspector<'a> {
+    reader: &'a SampledReader,
+    connections: &'a Connections,
+    run: Option<&'a Maintenance>,
+    /// `None` once all nodes are done.
+    roll: Option<&'a Roll>,
+    restarts: &'a Restarts,
+    restart_errors: &'a BTreeMap<PodName, String>,
+    /// The settings whose running values are read.
+    keys: BTreeSet<String>,
+}
+
+impl Inspector<'_> {
     fn stage(&self, node: &PodName) -> Option<TurnStage> {
-        let roll = self
-            .object
-            .status
-            .as_ref()?
-            .journal
-            .as_ref()?
-            .roll
-            .as_ref()
-            .filter(|it| !it.is_done())?;
-        roll.turns
-            .iter()
-            .find(|it| Some(&it.host) == self.reading.hosts.get(node))
-            .map(|it| it.stage)
+        let host = self.reader.sample.hosts.get(node)?;
+        let turn = self.roll?.turns.iter().find(|turn| turn.host == *host)?;
+        Some(turn.stage)
     }
 
-    /// Each detail costs a session, so it is read only in the stage that needs it.
+    fn answers(&self, node: &PodName) -> bool {
+        self.reader.sample.answer(node).is_some()
+    }
+
+    fn is_serving(&self, node: &PodName) -> bool {
+        self.answers(node) && self.stage(node) != Some(TurnStage::Restarting)
+    }
+
+    async fn inspect(&self, node: &PodName) -> Inspection {
+        let Some(route) = self.reader.route(node) else {
+            return Inspection { fault: Some("it has no address".into()), ..Inspection::default() };
+        };
+        let host = self.connections.host(route);
+        let is_restarting = self.restarts.is_running(node);
+
+        let is_planning = self.run.is_some_and(|run| run.approved.is_none());
+        let must_identify = is_planning || !self.reader.identified.contains(node);
+        let expected_host = match self.reader.sample.answer(node) {
+            Some(answer) if must_identify && self.is_serving(node) => Some(answer.facts.host_id),
+            _ => None,
+        };
+        let mut inspection = host.inspect(expected_host).await;
+
+        // A crash explains more than the error of the restart.
+        if let Some(error) = self.restart_errors.get(node) {
+            let crash = inspection.start_failure.take().filter(|failure| failure.is_crash);
+            inspection.start_failure = Some(StartFailure {
+                at: Timestamp::now(),
+                is_crash: crash.is_some(),
+                text: crash.map_or_else(|| error.clone(), |crash| crash.text),
+            });
+            return inspection;
+        }
+
+        if inspection.fault.is_none() {
+            let details = read_in_time(self.add_details(host, node, &mut inspection)).await;
+            inspection.fault = details.err();
+        }
+        self.add_packages(host, node, &mut inspection).await;
+
+        if !self.keys.is_empty() {
+            inspection.in_effect =
+                self.reader.sessions.in_effect(host.access, route, &self.keys).await;
+        }
+        if is_restarting {
+            inspection.service = Some(Service::Busy);
+        }
+
+        inspection
+    }
+
     async fn add_details(
         &self,
         host: Host<'_>,
         node: &PodName,
-        seen: &mut Inspection,
+        inspection: &mut Inspection,
     ) -> Result<(), String> {
-        let (Some(run), stage) = (self.run(), self.stage(node).unwrap_or_default()) else {
-            return Ok(());
-        };
-        let (request, is_planning) = (&run.request, run.approved.is_none());
-        if stage == TurnStage::Restarting && self.reading.answer(node).is_none() {
-            seen.advance = host.advance().await;
+        let Some(run) = self.run else { return Ok(()) };
+        let request = &run.request;
+        let is_planning = run.approved.is_none();
+        let stage = self.stage(node).unwrap_or_default();
+
+        if stage == TurnStage::Restarting && !self.answers(node) {
+            inspection.advance = host.advance().await;
         }
-        if is_planning
+
+        let needs_release = is_planning
             || request.undoes.is_some()
             || matches!(stage, TurnStage::Waiting | TurnStage::Prepared)
-            || (stage == TurnStage::Done && request.target.is_some())
-        {
-            let read = host
-                .cluster_facts(
-                    seen,
-                    request.target.is_some()
-                        && !request.snapshots_only_system
-                        && (is_planning || stage == TurnStage::Waiting),
-                )
-                .await;
+            || (stage == TurnStage::Done && request.target.is_some());
+        if needs_release {
+            let snapshots_data = request.target.is_some() && !request.snapshots_only_system;
+            let measures_data = snapshots_data && (is_planning || stage == TurnStage::Waiting);
+            let result = host.add_release_and_space(inspection, measures_data).await;
+
             // The user's command may need a running container.
-            if self.reading.answer(node).is_some() {
-                read?;
+            if self.answers(node) {
+                result?;
             }
         }
+
         // Nobody has confirmed the stored commands of a dry run, and a check starts their shell.
-        if request.resumes && request.is_dry_run {
+        if !is_planning || (request.resumes && request.is_dry_run) {
             return Ok(());
         }
+
         // A preparation may bring the script of the install, which is therefore checked after it.
-        let first = request.changes.prepare.as_ref().or(request.changes.install.as_ref());
-        let Some(name) = first.filter(|_| is_planning) else { return Ok(()) };
-        host.check(Script { name, changes: &request.changes }).await
-    }
-
-    pub(super) async fn inspect_all(&mut self, nodes: &BTreeSet<PodName>) {
-        let changes = self
-            .run()
-            .into_iter()
-            .flat_map(|it| it.job.iter().map(|it| &it.changes).chain([&it.request.changes]));
-        let mut keys: BTreeSet<_> =
-            changes.flat_map(|it| it.settings.keys()).map(|it| top(it).to_owned()).collect();
-        let corrected = self.run().into_iter().flat_map(|it| &it.job).flat_map(|it| &it.corrected);
-        keys.extend(corrected.flatten().map(|it| top(it.0).to_owned()));
-        keys.extend(self.run().filter(|it| it.request.is_upgrade).map(|_| GOSSIP_KEY.into()));
-        let each: Vec<_> = nodes
-            .iter()
-            .map(|node| async { (node.clone(), Box::pin(self.inspect(node, &keys)).await) })
-            .collect();
-        let seen: Vec<_> =
-            stream::iter(each).buffer_unordered(inspections::AT_ONCE).collect().await;
-        let sound = seen.iter().filter(|(node, it)| {
-            it.fault.is_none()
-                && self.reading.answer(node).is_some()
-                && self.stage(node) != Some(TurnStage::Restarting)
-        });
-        let sound: Vec<_> = sound.map(|it| it.0.clone()).collect();
-        self.identified.extend(sound);
-        self.packages.extend(
-            seen.iter().filter_map(|(node, it)| Some((node.clone(), it.packages.clone()?))),
-        );
-        self.inspections.renew(seen, Timestamp::now());
-    }
-
-    /// Nothing else may ask the nodes meanwhile.
-    pub(super) async fn run_trials(&mut self, needs: &Needs) {
-        let Some(request) = self.run().map(|it| it.request.clone()) else { return };
-        let (access, routes, port) =
-            (&self.channels.access, &self.reading.routes, request.access.connection.metrics_port);
-        let counts = routes.iter().zip(needs.traffic.iter().cycle()).map(
-            |((node, route), time)| async move {
-                let counted =
-                    access.traffic(route, port, *time, needs.latencies.contains(node)).await;
-                (node.clone(), counted.map_err(|it| it.to_string()))
-            },
-        );
-        self.traffic = join_all(counts).await.into_iter().collect();
-        self.checks.clear();
-        let Some(command) = &request.check else { return };
-        for (node, route) in routes.iter().filter(|it| needs.checks.contains(it.0)) {
-            let result =
-                timeout(request.return_within.unsigned_abs(), self.host(route).judge(command))
-                    .await;
-            self.checks.insert(
-                node.clone(),
-                result.unwrap_or_else(|_| {
-                    Err("your --check takes longer than --return-within".into())
-                }),
-            );
+        let changes = &request.changes;
+        match changes.prepare.as_ref().or(changes.install.as_ref()) {
+            Some(name) => host.check(Script { name, changes }).await,
+            None => Ok(()),
         }
+    }
+
+    async fn add_packages(&self, host: Host<'_>, node: &PodName, inspection: &mut Inspection) {
+        inspection.packages = self.reader.packages.get(node).cloned();
+
+        if let Some((script, release)) = self.package_query()
+            && inspection.fault.is_none()
+            && inspection.packages.is_none()
+            && inspection.process_token.is_some()
+        {
+            match host.packages(script, &release).await {
+                Ok(packages) => inspection.packages = Some(packages.into()),
+                Err(why) => inspection.fault = Some(why),
+            }
+        }
+    }
+
+    /// Returns the package manager to ask, and the release to ask it for.
+    fn package_query(&self) -> Option<(Script<'_>, String)> {
+        let request = &self.run?.request;
+        if request.access.has_hooks || !request.access.can_restart {
+            return None;
+        }
+        let target = request.target?;
+        let script = Script { name: request.changes.package_manager()?, changes: &request.changes };
+
+        let nodes = &self.reader.sample.nodes;
+        let upgraded: Vec<_> = nodes
+            .values()
+            .filter_map(|node| node.known()?.facts.version.parse().ok())
+            .filter(|release| target.is(*release))
+            .collect();
+
+        // An upgrade that has begun keeps its patch level.
+        let release = match upgraded.iter().max() {
+            Some(newest) if upgraded.len() < nodes.len() => newest.to_string(),
+            _ => target.to_string(),
+        };
+        Some((script, release))
     }
 }

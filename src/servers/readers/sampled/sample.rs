@@ -12,18 +12,22 @@ use crate::{
             placement::Placement,
         },
     },
-    servers::{journal::roll::Members, standin::known},
+    servers::journal::roll::Members,
 };
+use futures::future::LocalBoxFuture;
+use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeMap;
 use uuid::Uuid;
 
-pub(crate) trait Reader {
-    async fn read(&mut self, is_brief: bool) -> Result<Reading, Error>;
+/// The source of samples: the cluster, or a saved reading.
+pub(crate) trait Sampler {
+    fn sample(&mut self, is_brief: bool) -> LocalBoxFuture<'_, Result<Sample, Error>>;
 
+    /// Returns the addresses at which the members are asked.
     fn members(&self) -> &Members;
 }
 
-pub(crate) struct Reading {
+pub(crate) struct Sample {
     pub nodes: BTreeMap<PodName, Part<ScyllaNode>>,
     pub hosts: BTreeMap<PodName, Uuid>,
     pub routes: BTreeMap<PodName, Route>,
@@ -31,56 +35,63 @@ pub(crate) struct Reading {
     pub is_brief: bool,
 }
 
-/// Returns the answer of each member. The first of them carries what belongs to the whole cluster.
-pub(crate) fn answers(
-    mut cluster_facts: ClusterFacts,
-    placement: Result<Placement, String>,
-) -> BTreeMap<PodName, Part<ScyllaNode>> {
-    let failures = cluster_facts
-        .nodes
-        .iter()
-        .filter_map(|it| Some((it.name.clone(), it.answer.as_ref().err()?.clone())))
-        .collect();
-    let mut signs = Some(Box::new(Signs {
-        failures,
-        probes: cluster_facts.probes,
-        pulses: cluster_facts.pulses,
-        placement_failure: placement.as_ref().err().cloned(),
-    }));
-    let mut details = placement.ok().map(|it| Details {
-        history: it.history,
-        placement: Some(it.into()),
-        ..Details::default()
-    });
-    let members = cluster_facts.nodes.into_iter().filter(|it| it.host_id.is_some());
-    members
-        .map(|node| {
-            let answer = node.answer.map(|facts| ScyllaNode {
-                sequence: 0,
-                api: node.api,
-                heartbeats: None,
-                under_way: Vec::new(),
-                rehearsal: None,
-                details: details.take(),
-                samples: Samples {
-                    vitals: cluster_facts.vitals.remove(&facts.host_id),
-                    earlier: cluster_facts.earlier.remove(&facts.host_id),
-                    activity: cluster_facts.activity.take(),
-                    disks: std::mem::take(&mut cluster_facts.disks),
-                    signs: signs.take(),
-                },
-                facts,
-            });
-            (
-                PodName::of_machine(&node.name),
-                answer.map_or_else(|why| Part::Unknown(why.to_string()), known),
-            )
-        })
-        .collect()
-}
-
-impl Reading {
+impl Sample {
     pub(super) fn answer(&self, node: &PodName) -> Option<&ScyllaNode> {
         self.nodes.get(node)?.known()
     }
+}
+
+/// Returns the answer of each member. The first answer carries the facts of the whole cluster.
+pub(crate) fn answers(
+    mut cluster: ClusterFacts,
+    placement: Result<Placement, String>,
+) -> BTreeMap<PodName, Part<ScyllaNode>> {
+    let mut failures = BTreeMap::new();
+    for node in &cluster.nodes {
+        if let Err(why) = &node.answer {
+            failures.insert(node.name.clone(), why.clone());
+        }
+    }
+
+    let mut signs = Some(Box::new(Signs {
+        failures,
+        probes: cluster.probes,
+        pulses: cluster.pulses,
+        placement_failure: placement.as_ref().err().cloned(),
+    }));
+    let mut details = placement.ok().map(|placement| Details {
+        history: placement.history,
+        placement: Some(placement.into()),
+        ..Details::default()
+    });
+
+    let mut answers = BTreeMap::new();
+    for node in cluster.nodes.into_iter().filter(|node| node.host_id.is_some()) {
+        let answer = match node.answer {
+            Err(why) => Part::Unknown(why.to_string()),
+            Ok(facts) => {
+                let samples = Samples {
+                    vitals: cluster.vitals.remove(&facts.host_id),
+                    earlier: cluster.earlier.remove(&facts.host_id),
+                    activity: cluster.activity.take(),
+                    disks: std::mem::take(&mut cluster.disks),
+                    signs: signs.take(),
+                };
+                let value = ScyllaNode {
+                    sequence: 0,
+                    facts,
+                    api: node.api,
+                    heartbeats: None,
+                    under_way: Vec::new(),
+                    rehearsal: None,
+                    details: details.take(),
+                    samples,
+                };
+                Part::Known { value, age: SignedDuration::ZERO }
+            }
+        };
+        answers.insert(PodName::of_machine(&node.name), answer);
+    }
+
+    answers
 }
