@@ -138,21 +138,23 @@ clients:
 	$(FAST) --test node clients:: -- --nocapture
 
 .PHONY: ssh
-# --ssh with a real sshd, sudo and systemd before recorded nodes. Needs root.
+# --ssh with a real sshd, sudo and systemd before fake nodes. Needs root.
 ssh:
-	@tests/run ssh-1 ssh-2
+	@tests/run ssh
 
+GITOPS = tests/pytest tests/scylla/gitops --verbose --maxschedchunk=1 --bin=$(BUILT) $(if $(LOGS),--logs=$(LOGS))
 .PHONY: gitops
 # Syncs by Flux's library, and evictions through the webhook, on a real API server.
+# TESTS chooses as pytest's -k does, also among the tests that CI leaves out. LOGS names a folder for the logs.
 gitops: build
-	@if why=$$(tests/support/needs operator 2>&1); then tests/scylla/gitops/run.py $(BUILT)/group0-operator $(STORIES); \
-	else echo "skipped: the suite gitops, $$why"; fi
+	@tests/support/needs pytest operator
+	$(GITOPS) -n 7 $(if $(TESTS),-m '' -k '$(TESTS)')
 
 .PHONY: reverts
 # The real controllers of Flux and Argo CD apply a bad commit and its revert. Argo CD listens on each address, so the network is a private one.
 reverts: build
 	tests/support/cluster/tools kube helm flux argocd
-	GROUP0_OWN_NETWORK=1 unshare --map-root-user --net sh -c 'ip link set lo up && exec "$$@"' - tests/scylla/gitops/run.py $(BUILT)/group0-operator $(or $(STORIES),revert_through)
+	GROUP0_OWN_NETWORK=1 unshare --map-root-user --net sh -c 'ip link set lo up && exec "$$@"' - $(GITOPS) -n 3 -m on_request -k '$(or $(TESTS),test_revert_through)'
 
 .PHONY: qualify
 # Each test that the real servers in the folder SERVERS permit. TESTS chooses among them as pytest's -k does, and AGAIN=1 repeats those that have failed.

@@ -1,10 +1,18 @@
 """The options and fixtures of all Python suites."""
 import re
+import zlib
 from pathlib import Path
 
 import pytest
 
-from support.paths import TARGET
+from support.kube.plane import control_plane
+from support.kube.sandbox import Sandbox
+from support.paths import TARGET, built
+
+LOGS = pytest.StashKey[Path]()
+SHOWN_LINES = 40
+# Tests derive the names of Helm releases and further namespaces from it.
+NAMESPACE_LENGTH_MAX = 47
 
 
 def pytest_addoption(parser):
@@ -13,21 +21,14 @@ def pytest_addoption(parser):
     group.addoption("--logs", type=Path, metavar="FOLDER", help="keep the logs of each test in a subfolder")
 
 
-def built(config, name):
-    path = config.getoption("--bin").absolute() / name
-    if not path.exists():
-        pytest.fail(f"{path} does not exist. Run `make build`, or name another folder with --bin=FOLDER.", pytrace=False)
-    return path
-
-
 @pytest.fixture(scope="session")
 def operator_program(pytestconfig):
-    return built(pytestconfig, "group0-operator")
+    return built(pytestconfig.getoption("--bin"), "group0-operator")
 
 
 @pytest.fixture(scope="session")
 def node_program(pytestconfig):
-    return built(pytestconfig, "group0-node")
+    return built(pytestconfig.getoption("--bin"), "group0-node")
 
 
 @pytest.fixture
@@ -40,8 +41,28 @@ def logs(request, tmp_path):
     return folder
 
 
-LOGS = pytest.StashKey[Path]()
-SHOWN_LINES = 40
+@pytest.fixture(scope="session")
+def own_plane(operator_program):
+    with control_plane(operator_program) as started:
+        yield started
+
+
+@pytest.fixture(scope="session")
+def plane(own_plane):
+    """A Kubernetes control plane with the CRD. A suite that shares one among its processes overrides this."""
+    return own_plane
+
+
+@pytest.fixture
+def box(request, plane, logs):
+    """A namespace and a subnet for this test. A failure of one of its threads fails the test."""
+    name = re.sub(r"[^a-z0-9]+", "-", request.node.name.removeprefix("test_")).strip("-")
+    if len(name) > NAMESPACE_LENGTH_MAX:
+        name = f"{name[:NAMESPACE_LENGTH_MAX - 9]}-{zlib.crc32(name.encode()):08x}"
+
+    with Sandbox(plane, name, logs / "test.log") as sandbox:
+        yield sandbox
+        sandbox.check()
 
 
 @pytest.hookimpl(wrapper=True)

@@ -2,7 +2,6 @@
 
 mod check;
 mod facts;
-mod recover;
 mod recovery_plan;
 mod scenes;
 mod sim;

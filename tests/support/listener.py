@@ -1,23 +1,33 @@
 """A TCP port that drops its connections when it closes, as the end of a process does."""
+from __future__ import annotations
+
 import socket
+import threading
 from collections.abc import Callable
 from contextlib import suppress
+from typing import Any
 
-from sandbox import Sandbox
+
+def in_thread(function: Callable[..., object], *arguments: Any) -> None:
+    threading.Thread(target=function, args=arguments, daemon=True).start()
 
 
 class Listener:
-    def __init__(self, box: Sandbox, address: tuple[str, int], serve: Callable[[socket.socket], None]) -> None:
-        self.box, self.serve, self.socket = box, serve, socket.create_server(address)
+    def __init__(self, address: tuple[str, int], serve: Callable[[socket.socket], None], background: Callable[..., None] = in_thread) -> None:
+        """`background` starts the threads. `serve` may end with an OSError."""
+        self.serve = serve
+        self.background = background
+        self.socket = socket.create_server(address)
         self.links: set[socket.socket] = set()
-        box.callback(self.close)
-        box.background(self.accept)
+        background(self.accept)
 
     def accept(self) -> None:
         with suppress(OSError), self.socket:
             while True:
-                self.links.add(link := self.socket.accept()[0])
-                self.box.background(self.talk, link)
+                link, _ = self.socket.accept()
+                self.links.add(link)
+                self.background(self.talk, link)
+
         for link in list(self.links):
             with suppress(OSError):
                 link.shutdown(socket.SHUT_RDWR)

@@ -10,3 +10,9 @@ CACHE = Path(os.environ.get("GROUP0_CACHE") or Path(os.environ.get("XDG_CACHE_HO
 TOOLS = CACHE / "cluster/bin"
 # Cargo's output, as the Makefile chooses it.
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR") or (CACHE if os.environ.get("GROUP0_CACHE") else ROOT) / "target")
+
+
+def built(folder: Path, program: str) -> Path:
+    path = folder.absolute() / program
+    assert path.exists(), f"{path} does not exist. Run `make build`, or name another folder with --bin=FOLDER."
+    return path

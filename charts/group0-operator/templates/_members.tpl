@@ -2,7 +2,7 @@
 The frame of the policies in the folder members/. The API server evaluates each once for every
 Group0Upgrade in the namespace of a request. It needs no running operator for that, and the
 protection ends with the object. src/members/admission.rs decides what status.admission
-releases. tests/scylla/gitops/protection.py tests the policies on a real API server.
+releases. tests/scylla/gitops/test_protection.py tests the policies on a real API server.
 
 The argument is a list: the chart's root, the last word of the policy's name, and its resourceRules.
 */}}

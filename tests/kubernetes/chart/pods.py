@@ -1,15 +1,11 @@
 """Stands in for a kubelet: runs each pod db-N as a group0-node process, with the environment and the Secrets of its spec."""
 import base64
 import socket
-import ssl
 import struct
 import urllib.error
 import urllib.request
-from functools import partial
 
-import forward
-from kubelet import PORT, now
-from listener import Listener
+from support.kube.kubelet_api import KubeletApi, now
 
 MOUNTS = "/etc/group0"
 
@@ -17,21 +13,7 @@ MOUNTS = "/etc/group0"
 class Pods:
     def __init__(self, box, program):
         self.box, self.program, self.processes = box, program, {}
-        host = f"{box.net}.253"
-        # The API server does not verify a kubelet's certificate, so any will do.
-        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        tls.load_cert_chain(box.plane.certificate, box.plane.certificate.with_suffix(".key"))
-        Listener(box, (host, PORT), partial(forward.serve, tls, self.address))
-
-        box.plane.call("POST", "/api/v1/nodes", {"metadata": {"name": box.name}})
-        box.background(self.keep_node_ready, host)
-
-    def keep_node_ready(self, host):
-        while not self.box.ended.is_set():
-            self.box.plane.call("PATCH", f"/api/v1/nodes/{self.box.name}/status", {"status": {
-                "addresses": [{"type": "InternalIP", "address": host}], "daemonEndpoints": {"kubeletEndpoint": {"Port": PORT}},
-                "conditions": [{"type": "Ready", "status": "True", "lastHeartbeatTime": now()}]}})
-            self.box.ended.wait(10)
+        KubeletApi(box, self.address).register(box.name)
 
     def address(self, name):
         return f"{self.box.net}.{int(name.removeprefix('db-')) + 1}"

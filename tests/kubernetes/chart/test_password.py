@@ -1,26 +1,16 @@
-#!/usr/bin/env python3
 """Tests the password and the NetworkPolicy of the chart group0-cluster, with Helm, a real API server and real nodes.
 
-    run.py OPERATOR NODE [STORY...]
-
-STORY is any part of a story's name. Nothing enforces the NetworkPolicy here.
-Needs `tests/support/cluster/tools kube helm helm4`.
+Nothing enforces the NetworkPolicy here. Needs `tests/support/cluster/tools kube helm helm4`.
 """
 import base64
 import json
 import re
 import subprocess
-import sys
-import time
-import traceback
-from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
-sys.dont_write_bytecode = True
-sys.path.append(str(ROOT / "tests/scylla/gitops"))
-from plane import control_plane  # noqa: E402
-from pods import Pods  # noqa: E402
-from sandbox import Sandbox  # noqa: E402
+import pytest
+
+from kubernetes.chart.pods import Pods
+from support.paths import ROOT
 
 CHART = str(ROOT / "charts/group0-cluster")
 # The last release whose chart has no password.
@@ -28,7 +18,7 @@ FORMER = "8fab561a"
 
 
 class Release:
-    """The Helm release db, in the namespace of a story."""
+    """The Helm release db, in the namespace of a test."""
 
     def __init__(self, box, helm):
         self.box, self.helm = box, helm
@@ -86,7 +76,23 @@ class Release:
         return [run(block) for block in re.findall(r"(?s)```sh\n(.*?)```", section)]
 
 
-def a_new_release_asks_for_a_password_that_the_plugin_finds(release, pods):
+@pytest.fixture
+def helm():
+    """Helm 3, unless the test has this parameter."""
+    return "helm"
+
+
+@pytest.fixture
+def release(box, helm):
+    return Release(box, helm)
+
+
+@pytest.fixture
+def pods(box, node_program):
+    return Pods(box, str(node_program))
+
+
+def test_a_new_release_asks_for_a_password_that_the_plugin_finds(release, pods):
     notes = release.upgrade()
     credentials = release.credentials()
     assert len(credentials["password"]) == 32 and credentials["password"] not in notes
@@ -120,7 +126,8 @@ def a_new_release_asks_for_a_password_that_the_plugin_finds(release, pods):
         assert release.credentials() == credentials and release.policy() and release.asks_for_password()
 
 
-def the_manual_changes_the_password_without_a_refusal(release, pods):
+@pytest.mark.parametrize("helm", ["helm", "helm4"])
+def test_the_manual_changes_the_password_without_a_refusal(release, pods):
     release.upgrade("--set", "replicas=1")
     pods.start("db-0")
     old = release.credentials()["password"]
@@ -143,7 +150,8 @@ def the_manual_changes_the_password_without_a_refusal(release, pods):
     assert pods.admits("db-0", "admin", new) and release.credentials() == {"username": "admin", "password": new}
 
 
-def an_existing_release_keeps_its_clients_until_it_is_switched(release, pods):
+@pytest.mark.parametrize("helm", ["helm", "helm4"])
+def test_an_existing_release_keeps_its_clients_until_it_is_switched(release, pods):
     release.install_former("--set", "replicas=1")
     pods.start("db-0")
     template = release.template()
@@ -167,7 +175,7 @@ def an_existing_release_keeps_its_clients_until_it_is_switched(release, pods):
     assert release.asks_for_password() and release.credentials() and release.policy()
 
 
-def an_ignored_authenticator_fails_the_upgrade_and_not_the_pods(release, _):
+def test_an_ignored_authenticator_fails_the_upgrade_and_not_the_pods(release):
     release.install_former("--set", "config.authenticator=PasswordAuthenticator")
     assert "config.authenticator is PasswordAuthenticator" in release.attempt("--reset-then-reuse-values").stderr
 
@@ -175,7 +183,8 @@ def an_ignored_authenticator_fails_the_upgrade_and_not_the_pods(release, _):
     assert json.dumps(release.template()).count("GROUP0_AUTHENTICATOR") == 1
 
 
-def a_secret_of_the_user_is_mounted_and_none_is_generated(release, pods):
+@pytest.mark.parametrize("helm", ["helm4"])
+def test_a_secret_of_the_user_is_mounted_and_none_is_generated(release, pods):
     release.box.call("POST", "secrets", {"metadata": {"name": "own"}, "stringData": {"username": "ann", "password": "word\n"}})
     release.upgrade("--set", "replicas=1,tls.enabled=false,auth.existingSecret=own")
     pods.start("db-0")
@@ -184,7 +193,7 @@ def a_secret_of_the_user_is_mounted_and_none_is_generated(release, pods):
     assert not release.credentials() and release.policy()
 
 
-def the_operator_logs_in_to_nodes_that_imitate_scylladb(release, pods):
+def test_the_operator_logs_in_to_nodes_that_imitate_scylladb(release, pods):
     box = release.box
     release.upgrade("--set", "consistentClusterManagement=true", "--set-string", "config.scylla_release=6.0.4")
     [senders] = [rule["from"] for rule in release.policy()["spec"]["ingress"] if rule["ports"] == [{"port": "cql", "protocol": "TCP"}]]
@@ -206,50 +215,7 @@ def the_operator_logs_in_to_nodes_that_imitate_scylladb(release, pods):
     assert box.until("the topology on Raft", lambda: status_with("TopologySettling"))["progress"] == "3/3"
 
 
-def a_release_in_a_namespace_that_helm_creates_is_new(release, _):
+def test_a_release_in_a_namespace_that_helm_creates_is_new(release):
     namespace = f"{release.box.name}-new"
     release.box.plane.run(release.helm, "install", "db", CHART, "-n", namespace, "--create-namespace", "--set", "tls.enabled=false")
     assert release.find(release.box.path("secrets/db-credentials", namespace))
-
-
-STORIES = [
-    (a_new_release_asks_for_a_password_that_the_plugin_finds, "helm"),
-    (the_manual_changes_the_password_without_a_refusal, "helm"),
-    (the_manual_changes_the_password_without_a_refusal, "helm4"),
-    (an_existing_release_keeps_its_clients_until_it_is_switched, "helm"),
-    (an_existing_release_keeps_its_clients_until_it_is_switched, "helm4"),
-    (an_ignored_authenticator_fails_the_upgrade_and_not_the_pods, "helm"),
-    (a_secret_of_the_user_is_mounted_and_none_is_generated, "helm4"),
-    (the_operator_logs_in_to_nodes_that_imitate_scylladb, "helm"),
-    (a_release_in_a_namespace_that_helm_creates_is_new, "helm"),
-]
-
-
-def passes(plane, node, number):
-    (story, helm), began, failure = STORIES[number], time.monotonic(), ""
-    try:
-        with Sandbox(plane, f"chart-{number}") as box:
-            story(Release(box, helm), Pods(box, node))
-            box.check()
-    except Exception:
-        log = plane.folder / f"chart-{number}.log"
-        failure = "\n".join(["", *(log.read_text().splitlines()[-40:] if log.exists() else []), traceback.format_exc()])
-
-    print(f"test {story.__name__}_with_{helm} ... {'FAILED' if failure else 'ok'} ({time.monotonic() - began:.0f} s){failure}", flush=True)
-    return not failure
-
-
-def main():
-    names = sys.argv[3:] or [""]
-    chosen = [number for number, (story, _) in enumerate(STORIES) if any(name in story.__name__ for name in names)]
-    if len(sys.argv) < 3 or not chosen:
-        sys.exit(__doc__)
-
-    with control_plane(sys.argv[1]) as plane:
-        results = [passes(plane, sys.argv[2], number) for number in chosen]
-    print(f"test result: {'ok' if all(results) else 'FAILED'}. {results.count(True)} passed; {results.count(False)} failed")
-    sys.exit(not all(results))
-
-
-if __name__ == "__main__":
-    main()

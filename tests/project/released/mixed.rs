@@ -10,7 +10,6 @@ use group0_operator::testing::crd::Phase;
 use group0_testkit::{
     cluster::{Cluster, Start, members::CHANGES_MIN, workload::Workload},
     local::UPGRADE,
-    subnet::Subnet,
 };
 use std::{path::Path, process::Command};
 
@@ -97,13 +96,13 @@ async fn a_former_operator_completes_the_run_of_todays() {
 
 #[test]
 fn todays_recover_completes_the_recovery_of_the_previous_release() {
-    let (subnet, folder) = (Subnet::take(), tempfile::tempdir().unwrap());
-    let output = Command::new("python3")
-        .args(["-B", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/scylla/recover/stories.py")])
-        .arg(Programs::today().operator)
-        .args([&subnet.host(0).to_string(), "kills"])
-        .arg(Release::previous().programs().operator)
-        .current_dir(&folder)
+    let today = Programs::today().operator;
+    let former = Release::previous().programs().operator;
+    let output = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/pytest"))
+        .current_dir(env!("CARGO_MANIFEST_DIR"))
+        .args(["tests/scylla/recover", "-k", "test_a_kill_after_each_write"])
+        .arg(format!("--bin={}", today.parent().unwrap().display()))
+        .arg(format!("--former-operator={}", former.display()))
         .output()
         .unwrap();
     let text = [output.stdout, output.stderr].concat();

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=tests python3 -B
 """Measures the webhook's answer to a dry-run eviction, and `ok-to-stop` on the same replayed cluster.
 
     bench.py PROGRAM [NODES TABLETS [TABLES]]    200 nodes and 200,000 tablets by default
@@ -9,27 +9,26 @@ one Python process for all nodes; the column replay has its processor time.
 
 With TABLES, gossip has a figure for each, and every node has a pod. An operator then first watches for two minutes.
 """
-import functools
 import multiprocessing
 import os
 import resource
 import statistics
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import suppress
-from io import BytesIO
 from multiprocessing.connection import Connection
 from pathlib import Path
-from typing import Any, BinaryIO, NamedTuple
+from typing import NamedTuple
 
-sys.dont_write_bytecode = True
-from git import Git  # noqa: E402
-from kubelet import Kubelet, now  # noqa: E402
-from plane import control_plane  # noqa: E402
-from release import Release  # noqa: E402
-from sandbox import Sandbox  # noqa: E402
-from scenes import replay, scale  # noqa: E402
+from scylla.gitops.git import Git
+from scylla.gitops.kubelet import Kubelet
+from scylla.gitops.release import Release
+from scylla.scenes.scale import measure
+from support.fake_scylla import scaled
+from support.kube.kubelet_api import now
+from support.kube.plane import control_plane
+from support.kube.sandbox import Sandbox
 
 REPEATS = 5
 # `kubectl drain` retries at this interval.
@@ -41,7 +40,7 @@ WATCH_SECONDS = 120
 class ReplayedServers:
     """The replay runs regardless of the pods."""
 
-    def start(self, address: str, disk: str, settings: str, release: str) -> None:
+    def start(self, address: str, disk: str, yaml: str, release: str) -> None:
         pass
 
     def stop(self, address: str) -> None:
@@ -52,34 +51,12 @@ class ReplayedServers:
 
 
 def serve(net: str, count: int, tablets: int, tables: int, parent: Connection) -> None:
-    served, select = replay.Replay(scale.generated(net, count, tablets, is_healthy=True), 1), functools.cache(replay.select)
-    totals = [0, 0]
-    for endpoint in served.scene["rest"][replay.GOSSIP][f"{net}.1"][1]["body"]:
-        endpoint["application_state"].append(scale.hit_rates(tables))
-
-    def counted(reply: bytes) -> bytes:
-        totals[0] += 1
-        totals[1] += len(reply)
-        return reply
-
-    @functools.cache
-    def answer(node: str, route: str) -> Any:
-        if route.rstrip("/") not in (it.rstrip("/") for it in served.scene["rest"]):
-            return replay.response(404, "{}")
-        return next(replay.serve_rest(served, node, BytesIO(f"{route} HTTP/1.1\r\n\r\n".encode())))
-
-    def serve_rest(_: object, node: str, file: BinaryIO) -> Iterator[Any]:
-        for route in replay.requests(file):
-            yield answer(node if route.endswith("hostid/local") else f"{net}.1", route)
-
-    replay.select = lambda it, node, query: select(it, node if "system.local" in query else f"{net}.1", query)
-    replay.SERVERS["rest"] = 10000, lambda *given: map(counted, serve_rest(*given))
-    replay.SERVERS["cql"] = 9042, lambda *given: map(counted, replay.serve_cql(*given))
-    served.show(1)
+    replay = scaled.ScaledReplay(scaled.healthy(net, count, tablets))
+    replay.gossip_hit_rates(tables)
     parent.send("ready")
     with suppress(EOFError):
         while parent.poll(3600) and parent.recv():
-            parent.send(totals)
+            parent.send((replay.requests.total(), replay.bytes_sent))
 
 
 class Server(NamedTuple):
@@ -151,17 +128,17 @@ def evict(release: Release) -> tuple[float, float, float]:
 
 
 def ask_command(box: Sandbox) -> tuple[float, float, float]:
-    seconds, processor, memory, text = scale.measure(box.plane.program, "ok-to-stop", f"{box.net}.2", "--hosts", f"{box.net}.1", "--timeout", "60")
+    seconds, processor, memory, text = measure(box.plane.program, "ok-to-stop", f"{box.net}.2", "--hosts", f"{box.net}.1", "--timeout", "60")
     assert text.startswith("yes"), text
     return seconds, processor, memory
 
 
-def report(title: str, measure: Callable[[], tuple[float, float, float]], runs: int, server: Server) -> None:
+def report(title: str, sample: Callable[[], tuple[float, float, float]], runs: int, server: Server) -> None:
     samples, before = [], server.totals()
     for _ in range(runs):
         time.sleep(PAUSE_SECONDS)
         used = processor_seconds(server.pid)
-        samples.append((*measure(), processor_seconds(server.pid) - used))
+        samples.append((*sample(), processor_seconds(server.pid) - used))
     seconds, processor, memory, replayed = map(statistics.median, zip(*samples, strict=True))
     requests, size = ((end - start) / runs for start, end in zip(before, server.totals(), strict=True))
     print(f"{title:18}  {runs:4}  {seconds:5.2f} s  {max(samples)[0]:5.2f} s  {processor:7.2f} s  {memory:3.0f} MB  {replayed:5.2f} s"
@@ -172,7 +149,7 @@ def main(program: str, count: int = 200, tablets: int = 200_000, tables: int = 0
     assert 3 <= count <= 250, "the subnet has room for 3 to 250 nodes"
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
-    with control_plane(program) as plane, Sandbox(plane, "bench") as box:
+    with control_plane(program) as plane, Sandbox(plane, "bench", plane.folder / "bench.log") as box:
         server = start_replay(box, count, tablets, tables)
         Kubelet(box, ReplayedServers())
         release = Release(box)

@@ -1,18 +1,16 @@
 """The real controllers of Flux and Argo CD. Each applies the commits of one repository, and waits for their health."""
+import fcntl
 import hashlib
 import json
 import os
 import subprocess
-import threading
 
-from database import RELEASE
-from git import Git
-from plane import CHART, TOOLS, Json
-from repository import BRANCH, Repository
-from sandbox import Sandbox
-
-# The controllers of several stories must not create the same CRD at once.
-INSTALLATION = threading.Lock()
+from scylla.gitops.git import Git
+from scylla.gitops.repository import BRANCH, Repository
+from support.fake_scylla.node import RELEASE
+from support.kube.plane import CHART, Json
+from support.kube.sandbox import Sandbox
+from support.paths import TOOLS
 
 
 class Deployer(Git):
@@ -26,7 +24,9 @@ class Deployer(Git):
         self.repository = Repository(box, self.host)
         self.head = ""
 
-        with INSTALLATION:
+        # The processes of several tests must not create the same CRD at once.
+        with (box.plane.folder / "crds.lock").open("w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
             box.plane.run("kubectl", "apply", "--server-side", "-f", str(TOOLS / self.crds))
             box.plane.run("kubectl", "wait", "--for=condition=Established", "--timeout=2m", "-f", str(TOOLS / self.crds))
 
@@ -137,8 +137,8 @@ class ArgoCd(Deployer):
         return [*super().manifests(), later]
 
     def start(self) -> None:
-        # The application controller offers its metrics on each address of the machine.
-        assert os.environ.get("GROUP0_OWN_NETWORK"), "run this story by `make reverts`"
+        # The application controller offers its metrics on each address.
+        assert os.environ.get("GROUP0_OWN_NETWORK"), "run this test by `make reverts`"
         self.configure()
 
         folder = self.box.plane.folder / f"{self.box.name}-argocd"

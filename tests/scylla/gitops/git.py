@@ -3,9 +3,9 @@ import json
 import threading
 import time
 
-from database import RELEASE
-from plane import Json
-from sandbox import Sandbox
+from support.fake_scylla.node import RELEASE
+from support.kube.plane import Json
+from support.kube.sandbox import Sandbox
 
 FLUX = ["gitops", "sync"]
 

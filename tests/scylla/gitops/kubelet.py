@@ -2,25 +2,20 @@
 
 As in the official image, a container reads scylla.yaml once, and keeps running if its server fails. Every readiness probe of a manifest fails.
 """
-import ssl
-import time
 from collections.abc import Callable
 from dataclasses import dataclass
-from functools import partial
 from typing import Protocol
 
-import forward
-from listener import Listener
-from plane import Json
-from sandbox import Sandbox
+from support.kube.kubelet_api import KubeletApi, now
+from support.kube.plane import Json
+from support.kube.sandbox import Sandbox
 
-PORT = 10250
 # No registry has an image of this patch level.
 ABSENT = "2026.2.99"
 
 
 class Servers(Protocol):
-    def start(self, address: str, disk: str, settings: str, release: str) -> None: ...
+    def start(self, address: str, disk: str, yaml: str, release: str) -> None: ...
     def stop(self, address: str) -> None: ...
     def is_ready(self, address: str) -> bool: ...
 
@@ -33,26 +28,17 @@ class Container:
     statuses: list[Json] | None = None
 
 
-def now(fraction: str = "") -> str:
-    return time.strftime(f"%Y-%m-%dT%H:%M:%S{fraction}Z", time.gmtime())
-
-
 class Kubelet:
     def __init__(self, box: Sandbox, servers: Servers) -> None:
-        self.box, self.servers, self.host = box, servers, f"{box.net}.253"
+        self.box, self.servers = box, servers
         self.pods: dict[str, Json] = {}
         self.running: dict[str, Container] = {}
-        self.nodes: set[str] = set()
         self.starts: list[str] = []
         self.before_start: Callable[[str], None] = lambda _: None
         self.delays_stops = False
-        # The API server does not verify a kubelet's certificate, so any will do.
-        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        tls.load_cert_chain(box.plane.certificate, box.plane.certificate.with_suffix(".key"))
-        Listener(box, (self.host, PORT), partial(forward.serve, tls, self.address, log_of=self.log))
+        self.api = KubeletApi(box, self.address, self.log)
         box.watch("pods", self.notice)
         box.background(self.run)
-        box.background(self.keep_nodes_ready)
 
     def address(self, pod: str) -> str:
         """The pod of the further rack db-b has the fourth address."""
@@ -62,16 +48,6 @@ class Kubelet:
     def notice(self, kind: str, pod: Json) -> None:
         if (name := pod["metadata"]["name"]).startswith("db-"):
             self.pods[name] = pod | {"isGone": kind == "DELETED"}
-
-    def heartbeat(self, node: str) -> None:
-        self.box.plane.request("PATCH", f"/api/v1/nodes/{node}/status", {"status": {
-            "addresses": [{"type": "InternalIP", "address": self.host}], "daemonEndpoints": {"kubeletEndpoint": {"Port": PORT}},
-            "conditions": [{"type": "Ready", "status": "True", "lastHeartbeatTime": now()}]}})
-
-    def keep_nodes_ready(self) -> None:
-        while not self.box.ended.wait(15):
-            for node in list(self.nodes):
-                self.heartbeat(node)
 
     def run(self) -> None:
         while not self.box.ended.wait(0.3):
@@ -98,10 +74,7 @@ class Kubelet:
         status, claim = box.plane.request("GET", box.path(f"persistentvolumeclaims/data-{name}"))
         if status != 200 or "deletionTimestamp" in claim["metadata"]:
             return
-        if node not in self.nodes:
-            box.plane.call("POST", "/api/v1/nodes", {"metadata": {"name": node}})
-            self.nodes.add(node)
-            self.heartbeat(node)
+        self.api.register(node)
         if box.plane.request("POST", box.path(f"pods/{name}/binding"), {"metadata": {"name": name, "uid": uid}, "target": {"name": node}})[0] != 201:
             return
         self.before_start(name)

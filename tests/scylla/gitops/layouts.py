@@ -5,9 +5,9 @@ import re
 from dataclasses import dataclass, field
 from functools import partial
 
-from git import Git
-from kubelet import Kubelet
-from world import World
+from scylla.gitops.git import Git
+from scylla.gitops.kubelet import Kubelet
+from scylla.gitops.world import World
 
 OLD = "2025.1.14"
 SEEDS = "seed_provider:\n  - class_name: org.apache.cassandra.locator.SimpleSeedProvider\n    parameters:\n      - seeds: db-seed\n"

@@ -3,8 +3,7 @@ import select
 import socket
 import threading
 
-from listener import Listener
-from sandbox import Sandbox
+from support.kube.sandbox import Sandbox
 
 
 class Relay:
@@ -12,7 +11,7 @@ class Relay:
         self.box, self.is_open = box, threading.Event()
         self.is_open.set()
         # The server's certificate names only this address.
-        host, port = Listener(box, ("127.0.0.1", 0), self.serve).socket.getsockname()
+        host, port = box.listen(("127.0.0.1", 0), self.serve).socket.getsockname()
         self.address = f"{host}:{port}"
 
     def serve(self, link: socket.socket) -> None:

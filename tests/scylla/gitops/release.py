@@ -7,8 +7,8 @@ from contextlib import closing
 from dataclasses import dataclass
 from urllib.parse import urlsplit
 
-from plane import CHART, Json
-from sandbox import Sandbox
+from support.kube.plane import CHART, Json
+from support.kube.sandbox import Sandbox
 
 CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
 EXAMPLES = CHART.parents[1] / "examples/scylla"
@@ -33,7 +33,7 @@ class Replica:
 
 class Release:
     def __init__(self, box: Sandbox, guards_members: bool = True) -> None:
-        """Without `guards_members`, a story can do what a person who overrules each refusal would."""
+        """Without `guards_members`, a test can do what a person who overrules each refusal would."""
         plane = box.plane
         self.box, self.namespace, self.host = box, f"{box.name}-system", f"{box.net}.252"
         self.replicas: list[Replica] = []

@@ -6,8 +6,7 @@ from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 from socketserver import BaseServer
 
-from listener import Listener
-from sandbox import Sandbox
+from support.kube.sandbox import Sandbox
 
 PORT = 8000
 BRANCH = "main"
@@ -21,7 +20,7 @@ class Repository:
 
         self.folder.mkdir()
         self.git("init", "--initial-branch", BRANCH)
-        Listener(box, (host, PORT), self.serve)
+        box.listen((host, PORT), self.serve)
 
     def git(self, *arguments: str) -> str:
         author = ["-c", "user.name=test", "-c", "user.email=test@localhost"]

@@ -1,14 +1,13 @@
-"""Stories of the operator's chart where a cloud or a distribution has rules of its own."""
+"""Tests the operator's chart where a cloud or a distribution has rules of its own."""
 import json
 
-from plane import CHART, Json
-from release import CONFIGURATIONS
-from sandbox import Sandbox
+from scylla.gitops.release import CONFIGURATIONS
+from support.kube.plane import CHART, Json
 
 OF_AKS = {"key": "kubernetes.azure.com/managedby", "operator": "NotIn", "values": ["aks"]}
 
 
-def chart_upgrades_after_aks_has_edited_it(box: Sandbox) -> None:
+def test_chart_upgrades_after_aks_has_edited_it(box):
     """AKS extends each selector as a field manager of its own, with which Helm 4 would be in conflict."""
     values = f"crd.install=false,admissionPolicy.enabled=false,watchNamespaces={{{box.name}}}"
     upgrade = ["helm4", "upgrade", "--install", "aks", str(CHART), "-n", box.name, "--set", values]
@@ -24,7 +23,7 @@ def chart_upgrades_after_aks_has_edited_it(box: Sandbox) -> None:
     assert found["metadata"]["annotations"]["admissions.enforcer/disabled"] == "true"
 
 
-def chart_upgrades_after_the_operator_has_registered(box: Sandbox) -> None:
+def test_chart_upgrades_after_the_operator_has_registered(box):
     """The operator's part of the webhook outlasts an upgrade, and is in no conflict with the chart."""
     for helm in "helm", "helm4":
         name = f"{box.name}-{helm}"
@@ -46,11 +45,8 @@ def chart_upgrades_after_the_operator_has_registered(box: Sandbox) -> None:
         assert webhook() == registered
 
 
-def chart_leaves_the_user_to_openshift(box: Sandbox) -> None:
+def test_chart_leaves_the_user_to_openshift(box):
     template = ["helm", "template", str(CHART), "--set", "watchNamespaces={*}", "--show-only", "templates/deployment.yaml"]
 
     assert "runAsUser" in box.plane.run(*template)
     assert "runAsUser" not in box.plane.run(*template, "--api-versions", "security.openshift.io/v1")
-
-
-STORIES = [chart_upgrades_after_aks_has_edited_it, chart_upgrades_after_the_operator_has_registered, chart_leaves_the_user_to_openshift]

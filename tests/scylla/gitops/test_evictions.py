@@ -1,38 +1,14 @@
-"""Stories of evictions, which the API server sends to the operator's webhook."""
+"""Tests evictions, which the API server sends to the operator's webhook."""
 import re
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from relay import Relay
-from sandbox import Sandbox
-from world import World, expect
+from scylla.gitops.evicting import DRY_RUN, await_yes, expect_no, refusal, watched
+from scylla.gitops.relay import Relay
+from scylla.gitops.world import World, expect
 
 PODS = ["db-0", "db-1", "db-2"]
-DRY_RUN = "?dryRun=All"
 RESERVED_SECONDS = 90
-
-
-def watched(box: Sandbox, **spec: object) -> World:
-    world = World(box, {"dryRun": True} | spec)
-    world.healthy()
-    await_yes(world, "db-0")
-    return world
-
-
-def await_yes(world: World, pod: str, query: str = DRY_RUN, seconds: float = 60) -> None:
-    """Retries as a drain does. The default limit ends before a reservation would."""
-    world.box.until(f"a yes for {pod}", lambda: world.release.evict(pod, query)[0] == 201, seconds, every=2)
-
-
-def refusal(world: World, pod: str, query: str = "") -> str:
-    status, message = world.release.evict(pod, query)
-    assert status == 429, f"the eviction of {pod} got {status} {message}"
-    return message
-
-
-def expect_no(world: World, pod: str, reason: str, query: str = "") -> None:
-    """Each answer must be a no. On a slow machine, the first ones may have a time-out as their reason."""
-    world.box.until(f"a no for {pod} with {reason!r}", lambda: re.search(reason, refusal(world, pod, query), re.S), 60, every=2)
 
 
 def restart(world: World, pod: str) -> None:
@@ -47,20 +23,20 @@ def commit(world: World, **spec: object) -> None:
     world.until("the new spec", bool)
 
 
-def eviction_asks_the_gate(box: Sandbox) -> None:
+def test_eviction_asks_the_gate(box):
     world = watched(box)
     world.add_budget(1)
     # The pod stays ready, so the budget allows an eviction. The view behind the last yes is stale now.
-    with world.servers.changing() as database:
-        database.nodes[1].is_seen_down = True
+    with world.servers.changing():
+        world.database.nodes[1].is_seen_down = True
     expect_no(world, "db-0", "admission webhook.*QUORUM")
     expect_no(world, "db-0", "db-1", DRY_RUN)
     box.call("POST", "pods", {"metadata": {"name": "web-0"}, "spec": {"containers": [{"name": "web", "image": "web"}]}})
     await_yes(world, "web-0", query="")
     box.call("DELETE", "poddisruptionbudgets/db")
 
-    with world.servers.changing() as database:
-        database.nodes[1].is_seen_down = database.nodes[1].runs = False
+    with world.servers.changing():
+        world.database.nodes[1].is_seen_down = world.database.nodes[1].runs = False
     expect_no(world, "db-0", "db-1")
     restart(world, "db-1")
     await_yes(world, "db-0")
@@ -70,8 +46,8 @@ def eviction_asks_the_gate(box: Sandbox) -> None:
     box.until("a joining node", lambda: world.kubelet.pods.get("db-3", {}).get("status", {}).get("podIP"))
     expect_no(world, "db-3", "join|bootstrap")
     expect_no(world, "db-0", "join|bootstrap")
-    with world.servers.changing() as database:
-        database.finish_join(database.nodes[3])
+    with world.servers.changing():
+        world.database.finish_join(world.database.nodes[3])
     restart(world, "db-3")
 
     volume = {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": "/data"}}
@@ -82,7 +58,7 @@ def eviction_asks_the_gate(box: Sandbox) -> None:
     expect_no(world, "db-0", "local volume data-db-0")
 
 
-def eviction_of_an_orphan(box: Sandbox) -> None:
+def test_eviction_of_an_orphan(box):
     world = watched(box, dryRun=False, rollout={"enabled": True})
     world.orphan_pods()
     expect_no(world, "db-0", "StatefulSet db does not exist", DRY_RUN)
@@ -109,7 +85,7 @@ def race(world: World) -> None:
     world.box.until(f"the restart of {winner}", lambda: world.kubelet.starts[count:] == [winner])
 
 
-def evictions_at_once(box: Sandbox) -> None:
+def test_evictions_at_once(box):
     world = watched(box)
     box.until("a dry run by deleteOptions", lambda: world.release.evict("db-1", dryRun=["All"])[0] == 201, 60, every=2)
     race(world)
@@ -123,7 +99,7 @@ def evictions_at_once(box: Sandbox) -> None:
         race(world)
 
 
-def eviction_is_reserved(box: Sandbox) -> None:
+def test_eviction_is_reserved(box):
     """A precondition fails after the webhook's yes, so only the reservation records that yes. A used budget gets no yes."""
     world = watched(box)
     world.release.start()
@@ -140,7 +116,7 @@ def eviction_is_reserved(box: Sandbox) -> None:
     await_yes(world, "db-1")
 
 
-def eviction_options(box: Sandbox) -> None:
+def test_eviction_options(box):
     world = watched(box, deadlines={"noProgress": "10s"})
 
     def is_blocked() -> bool:
@@ -149,8 +125,8 @@ def eviction_options(box: Sandbox) -> None:
     def events() -> list[str]:
         return [it["message"] for it in box.call("GET", "events?fieldSelector=reason=EvictionBlocked")["items"]]
 
-    with world.servers.changing() as database:
-        database.set_replicas("pair", 2)
+    with world.servers.changing():
+        world.database.set_replication("pair", 2)
     expect_no(world, "db-0", "pair", DRY_RUN)
     for options in {"consistency": ["ONE"]}, {"ignoreKeyspaces": ["pair"]}:
         commit(world, eviction=options)
@@ -167,7 +143,7 @@ def eviction_options(box: Sandbox) -> None:
     expect_no(world, "db-0", "pair")
 
 
-def eviction_with_a_slow_api_server(box: Sandbox) -> None:
+def test_eviction_with_a_slow_api_server(box):
     """A late or failed answer would have status 500, which ends a drain without a reason."""
     world, relay = watched(box), Relay(box)
     world.release.start(relay.address)
@@ -182,7 +158,7 @@ def eviction_with_a_slow_api_server(box: Sandbox) -> None:
     restart(world, "db-1")
 
 
-def eviction_without_operator(box: Sandbox) -> None:
+def test_eviction_without_operator(box):
     def misses_operator() -> bool:
         return bool(re.search(r"(?i)no operator", world.plugin("status")))
 
@@ -194,7 +170,7 @@ def eviction_without_operator(box: Sandbox) -> None:
     box.until("a note on the missing operator", misses_operator, every=5)
 
 
-def deleted_claim_keeps_its_pod(box: Sandbox) -> None:
+def test_deleted_claim_keeps_its_pod(box):
     world = watched(box)
     box.call("DELETE", "persistentvolumeclaims/data-db-1")
     expect_no(world, "db-1", "DataNotKept.*data-db-1 is being deleted")
@@ -204,7 +180,3 @@ def deleted_claim_keeps_its_pod(box: Sandbox) -> None:
     for other in "BadConfiguration", "StopHook":
         assert "--allow" not in world.plugin("ok-to-stop", "db-1", "--allow", other, code=1)
     world.plugin("ok-to-stop", "db-1", "--allow", "DataNotKept", "--wait", "30s")
-
-
-STORIES = [deleted_claim_keeps_its_pod, eviction_is_reserved, eviction_asks_the_gate, evictions_at_once, eviction_options, eviction_with_a_slow_api_server,
-           eviction_without_operator, eviction_of_an_orphan]

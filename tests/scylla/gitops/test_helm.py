@@ -1,15 +1,15 @@
-"""Stories of tools that wait for a commit: Helm 4, which asks kstatus. The chart has the set-up of operator/gitops.md."""
+"""Tests tools that wait for a commit: Helm 4, which asks kstatus. The chart has the set-up of operator/gitops.md."""
 import json
 import re
-from pathlib import Path
 
-from database import RELEASE, TIMEOUT_KEY
-from git import Git
-from kubelet import ABSENT
-from rollouts import complete
-from world import World, expect
+from scylla.gitops.git import Git
+from scylla.gitops.kubelet import ABSENT
+from scylla.gitops.rolling import complete
+from scylla.gitops.world import World, expect
+from support.fake_scylla.node import RELEASE, TIMEOUT_KEY
+from support.paths import ROOT
 
-MANUAL = Path(__file__).resolve().parents[3] / "docs/operator/gitops.md"
+MANUAL = ROOT / "docs/operator/gitops.md"
 WAITING = ["--wait", "--rollback-on-failure", "--timeout=4m"]
 
 
@@ -51,7 +51,7 @@ class HelmWorld(World):
         return [it.settings.get(TIMEOUT_KEY) for it in self.database.nodes]
 
 
-def helm_fails_a_bad_change_and_keeps_its_revert(box):
+def test_helm_fails_a_bad_change_and_keeps_its_revert(box):
     world = HelmWorld(box, {"rollout": {"enabled": True, "watchSeconds": 2}, "pacing": {"bakeSeconds": 1}})
     git = world.git
     complete(world)
@@ -74,6 +74,3 @@ def helm_fails_a_bad_change_and_keeps_its_revert(box):
     assert git.upgrade(*WAITING).returncode == 0
     assert all(it.serves and it.release == RELEASE for it in world.database.nodes)
     world.expect_verdicts(box.call("GET", "group0upgrades/db"), "Current", "Healthy")
-
-
-STORIES = [helm_fails_a_bad_change_and_keeps_its_revert]

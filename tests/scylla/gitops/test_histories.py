@@ -1,17 +1,18 @@
 """Plays the histories of the simulator against the real controllers of StatefulSets and disruption budgets."""
 import json
-import sys
 import time
-from pathlib import Path
 
-from database import RELEASE, Database
-from release import Release
-from servers import SimulatedServers
-from unsteady import FAILS, UnsteadyKubelet
+import pytest
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "histories"))
-import history  # noqa: E402
-from player import Player  # noqa: E402
+from scylla.gitops.release import Release
+from scylla.gitops.unsteady import FAILS, UnsteadyKubelet
+from scylla.gitops.world import fake_scylla
+from scylla.histories import history
+from scylla.histories.player import Player
+from support.fake_scylla.node import RELEASE
+
+HISTORIES = history.load()
+IN_CI = "more-memory", "lost-volume", "seed-01"
 
 
 class Stage:
@@ -21,8 +22,8 @@ class Stage:
 
     def __init__(self, box, played):
         self.box, self.say, self.watch, self.check = box, box.say, box.watch, box.check
-        self.database = Database(box, on_gossip=False)
-        self.servers = SimulatedServers(self.database)
+        self.servers = fake_scylla(box, on_gossip=False)
+        self.database = self.servers.cluster
         self.kubelet = UnsteadyKubelet(box, self.servers, played["seed"], played["start"].get("isSupervised"))
         self.release, self.unready = Release(box, bool(played["start"].get("guardsMembers"))), set()
 
@@ -75,8 +76,8 @@ class Stage:
         return any(it.address == self.kubelet.address(f"db-{number}") for it in self.database.members())
 
     def lose_data(self, number):
-        with self.servers.changing() as database:
-            database.lose(self.kubelet.lives[f"db-{number}"].disk)
+        with self.servers.changing():
+            self.database.lose(self.kubelet.lives[f"db-{number}"].disk)
 
     def running(self, number):
         [node] = [it for it in self.database.members() if it.address == self.kubelet.address(f"db-{number}")]
@@ -96,20 +97,12 @@ class Stage:
         self.crash(number)
 
     def decommission(self, number):
-        with self.servers.changing() as database:
-            database.leave(self.kubelet.address(f"db-{number}"))
+        with self.servers.changing():
+            self.database.decommission(self.kubelet.address(f"db-{number}"))
 
 
-def story_of(name, played):
-    def story(box):
-        player = Player(Stage(box, played), played)
-        player.play()
-        box.say(f"held, with these steps of a person: {player.steps}")
-
-    story.__name__ = f"history_{name.replace('-', '_')}"
-    return story
-
-
-ALL = [story_of(name, played) for name, played in history.load().items()]
-# The others run when they are named, as by `run.py PROGRAM history`.
-STORIES = [it for it in ALL if it.__name__ in ("history_more_memory", "history_lost_volume", "history_seed_01")]
+@pytest.mark.parametrize("name", [pytest.param(name, marks=[] if name in IN_CI else pytest.mark.on_request) for name in HISTORIES])
+def test_history(box, name):
+    player = Player(Stage(box, HISTORIES[name]), HISTORIES[name])
+    player.play()
+    box.say(f"held, with these steps of a person: {player.steps}")

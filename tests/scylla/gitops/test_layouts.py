@@ -4,12 +4,15 @@ import re
 import shlex
 import time
 
-from database import GOSSIP_KEY, NEWER_RELEASE, RELEASE, TIMEOUT_KEY
-from evictions import expect_no
-from layouts import LAYOUTS, OLD, SEEDS, Layout, LayoutWorld
-from recoveries import WAITS, run_once
-from rollouts import complete
-from world import condition, expect
+import pytest
+
+from scylla.gitops.evicting import expect_no
+from scylla.gitops.layouts import LAYOUTS, OLD, SEEDS, Layout, LayoutWorld
+from scylla.gitops.recovering import WAITS, run_once
+from scylla.gitops.rolling import complete
+from scylla.gitops.world import condition, expect
+from support.fake_scylla.cluster_server import NEWER_RELEASE
+from support.fake_scylla.node import GOSSIP_KEY, RELEASE, TIMEOUT_KEY
 
 # The refusals of a recovery, its fence and the recovery itself each take one run.
 RUNS_MAX = 3
@@ -77,7 +80,7 @@ def try_new_release(world):
 
     world.plugin("approve", "--yes")
     complete(world)
-    assert sum("snapshots" in it for it in world.servers.writes) == 2 * (upgraded + 1)
+    assert world.servers.count_writes("snapshots") == 2 * (upgraded + 1)
 
 
 def world_pod(world, release):
@@ -85,9 +88,7 @@ def world_pod(world, release):
 
 
 def lose_majority(world):
-    with world.servers.changing() as database:
-        for node in database.nodes[:2]:
-            node.runs, node.is_lost = False, True
+    world.lose_two_nodes()
     world.until("the loss of the majority", lambda it: condition(it, "QuorumHealthy") == "False")
 
 
@@ -96,7 +97,7 @@ def recover_by_printed_commands(world):
         code, screen = run_once(world, number)
         if code == 0:
             database = world.database
-            assert all(it.serves and it.group == database.group != database.former for it in database.members())
+            assert all(it.serves and it.group == database.group != database.first_group for it in database.members())
             return
 
         assert code == WAITS, screen
@@ -107,31 +108,28 @@ def recover_by_printed_commands(world):
     raise AssertionError(f"{RUNS_MAX} runs of recover have not completed the recovery")
 
 
-def story_of(layout):
-    def story(box):
-        world = LayoutWorld(box, layout)
-        assert read_gaps(world) == layout.gaps
+@pytest.mark.parametrize("layout", LAYOUTS, ids=lambda layout: layout.name)
+def test_layout(box, layout):
+    world = LayoutWorld(box, layout)
+    assert read_gaps(world) == layout.gaps
 
-        if "updateStrategy" in layout.set:
-            obstacle(world, "RolloutUnguarded")
-        elif "drains" in layout.gaps:
-            world.commit(restarts=1)
-            expect(obstacle(world, "RolloutRefused")["message"], "decommissions")
-            expect(world.plugin("ok-to-stop", "db-1", code=1), "decommissions")
-            assert not world.kubelet.starts
-        else:
-            complete(world, OLD)
-            if "settings" not in layout.gaps:
-                try_bad_setting(world)
-            try_new_release(world)
+    if "updateStrategy" in layout.set:
+        obstacle(world, "RolloutUnguarded")
+    elif "drains" in layout.gaps:
+        world.commit(restarts=1)
+        expect(obstacle(world, "RolloutRefused")["message"], "decommissions")
+        expect(world.plugin("ok-to-stop", "db-1", code=1), "decommissions")
+        assert not world.kubelet.starts
+    else:
+        complete(world, OLD)
+        if "settings" not in layout.gaps:
+            try_bad_setting(world)
+        try_new_release(world)
 
-        later_gaps = layout.gaps | layout.new_gaps
-        assert read_gaps(world) == later_gaps
-        if "recovery" not in later_gaps or layout.source == "arguments":
-            try_recovery(world)
-
-    story.__name__ = f"layout_{layout.name}"
-    return story
+    later_gaps = layout.gaps | layout.new_gaps
+    assert read_gaps(world) == later_gaps
+    if "recovery" not in later_gaps or layout.source == "arguments":
+        try_recovery(world)
 
 
 def try_recovery(world):
@@ -152,7 +150,7 @@ def remember_refusals(world, found):
     world.refusals = found["status"].get("recovery", {}).get("blockedBy") or world.refusals
 
 
-def layout_with_two_candidates(box):
+def test_layout_with_two_candidates(box):
     world = LayoutWorld(box, Layout("", image="acme/db:RELEASE", server={"name": "db"}, sidecars=(
         {"name": "backup", "image": "acme/backup", "volumeMounts": [{"name": "data", "mountPath": "/data"}]},)), RELEASE)
     status = obstacle(world, "RolloutUnguarded")
@@ -165,7 +163,7 @@ def layout_with_two_candidates(box):
     expect(world.plugin("check"), "recovery guarded")
 
 
-def layout_whose_server_ignores_the_file(box):
+def test_layout_whose_server_ignores_the_file(box):
     world = LayoutWorld(box, Layout("", source="nowhere"), RELEASE, watch=0)
     complete(world)
     world.commit(values={TIMEOUT_KEY: 5000, "cluster_name": "test"})
@@ -174,7 +172,7 @@ def layout_whose_server_ignores_the_file(box):
     assert len(world.kubelet.starts) == 1 and world.object["status"]["blockedBy"] == "RolloutHalted"
 
 
-def layout_whose_variable_ends_gossip(box):
+def test_layout_whose_variable_ends_gossip(box):
     """No manifest shows what this variable does. The first restarted node does."""
     world = LayoutWorld(box, Layout("", source="variables", mounts=(), volumes=()), RELEASE, f"{GOSSIP_KEY}: true\n", watch=0)
     expect(obstacle(world, "StopNeedsChange")["message"], "no ConfigMap")
@@ -187,7 +185,7 @@ def layout_whose_variable_ends_gossip(box):
     assert len(world.kubelet.starts) == 3 and not world.database.on_gossip
 
 
-def layout_that_swallows_the_signal(box):
+def test_layout_that_swallows_the_signal(box):
     world = LayoutWorld(box, Layout(""), RELEASE, watch=0)
     complete(world)
     world.kubelet.delays_stops = True
@@ -197,12 +195,12 @@ def layout_that_swallows_the_signal(box):
         return [it["metadata"]["deletionGracePeriodSeconds"] for it in world.kubelet.pods.values() if "deletionTimestamp" in it["metadata"]]
 
     assert box.until("an eviction", grace) == [900]
-    box.until("a drain", lambda: "/storage_service/drain" in world.servers.writes, 180)
+    box.until("a drain", lambda: world.servers.count_writes("/storage_service/drain"), 180)
     world.kubelet.delays_stops = False
     complete(world)
 
 
-def rollout_of_a_newer_series(box):
+def test_rollout_of_a_newer_series(box):
     world = LayoutWorld(box, Layout(""), "2026.2.5", watch=0)
     complete(world, "2026.2.5")
     world.commit(release=NEWER_RELEASE)
@@ -214,7 +212,3 @@ def rollout_of_a_newer_series(box):
     obstacle(world, "AwaitingApproval")
     world.plugin("approve", "--yes")
     complete(world, NEWER_RELEASE)
-
-
-STORIES = [*map(story_of, LAYOUTS), layout_whose_variable_ends_gossip, layout_that_swallows_the_signal, layout_with_two_candidates,
-           layout_whose_server_ignores_the_file, rollout_of_a_newer_series]

@@ -1,15 +1,15 @@
-"""Stories that run the commands of the manual, as it prints them."""
+"""Runs the commands of the manual, as it prints them."""
 import re
 import time
-from pathlib import Path
 
-from database import GOSSIP_KEY, SHARES_KEY, TIMEOUT_KEY
-from evictions import expect_no
-from release import EXAMPLES
-from rollouts import commit, complete, guarded
-from world import World, expect
+from scylla.gitops.evicting import expect_no
+from scylla.gitops.release import EXAMPLES
+from scylla.gitops.rolling import commit, complete, guarded
+from scylla.gitops.world import World, expect
+from support.fake_scylla.node import GOSSIP_KEY, SHARES_KEY, TIMEOUT_KEY
+from support.paths import ROOT
 
-PAGES = Path(__file__).parents[3] / "docs" / "scylladb"
+PAGES = ROOT / "docs/scylladb"
 
 
 def run_block(world, page, words):
@@ -18,7 +18,7 @@ def run_block(world, page, words):
     world.shell(f"cd {world.box.plane.folder}\n" + block.replace("-n scylla", f"-n {world.box.name}"))
 
 
-def manual_guards_a_cluster(box):
+def test_manual_guards_a_cluster(box):
     page, folder = "upgrade-kubernetes.md", box.plane.folder
     example = (EXAMPLES / "group0upgrade.yaml").read_text()
     shown = re.findall(r"```yaml\n(.*?)```", (PAGES / page).read_text(), re.S)
@@ -47,7 +47,7 @@ def manual_guards_a_cluster(box):
     assert len(world.kubelet.starts) == 4
 
 
-def manual_makes_a_run_urgent(box):
+def test_manual_makes_a_run_urgent(box):
     world = World(box, {"rollout": {"enabled": True, "watchSeconds": 2}, "pacing": {"bakeSeconds": 3600}})
     complete(world)
     commit(world, settings=f"{SHARES_KEY}: 100\n")
@@ -60,7 +60,7 @@ def manual_makes_a_run_urgent(box):
     expect(world.object["status"]["message"], "the run is urgent")
 
 
-def manual_gives_the_pods_back(box):
+def test_manual_gives_the_pods_back(box):
     world = guarded(box, 0)
     complete(world)
     commit(world, settings=f"{SHARES_KEY}: 100\n")
@@ -76,6 +76,3 @@ def manual_gives_the_pods_back(box):
     box.call("DELETE", "group0upgrades/db")
     box.plane.run("kubectl", "rollout", "restart", "-n", box.name, "statefulset/db")
     box.until("Kubernetes' own rollout", lambda: len(world.kubelet.starts) == 6, 240)
-
-
-STORIES = [manual_guards_a_cluster, manual_makes_a_run_urgent, manual_gives_the_pods_back]

@@ -1,11 +1,11 @@
-"""Stories of the roll and the upgrade to Raft topology, with a sync after each write."""
+"""Tests the rolling restart and the upgrade to Raft topology, with a sync after each write."""
 import time
 
-from database import GOSSIP_KEY
-from git import FLUX
-from plane import Json
-from sandbox import Sandbox
-from world import World, condition, expect, findings, printed_annotation
+from scylla.gitops.git import FLUX
+from scylla.gitops.world import World, condition, expect, findings, printed_annotation
+from support.fake_scylla.node import GOSSIP_KEY
+from support.kube.plane import Json
+from support.kube.sandbox import Sandbox
 
 FORCED = f"{GOSSIP_KEY}: true\n"
 LOGIN = "authenticator: PasswordAuthenticator\n"
@@ -34,7 +34,7 @@ def complete(world: World) -> Json:
     return found
 
 
-def move_with_flux_suspended(box: Sandbox) -> None:
+def test_move_with_flux_suspended(box):
     world = awaiting_approval(box)
     [owner] = [it for it in world.object["status"]["otherWriters"] if "settings" in it["object"]]
     expect(owner["writer"], "Flux")
@@ -73,7 +73,7 @@ def return_of_the_key(world: World) -> None:
     world.plugin("ok-to-stop", "db-1")
 
 
-def move_by_a_commit(box: Sandbox) -> None:
+def test_move_by_a_commit(box):
     world = awaiting_approval(box, FORCED + LOGIN)
     world.git.settings = LOGIN
     world.git.sync()
@@ -84,7 +84,7 @@ def move_by_a_commit(box: Sandbox) -> None:
     world.kubelet.delays_stops = True
     expect(world.plugin("approve", "--yes"), "system_auth")
     box.until("an eviction", lambda: any("deletionTimestamp" in it["metadata"] for it in world.kubelet.pods.values()))
-    assert world.database.replicas["system_auth"] == 3 and sum("repair_async/system_auth" in it for it in world.servers.writes) >= 3
+    assert world.database.keyspaces["system_auth"].replication_factor == 3 and world.servers.count_writes("repair_async/system_auth") >= 3
     world.plugin("pause")
     world.git.sync("the pause")
     world.kubelet.delays_stops = False
@@ -100,7 +100,7 @@ def move_by_a_commit(box: Sandbox) -> None:
     assert box.call("GET", "configmaps/settings")["metadata"]["resourceVersion"] == version, "the operator has written the ConfigMap"
 
 
-def move_after_a_retry(box: Sandbox) -> None:
+def test_move_after_a_retry(box):
     """The sync comes after the eviction, as a periodic one does."""
     world = awaiting_approval(box, tool=["kubectl", "apply", "--server-side", "--force-conflicts", "--validate=false", "--field-manager=pipeline", "-f", "-"])
     world.git.follows_writes = False
@@ -117,7 +117,7 @@ def move_after_a_retry(box: Sandbox) -> None:
     complete(world)
 
 
-def move_checks_the_new_owner_of_orphans(box: Sandbox) -> None:
+def test_move_checks_the_new_owner_of_orphans(box):
     world = World(box, {}, f"{GOSSIP_KEY}: false\n")
     world.blocked_by("AwaitingApproval")
     # An owner that the operator may not read counts as one that replaces nodes.
@@ -135,6 +135,3 @@ def move_checks_the_new_owner_of_orphans(box: Sandbox) -> None:
     box.call("POST", "statefulsets", manifest)
     found = world.until("a verdict", lambda it: it.get("blockedBy") in ("AwaitingApproval", "NodesReplaced"))
     expect(found["status"]["blockedBy"], "NodesReplaced")
-
-
-STORIES = [move_with_flux_suspended, move_by_a_commit, move_after_a_retry, move_checks_the_new_owner_of_orphans]

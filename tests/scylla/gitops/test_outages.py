@@ -6,15 +6,15 @@ import sys
 import time
 from pathlib import Path
 
-from recoveries import WAITS, WorldWithoutOperator, expect_whole_cluster, recover
-from sandbox import Sandbox
-from world import expect
+from scylla.gitops.recovering import WAITS, WorldWithoutOperator, expect_whole_cluster, recover
+from scylla.gitops.world import expect
+from support.kube.sandbox import Sandbox
 
 EXEC_PLUGIN = Path(__file__).with_name("exec_plugin.py")
 
 
 class SecondApiServer:
-    """Shares etcd with the API server of the other stories, which must keep running. It also accepts client certificates."""
+    """Shares etcd with the API server of the other tests, which must keep running. It also accepts client certificates."""
 
     def __init__(self, box: Sandbox, folder: Path) -> None:
         self.box, self.folder = box, folder
@@ -41,7 +41,7 @@ def write_kubeconfig(box: Sandbox, folder: Path, port: int, context: str) -> Non
         "users": [{"name": "dba", "user": {"exec": plugin}}, {"name": "nobody", "user": {"token": "wrong"}}]}))
 
 
-def recovery_outlives_credentials_and_api_server(box: Sandbox) -> None:
+def test_recovery_outlives_credentials_and_api_server(box):
     folder = box.plane.folder / box.name
     folder.mkdir()
     subprocess.run([sys.executable, EXEC_PLUGIN, folder, "--setup"], check=True)
@@ -49,9 +49,7 @@ def recovery_outlives_credentials_and_api_server(box: Sandbox) -> None:
     server.start("first")
 
     world = WorldWithoutOperator(box, {"dryRun": True})
-    with world.servers.changing() as database:
-        for node in database.nodes[:2]:
-            node.runs, node.is_lost = False, True
+    world.lose_two_nodes()
 
     write_kubeconfig(box, folder, server.port, "dba")
     readyz = ["kubectl", "--kubeconfig", str(folder / "kubeconfig"), "get", "--raw", "/readyz"]
@@ -91,6 +89,3 @@ def recovery_outlives_credentials_and_api_server(box: Sandbox) -> None:
     server.kill()
     world.release.start()
     expect_whole_cluster(world)
-
-
-STORIES = [recovery_outlives_credentials_and_api_server]

@@ -1,14 +1,14 @@
-"""Stories of the chart's default protection: against scale-downs, deletions of PVCs, and bad objects or callers."""
+"""Tests the chart's default protection: against scale-downs, deletions of PVCs, and bad objects or callers."""
 import http.client
 import json
 import re
 import ssl
 import time
 
-from evictions import DRY_RUN, await_yes, expect_no, watched
-from kubelet import ABSENT
-from release import WEBHOOK_PORT
-from world import condition, expect
+from scylla.gitops.evicting import DRY_RUN, await_yes, expect_no, watched
+from scylla.gitops.kubelet import ABSENT
+from scylla.gitops.release import WEBHOOK_PORT
+from scylla.gitops.world import condition, expect
 
 OVERRULE = "group0.dev/allow-member-loss"
 
@@ -90,7 +90,7 @@ def expect_protection(world):
     assert world.release.evict("my-db-0", DRY_RUN)[0] == 201
 
 
-def members_are_protected_with_and_without_operator(box):
+def test_members_are_protected_with_and_without_operator(box):
     world = with_volumes(box)
     add_neighbour(box)
 
@@ -99,8 +99,8 @@ def members_are_protected_with_and_without_operator(box):
     assert not attempt(box, "scale", "statefulset/db", "--replicas=4")
     await_binding(box, "data-db-3")
     box.until("a joining node", lambda: world.kubelet.pods.get("db-3", {}).get("status", {}).get("podIP"))
-    with world.servers.changing() as database:
-        database.nodes[1].runs = False
+    with world.servers.changing():
+        world.database.nodes[1].runs = False
     expect_protection(world)
     assert world.release.evict("db-1", DRY_RUN)[0] == 500
 
@@ -121,29 +121,29 @@ def members_are_protected_with_and_without_operator(box):
     box.until("a protected PVC", lambda: dry_run(box, "delete", "pvc/data-db-0"))
     assert dry_run(box, "scale", "statefulset/db", "--replicas=3")
 
-    with world.servers.changing() as database:
-        database.finish_join(database.nodes[3])
+    with world.servers.changing():
+        world.database.finish_join(world.database.nodes[3])
     box.plane.call("DELETE", f"/api/v1/namespaces/{box.name}")
     box.until("the deletion of all PVCs", lambda: not lasting_claims(box))
 
 
-def members_that_have_left_are_released(box):
+def test_members_that_have_left_are_released(box):
     world = with_volumes(box)
     assert not attempt(box, "scale", "statefulset/db", "--replicas=4")
     await_binding(box, "data-db-3")
     box.until("a joining node", lambda: len(world.database.nodes) == 4)
-    with world.servers.changing() as database:
-        database.finish_join(database.nodes[3])
+    with world.servers.changing():
+        world.database.finish_join(world.database.nodes[3])
     world.until("four members", lambda it: sum(bool(member.get("volumes")) for member in it["members"]) == 4)
 
-    with world.servers.changing() as database:
-        database.leave(world.kubelet.address("db-3"))
+    with world.servers.changing():
+        world.database.decommission(world.kubelet.address("db-3"))
     box.until("the scale-down", lambda: not attempt(box, "scale", "statefulset/db", "--replicas=3"), every=2)
     assert not attempt(box, "delete", "pvc/data-db-3", "--wait=false")
 
     # A node that is only down keeps its PVC and its Kubernetes node.
-    with world.servers.changing() as database:
-        database.nodes[2].runs = False
+    with world.servers.changing():
+        world.database.nodes[2].runs = False
     status = world.until("a silent member", lambda it: sum(member["answers"] for member in it["members"]) == 2)["status"]
     await_yes(world, "db-2")
     box.plane.call("PATCH", f"/api/v1/nodes/{box.name}-db-2", {"spec": {"taints": [{"key": "ToBeDeletedByClusterAutoscaler", "effect": "NoSchedule"}]}})
@@ -156,12 +156,12 @@ def members_that_have_left_are_released(box):
     await_yes(world, "db-2")
     assert dry_run(box, "delete", "pvc/data-db-1")
 
-    with world.servers.changing() as database:
-        database.nodes[2].runs = True
+    with world.servers.changing():
+        world.database.nodes[2].runs = True
     box.until("the protection of a host that is back", lambda: dry_run(box, "delete", "pvc/data-db-2"), every=2)
 
 
-def members_that_cannot_start_are_released(box):
+def test_members_that_cannot_start_are_released(box):
     world = with_volumes(box)
     assert not patch_set(box, {"updateStrategy": {"type": "OnDelete", "rollingUpdate": None}})
     box.plane.run("kubectl", "-n", box.name, "set", "image", "statefulset/db", f"scylla=scylla:{ABSENT}")
@@ -174,7 +174,7 @@ def members_that_cannot_start_are_released(box):
     box.until("a released PVC", lambda: not dry_run(box, "delete", "pvc/data-db-3"), every=2)
 
 
-def members_outlast_retention_policies(box):
+def test_members_outlast_retention_policies(box):
     world = with_volumes(box)
     claims = lasting_claims(box)
     assert not patch_set(box, {"persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete", "whenDeleted": "Delete"}})
@@ -209,7 +209,7 @@ def members_outlast_retention_policies(box):
     assert lasting_claims(box) == claims - {"data-db-1"}
 
 
-def members_of_scylla_operator_are_its_own(box):
+def test_members_of_scylla_operator_are_its_own(box):
     world = with_volumes(box)
     box.call("POST", "rolebindings", {"metadata": {"name": "admins"}, "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"}, "subjects": [{"kind": "Group", "name": "system:serviceaccounts"}]})
     operator, collector = "--as=system:serviceaccount:any:name", "--as=system:serviceaccount:kube-system:generic-garbage-collector"
@@ -232,7 +232,7 @@ def call_webhook(world, path):
     return link.getresponse().status
 
 
-def webhook_accepts_only_the_api_server(box):
+def test_webhook_accepts_only_the_api_server(box):
     world = watched(box)
     path = world.release.path()
     assert [call_webhook(world, it) for it in (path, "/evictions", path[:-1])] == [200, 404, 403]
@@ -245,7 +245,7 @@ def webhook_accepts_only_the_api_server(box):
     await_yes(world, "db-0")
 
 
-def bad_objects_name_their_fault(box):
+def test_bad_objects_name_their_fault(box):
     world = watched(box)
     box.call("POST", "pods", {"metadata": {"name": "other-0"}, "spec": {"containers": [{"name": "node", "image": "node"}]}})
     overrides = [{"guard": "OnDelete", "reason": "never", "expiresAt": "9999-12-31T23:59:59Z"}]
@@ -272,7 +272,3 @@ def bad_objects_name_their_fault(box):
     assert condition(status("db"), "Ready") == "False"
     box.call("PATCH", "group0upgrades/db", {"spec": {"clusterRef": {"scylla": None}}})
     box.until("the end of that condition", lambda: not condition(status("db"), "SecretUnusable"))
-
-
-STORIES = [members_are_protected_with_and_without_operator, members_that_have_left_are_released, members_that_cannot_start_are_released,
-           members_outlast_retention_policies, members_of_scylla_operator_are_its_own, webhook_accepts_only_the_api_server, bad_objects_name_their_fault]

@@ -1,21 +1,25 @@
-"""Stories in which the real controllers of Flux and Argo CD apply a bad commit, and then its revert.
+"""The real controllers of Flux and Argo CD apply a bad commit, and then its revert.
 
-Each first shows that the waiting tool holds the revert back, and then follows the advice of the status.
+Each test first shows that the waiting tool holds the revert back, and then follows the advice of the status.
 """
 import re
 import time
-from pathlib import Path
 
-from database import RELEASE
-from deployers import ArgoCd, Flux, FluxHelm
-from kubelet import ABSENT
-from rollouts import commit, complete
-from world import World, expect
+import pytest
 
-MANUAL = Path(__file__).resolve().parents[3] / "docs/operator/gitops.md"
+from scylla.gitops.deployers import ArgoCd, Flux, FluxHelm
+from scylla.gitops.kubelet import ABSENT
+from scylla.gitops.rolling import commit, complete
+from scylla.gitops.world import World, expect
+from support.fake_scylla.node import RELEASE
+from support.paths import ROOT
+
+MANUAL = ROOT / "docs/operator/gitops.md"
 NEXT_RELEASE = "2026.2.5"
 # Each tool looks for a new commit every 2 or 3 seconds.
 SECONDS_HELD = 20
+
+pytestmark = pytest.mark.on_request
 
 
 def deployed_by(deployer, box):
@@ -67,15 +71,15 @@ def revert_through_flux(deployer, box):
         expect_deployed(world)
 
 
-def revert_through_a_kustomization(box):
+def test_revert_through_a_kustomization(box):
     revert_through_flux(Flux, box)
 
 
-def revert_through_a_helm_release(box):
+def test_revert_through_a_helm_release(box):
     revert_through_flux(FluxHelm, box)
 
 
-def revert_through_argo_cd(box):
+def test_revert_through_argo_cd(box):
     world = deployed_by(ArgoCd, box)
 
     for release, blocker in (NEXT_RELEASE, "AwaitingApproval"), (ABSENT, "RolloutHalted"):
@@ -83,6 +87,3 @@ def revert_through_argo_cd(box):
         expect_held(world, release)
         world.git.run(command)
         expect_deployed(world)
-
-
-STORIES = [revert_through_a_kustomization, revert_through_a_helm_release, revert_through_argo_cd]

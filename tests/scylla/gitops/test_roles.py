@@ -1,7 +1,7 @@
-"""The story of Kubernetes' own roles for users."""
-from git import Git
-from release import Release
-from sandbox import Sandbox
+"""Tests Kubernetes' own roles for users."""
+from scylla.gitops.git import Git
+from scylla.gitops.release import Release
+from support.kube.sandbox import Sandbox
 
 
 def expect_reader(box: Sandbox, role: str) -> None:
@@ -12,12 +12,9 @@ def expect_reader(box: Sandbox, role: str) -> None:
     box.plane.run("kubectl-group0", "-n", box.name, "--as", user, "status", "db")
 
 
-def view_and_edit_read(box: Sandbox) -> None:
+def test_view_and_edit_read(box):
     Release(box)
     Git(box, {"dryRun": True}).sync()
     for role in "view", "edit":
         expect_reader(box, role)
     assert box.plane.request("PATCH", box.path("group0upgrades/db"), {"spec": {"paused": True}}, user="user-with-view")[0] == 403
-
-
-STORIES = [view_and_edit_read]

@@ -1,25 +1,15 @@
-"""Stories of spec.rollout: the person commits, approves and reverts."""
+"""Tests spec.rollout: the person commits, approves and reverts."""
 import re
 import time
 
-from database import RAFT_KEY, RELEASE, SHARES_KEY, TIMEOUT_KEY
-from evictions import DRY_RUN, await_yes, expect_no
-from kubelet import ABSENT
-from recoveries import expect_whole_cluster, lose_majority, recover
-from world import World, condition, expect
+from scylla.gitops.evicting import DRY_RUN, await_yes, expect_no
+from scylla.gitops.kubelet import ABSENT
+from scylla.gitops.recovering import expect_whole_cluster, lose_majority, recover
+from scylla.gitops.rolling import commit, complete, guarded
+from scylla.gitops.world import World, condition, expect
+from support.fake_scylla.node import RAFT_KEY, RELEASE, SHARES_KEY, TIMEOUT_KEY
 
 ROUTE = ["6.0.4", "6.1.5", "6.2.3", "2025.1.14", "2026.1.11", "2026.2.5"]
-
-
-def guarded(box, watch, **more):
-    world = World(box, {"rollout": {"enabled": True, "watchSeconds": watch}, "pacing": {"bakeSeconds": 1}}, **more)
-    world.add_budget(1)
-    return world
-
-
-def commit(world, **fields):
-    vars(world.git).update(fields)
-    world.git.sync()
 
 
 def approve(world, words):
@@ -32,12 +22,7 @@ def approve(world, words):
     expect(world.plugin("approve", "--yes"), words)
 
 
-def complete(world, release=RELEASE):
-    world.until(f"the end on {release}", lambda it: it.get("completedRelease") == release and not it.get("blockedBy"), 300)
-    assert all(it.serves and it.release == release for it in world.database.members())
-
-
-def rollout_of_the_whole_route(box):
+def test_rollout_of_the_whole_route(box):
     world = guarded(box, 0, settings=f"{RAFT_KEY}: false\n", release="5.4.9")
     world.blocked_by("AwaitingApproval")
     commit(world, settings=f"{RAFT_KEY}: true\n")
@@ -52,9 +37,10 @@ def rollout_of_the_whole_route(box):
         if release == "6.0.4":
             approve(world, "move the topology")
         complete(world, release)
-    counts = [sum(word in it for it in world.servers.writes) for word in ("snapshots", "sync_point")]
+    counts = [world.servers.count_writes(word) for word in ("snapshots", "sync_point")]
     assert (len(world.kubelet.starts), counts) == (21, [2 * 18 + 15, 6]), counts
-    assert len({tag for _, tag in world.servers.snapshots}) == 1 and len(world.servers.snapshots) == 3, world.servers.snapshots
+    [tag] = world.database.nodes[0].snapshots
+    assert [node.snapshots for node in world.database.nodes] == [{tag}] * 3
     assert {"Approved", "PointOfNoReturn", "RunEnded"} <= {it["reason"] for it in box.call("GET", "events")["items"]}
     expect(box.plane.run("kubectl", "get", "g0u", "-n", box.name), "Complete 3/3", ROUTE[-1])
     commit(world, release=RELEASE)
@@ -67,7 +53,7 @@ def run_printed(world, text):
     world.shell(command)
 
 
-def rollout_of_the_shortest_object(box):
+def test_rollout_of_the_shortest_object(box):
     """The person only runs the commands that the status prints."""
     world = World(box, {})
     world.servers.clients.switch(is_on=False)
@@ -89,7 +75,7 @@ def rollout_of_the_shortest_object(box):
     assert len(world.kubelet.starts) == 3
 
 
-def rollout_after_a_recovery(box):
+def test_rollout_after_a_recovery(box):
     world = guarded(box, 0)
     complete(world)
     recover(lose_majority(world))
@@ -101,7 +87,7 @@ def rollout_after_a_recovery(box):
     assert len(world.kubelet.starts) == 3
 
 
-def rollout_of_bad_changes(box):
+def test_rollout_of_bad_changes(box):
     world = guarded(box, 2)
     complete(world)
     for change, reason, words, starts in [
@@ -129,7 +115,7 @@ def rollout_of_bad_changes(box):
             expect(world.plugin(*command, code=1), words)
 
 
-def rollout_of_a_failing_probe(box):
+def test_rollout_of_a_failing_probe(box):
     world = World(box, {"rollout": {"enabled": True, "watchSeconds": 0}, "deadlines": {"podReady": "10s"}})
     complete(world)
     commit(world, container={"readinessProbe": {"tcpSocket": {"port": 1}}})
@@ -140,30 +126,30 @@ def rollout_of_a_failing_probe(box):
     assert len(world.kubelet.starts) == 2
 
 
-def rollout_without_room_for_the_snapshot(box):
+def test_rollout_without_room_for_the_snapshot(box):
     """This release does not report its free space, and each PVC has 1 GiB."""
     world = guarded(box, 0, release="6.2.3")
     complete(world, "6.2.3")
     world.database.data_bytes = 600 << 20
     commit(world, release="2025.1.14")
     expect(world.blocked_by("RolloutRefused")["status"]["message"], "0.4 GB of free space, by the capacity of its PVC", "little-space@")
-    assert not world.servers.snapshots
+    assert not any(node.snapshots for node in world.database.nodes)
 
     world.database.data_bytes = 100 << 20
     box.until("the first new pod", lambda: world.kubelet.starts)
 
 
-def rollout_with_a_slow_snapshot(box):
+def test_rollout_with_a_slow_snapshot(box):
     """The port-forward stays silent for longer than any request to the API server may."""
     world = guarded(box, 0)
     complete(world)
     world.servers.after_write = lambda _: time.sleep(18 * (len(world.servers.writes) == 2))
     commit(world, release="2026.1.12")
     box.until("the first new pod", lambda: world.kubelet.starts)
-    assert sum("snapshots" in it for it in world.servers.writes) == 2, world.servers.writes
+    assert world.servers.count_writes("snapshots") == 2, world.servers.writes
 
 
-def rollout_without_an_operator(box):
+def test_rollout_without_an_operator(box):
     """A new object finds the pod that a deleted one has left behind, and `health` names the others meanwhile."""
     world = guarded(box, 2)
     complete(world)
@@ -180,8 +166,8 @@ def rollout_without_an_operator(box):
     assert not any(TIMEOUT_KEY in it.settings for it in world.database.nodes) and len(world.kubelet.starts) == 2
 
 
-def rollout_of_scylla_operator_is_held(box):
-    """The story deletes the pods in scylla-operator's place."""
+def test_rollout_of_scylla_operator_is_held(box):
+    """The test deletes the pods in scylla-operator's place."""
     world, gate = World(box, {"rollout": {}, "pacing": {"bakeSeconds": 1}}), "group0.dev/rollout"
     world.add_budget(1)
 
@@ -221,7 +207,3 @@ def rollout_of_scylla_operator_is_held(box):
     replace("db-0")
     complete(world, ROUTE[-1])
     assert is_admitted("db-0") and len(world.kubelet.starts) == 5
-
-
-STORIES = [rollout_of_the_whole_route, rollout_without_room_for_the_snapshot, rollout_of_the_shortest_object, rollout_after_a_recovery, rollout_of_bad_changes, rollout_of_scylla_operator_is_held, rollout_of_a_failing_probe,
-           rollout_with_a_slow_snapshot, rollout_without_an_operator]

@@ -3,7 +3,8 @@ import random
 import time
 from dataclasses import dataclass
 
-from kubelet import Kubelet, now
+from scylla.gitops.kubelet import Kubelet
+from support.kube.kubelet_api import now
 
 BACK_OFF_SECONDS = 4
 FAILS = "--no-such-option"
@@ -36,14 +37,14 @@ class UnsteadyKubelet(Kubelet):
             spec = {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "persistentVolumeReclaimPolicy": "Delete",
                     "csi": {"driver": "test", "volumeHandle": claim["metadata"]["uid"]},
                     "claimRef": {"namespace": self.box.name, "name": name, "uid": claim["metadata"]["uid"]}}
-            metadata = {"name": f"pv-{claim['metadata']['uid']}", "labels": {"story": self.box.name}}
+            metadata = {"name": f"pv-{claim['metadata']['uid']}", "labels": {"test": self.box.name}}
             volume = plane.call("POST", VOLUMES, {"metadata": metadata, "spec": spec})
 
         self.box.call("PATCH", f"persistentvolumeclaims/{name}", {"spec": {"volumeName": volume["metadata"]["name"]}})
         return volume["metadata"]["name"]
 
     def volumes(self):
-        return self.box.plane.call("GET", f"{VOLUMES}?labelSelector=story={self.box.name}")["items"]
+        return self.box.plane.call("GET", f"{VOLUMES}?labelSelector=test={self.box.name}")["items"]
 
     def reclaim(self):
         """Deletes each released volume, as its driver would."""
@@ -51,8 +52,8 @@ class UnsteadyKubelet(Kubelet):
             for volume in self.volumes():
                 if volume["status"]["phase"] in ("Released", "Failed") and volume["spec"]["persistentVolumeReclaimPolicy"] == "Delete":
                     self.box.plane.request("DELETE", f"{VOLUMES}/{volume['metadata']['name']}")
-                    with self.servers.changing() as database:
-                        database.lose(volume["metadata"]["name"])
+                    with self.servers.changing():
+                        self.servers.cluster.lose(volume["metadata"]["name"])
 
     def launch(self, name, disk):
         self.lives[name] = Life(disk, self.settings(name), time.monotonic() + self.dice.uniform(1, 6))
@@ -82,7 +83,7 @@ class UnsteadyKubelet(Kubelet):
         if life.next_start is None or time.monotonic() < life.next_start:
             return
 
-        server, database = self.pods[name]["spec"]["containers"][0], self.servers.database
+        server, database = self.pods[name]["spec"]["containers"][0], self.servers.cluster
         if FAILS in server["args"] or int(server["env"][0]["value"]) < self.needed_memory.get(name, 0):
             return self.crash(name)
 
@@ -91,7 +92,7 @@ class UnsteadyKubelet(Kubelet):
         is_new = all(it.address != address for it in database.members())
         if is_new and not all(it.serves for it in database.members()):
             return
-        if database.refuses(address, life.disk, life.settings):
+        if database.is_bad_disk(address, life.disk, life.settings):
             return self.crash(name)
 
         life.next_start = None

@@ -3,13 +3,15 @@ import json
 import re
 from collections.abc import Callable
 
-from database import GOSSIP_KEY, RELEASE, Database
-from git import FLUX, Git
-from kubelet import Kubelet
-from plane import CHART, Json
-from release import Release
-from sandbox import Sandbox
-from servers import SimulatedServers
+from scylla.gitops.git import FLUX, Git
+from scylla.gitops.kubelet import Kubelet
+from scylla.gitops.release import Release
+from support.fake_scylla.clients import Clients
+from support.fake_scylla.cluster import Cluster
+from support.fake_scylla.cluster_server import ClusterServer
+from support.fake_scylla.node import GOSSIP_KEY, RELEASE
+from support.kube.plane import CHART, Json
+from support.kube.sandbox import Sandbox
 
 
 def condition(status: Json, kind: str) -> str | None:
@@ -31,6 +33,13 @@ def printed_annotation(text: str) -> str:
     return commands[0]
 
 
+def fake_scylla(box: Sandbox, on_gossip: bool) -> ClusterServer:
+    server = ClusterServer(Cluster(box.net, on_gossip=on_gossip, say=box.say, failures=box.failures))
+    server.clients = Clients()
+    box.callback(server.close)
+    return server
+
+
 class World:
     kubelet_type: Callable[..., Kubelet] = Kubelet
     git_type: Callable[..., Git] = Git
@@ -39,10 +48,10 @@ class World:
     def __init__(self, box: Sandbox, spec: Json, settings: str = "", tool: list[str] = FLUX, release: str = RELEASE) -> None:
         self.box, self.line = box, ""
         self.object: Json = {}
-        self.database = Database(box, on_gossip=GOSSIP_KEY in settings or release == "5.4.9")
-        self.servers = SimulatedServers(self.database)
+        self.servers = fake_scylla(box, on_gossip=GOSSIP_KEY in settings or release == "5.4.9")
+        self.database = self.servers.cluster
         self.kubelet, self.release, self.git = self.kubelet_type(box, self.servers), Release(box), self.git_type(box, spec, settings, tool, release)
-        self.servers.after_write = self.git.after_write
+        self.servers.after_write = lambda write: self.git.after_write(write.text)
         self.kubelet.before_start = lambda pod: self.git.after_write(f"the scheduling of {pod}")
         box.watch("group0upgrades", self.notice)
         self.git.watch_writes()
@@ -93,6 +102,11 @@ class World:
     def shell(self, command: str) -> None:
         self.box.say(f"$ {command}")
         self.box.plane.run("bash", "-ec", command)
+
+    def lose_two_nodes(self) -> None:
+        with self.servers.changing():
+            for node in self.database.nodes[:2]:
+                node.lose()
 
     def file(self) -> str:
         return str(self.box.call("GET", "configmaps/settings")["data"]["scylla.yaml"])

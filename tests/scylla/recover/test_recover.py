@@ -1,189 +1,186 @@
-"""Stories of `recover` with the user's own commands: stories.py PROGRAM FIRST_ADDRESS STORY [ARGUMENT]"""
+"""Runs `recover` as a process with the user's own commands, against a fake ScyllaDB 2026.1 on loopback."""
 import json
-import shlex
-import subprocess
-import sys
 import time
-from collections import Counter
-from pathlib import Path
 
-from nodes import NIL, TABLES, Cluster
+import pytest
 
-PROGRAM, FIRST, STORY, *ARGUMENTS = sys.argv[1:]
-JOURNAL = Path("group0-recovery.json")
-cluster = Cluster(FIRST.rpartition(".")[0])
-VARIABLES = "&".join(f"{it}=${it}" for it in ("NODE", "KEY", "VALUE", "HOST_ID", "SEEDS"))
-HOOKS = [f'--{it}=curl -fsS --noproxy "*" -X POST "http://{cluster.net}.250:10000/{it}?{VARIABLES}"' for it in ("restart", "configure", "replace")]
-RECOVER = [PROGRAM, "recover", "--hosts", f"{FIRST},{cluster.net}.2", "--gap", "0.1", "--timeout", "20", "--yes", "-o", "json",
-           "--lost", ",".join(cluster.hosts[2:]), *HOOKS]
+from scylla.recover.outage import KILLED, TABLES
+from support.fake_scylla.cluster import GB
+from support.fake_scylla.cluster_server import NEWER_RELEASE
+from support.fake_scylla.node import LEADER_KEY
 
 
-def run(line, kills=lambda _: False):
-    """Returns the exit code and the events."""
-    with subprocess.Popen(line, stdout=subprocess.PIPE, stdin=subprocess.DEVNULL, text=True) as process:
-        cluster.on_write = lambda write: (cluster.harm or kills(write)) and process.kill()
-        try:
-            text = process.communicate(timeout=150)[0]
-        except subprocess.TimeoutExpired:
-            process.terminate()
-            text = process.communicate()[0]
-    print(text)
-    assert not cluster.harm, cluster.harm
-    return process.returncode, [json.loads(it) for it in text.splitlines()]
+def expect_whole_cluster(outage, run, nodes=5):
+    cluster = outage.cluster
+    assert run.code == 0
+    assert len(cluster.members()) == nodes
+    assert cluster.group != cluster.first_group
+    for node in cluster.members():
+        assert node.serves and node.logs == {cluster.group} and LEADER_KEY not in node.settings
+        assert not any(outage.files.get(node.address, {}).values())
+
+    assert [line[:14] for line in run.events[-1]["lines"] if line.startswith("Restore shop")] == ["Restore shop.b"]
+    assert outage.count("restart").total() == 2
 
 
-def stops(line, words):
-    """Demands that the command stops with these words. Returns the command that it prints."""
-    code, events = run(line)
-    assert code == 2 and words in events[-1]["text"], code
-    return shlex.split(events[-1]["commands"][0])
+def backdate_last_task(outage, seconds):
+    """Spares the 30 s before a task is repeated. A restart keeps its time."""
+    file = outage.folder / "group0-recovery.json"
+    journal = json.loads(file.read_text())
+
+    last = journal["status"]["journal"]["databaseRecovery"]["last"]
+    if "restartPod" not in last["task"]:
+        last["at"] = time.strftime("%FT%TZ", time.gmtime(time.time() - seconds))
+    file.write_text(json.dumps(journal))
 
 
-def count(what):
-    return Counter(it for it in cluster.writes if it[1] == what)
+def test_a_kill_after_each_write_repeats_no_replacement_and_no_finished_repair(outage, pytestconfig):
+    """A former release may begin the recovery, and then gets the first twelve kills."""
+    program, *arguments = outage.command()
+    former = pytestconfig.getoption("--former-operator", None) or program
 
-
-def is_whole(code, events, nodes=5):
-    members = cluster.members()
-    assert code == 0 and len(members) == nodes, code
-    assert all(it.serves and it.logs == {cluster.founded} and it.key == NIL and not any(it.file.values()) for it in members)
-    assert [it[:14] for it in events[-1]["lines"] if it.startswith("Restore shop")] == ["Restore shop.b"]
-    assert count("restart").total() == 2
-
-
-def kills(former=PROGRAM):
-    """The program of the previous release may begin the recovery, and gets the first twelve kills."""
-    def is_new(write):
+    def is_new(action):
         # The later nodes repair as the first one does.
-        return cluster.writes.count(write) == 1 and (write[1] != "repair" or write[0] == FIRST)
+        return outage.actions.count(action) == 1 and (action.kind != "repair" or action.address == f"{outage.net}.1")
 
-    killed = 0
-    while (result := run([former if killed < 12 else PROGRAM, *RECOVER[1:]], is_new))[0] == -9:
-        # This spares the 30 s before a task is repeated.
-        journal, killed = json.loads(JOURNAL.read_text()), killed + 1
-        last = journal["status"]["journal"]["databaseRecovery"]["last"]
-        last["at"] = last["at"] if "restartPod" in last["task"] else "2020-01-01T00:00:00Z"
-        JOURNAL.write_text(json.dumps(journal))
-    is_whole(*result)
-    assert killed >= 25 and list(count("replace").values()) == [1, 1, 1], killed
-    assert len(count("repair")) == 6 * len(TABLES) and max(count("repair").values()) == 2, count("repair")
+    kills = 0
+    while (run := outage.run([former if kills < 12 else program, *arguments], is_new)).code == KILLED:
+        kills += 1
+        backdate_last_task(outage, 365 * 24 * 3600)
+
+    expect_whole_cluster(outage, run)
+    assert kills >= 25
+    assert list(outage.count("replace").values()) == [1, 1, 1]
+    assert len(outage.count("repair")) == 6 * len(TABLES)
+    assert max(outage.count("repair").values()) == 2
 
 
-def slow_start():
+def test_a_replacement_whose_node_starts_late_is_not_repeated(outage):
     """After the kill, only the journal knows of the first replacement, because its node has not started yet."""
-    cluster.fates = ["starts late"]
-    line = [*RECOVER, "--skip-repair"]
-    assert run(line, lambda write: write[1] == "replace")[0] == -9
+    outage.setbacks = ["starts late"]
+    assert outage.recover("--skip-repair", kill_at=lambda action: action.kind == "replace").code == KILLED
+    backdate_last_task(outage, 30)
 
-    # This spares the 30 s before a task is repeated.
-    journal = json.loads(JOURNAL.read_text())
-    journal["status"]["journal"]["databaseRecovery"]["last"]["at"] = time.strftime("%FT%TZ", time.gmtime(time.time() - 30))
-    JOURNAL.write_text(json.dumps(journal))
-
-    is_whole(*run(line))
-    assert list(count("replace").values()) == [1, 1, 1], count("replace")
+    expect_whole_cluster(outage, outage.recover("--skip-repair"))
+    assert list(outage.count("replace").values()) == [1, 1, 1]
 
 
-def setbacks():
-    cluster.fates = ["hook fails", "rolled back", "ends"]
-    first_retry = stops([*RECOVER, "--skip-repair"], "your command ended")
-    stops(first_retry, "Failed stream ranges")
-    second_retry = stops(first_retry, "Failed stream ranges")
-    assert count("replace").total() == 2, "a retry works once"
-    code, events = run(stops(second_retry, "never starts again"))
-    is_whole(code, events)
-    assert any(it["event"] == "progress" for it in events) and not count("repair") and "Repair all data" in str(events[-1])
+def test_each_failed_replacement_ends_with_the_command_that_goes_on(outage):
+    outage.setbacks = ["hook fails", "rolled back", "crashes"]
+    first_retry = outage.expect_stop(outage.command("--skip-repair"), "your command ended")
+    outage.expect_stop(first_retry, "Failed stream ranges")
+    second_retry = outage.expect_stop(first_retry, "Failed stream ranges")
+    assert outage.count("replace").total() == 2, "a retry works once"
+
+    run = outage.run(outage.expect_stop(second_retry, "never starts again"))
+    expect_whole_cluster(outage, run)
+    assert any(event["event"] == "progress" for event in run.events)
+    assert not outage.count("repair") and "Repair all data" in str(run.events[-1])
 
 
-def without_journal():
-    assert run(RECOVER, lambda write: write[1] == "repair")[0] == -9
-    code, events = run([*RECOVER, "--journal", "other.json"])
-    assert code == 2 and "the loss is not known" in str(events) and "repair" in events[-1]["text"], code
-
-
-def room():
-    cluster.used = 850
-    line = stops([*RECOVER, "--remove-host", ",".join(cluster.hosts[3:])], "850.0 GB")
-    cluster.used = 100
-    is_whole(*run(line), nodes=4)
-
-
-def dropped():
+def test_after_an_unforeseen_loss_of_a_last_replica_the_repair_waits_for_the_load(outage):
     """Nothing announces that the new group drops the survivor from the tablet of shop.a. Without ssh, a person loads it."""
-    cluster.after_exclusion = lambda: cluster.tablets[0].remove(cluster.hosts[0])
-    first, early = cluster.nodes[FIRST], []
+    cluster = outage.cluster
+    early_repairs = []
 
     def load():
-        early.extend(count("repair"))
+        early_repairs.extend(outage.count("repair"))
         for node in cluster.members():
-            node.snapshots = {f"{it}-loaded" for it in node.snapshots}
+            node.snapshots = {f"{tag}-loaded" for tag in node.snapshots}
 
-    def on_write(write):
-        if write[1] == "replace" and count("replace").total() == 3:
-            cluster.later(25, load)
+    def on_action(action):
+        if action.kind == "exclude_node":
+            with outage.server.changing():
+                cluster.keyspaces["shop"].tablets["a"].remove(outage.hosts[0])
+        if action.kind == "replace" and outage.count("replace").total() == 3:
+            outage.server.later(25, load)
 
-    code, events = run(RECOVER, on_write)
-    [loaded] = first.snapshots
-    assert code == 0 and count("repair") and not early, (code, early)
+    code, events = outage.recover(kill_at=on_action)
+    [loaded] = cluster.nodes[0].snapshots
+    assert code == 0
+    assert outage.count("repair") and not early_repairs
     assert f"snapshot load --name {loaded.removesuffix('-loaded')} --table shop.a --hosts" in str(events)
     assert f"clearsnapshot -t {loaded}`" in str(events[-1]) and "snapshot load" not in str(events[-1])
 
 
-def late_answer():
-    """A declared host misses the first reading, and then answers slowly. The survivors see it down."""
-    slow = cluster.members()[2]
+def test_a_declared_host_that_answers_late_stops_the_recovery(outage):
+    """The host misses the first reading, and then answers slowly. The survivors see it down."""
+    slow = outage.cluster.nodes[2]
     delays = iter([60, 4])
-    cluster.before_query = lambda node: node is slow and time.sleep(next(delays, 0))
-    slow.serves = True
-    cluster.open_ports()
 
-    code, events = run([it if it != "20" else "6" for it in RECOVER])
-    assert code == 2 and "declared lost, but it answers" in str(events), code
-    assert not cluster.writes, cluster.writes
+    def delay(node, statement):
+        if node is slow:
+            outage.server.ended.wait(next(delays, 0))
+
+    outage.server.before_query = delay
+    with outage.server.changing():
+        slow.runs = slow.is_seen_down = True
+
+    code, events = outage.run(outage.command(timeout=6))
+    assert code == 2 and "declared lost, but it answers" in str(events)
+    assert not outage.actions
 
     # The answer can arrive before the plan is shown, or after it. Either text proves that the first reading missed it.
     assert "Plan for" in str(events) or "read which nodes have the replicas" in str(events), "a later guard stops the recovery"
 
 
-def newer():
-    cluster.version = "2027.1.0"
-    assert run([*RECOVER, "--dry-run"])[0] == 2
-    code, events = run([*RECOVER, "--dry-run", "--accept", "newer-release"])
-    assert code == 0 and "can never return" in str(events[-1]) and not any(Path().iterdir()), code
-    assert run(RECOVER)[0] == 2 and not cluster.writes
-    is_whole(*run([*RECOVER, "--accept", "newer-release", "--skip-repair"]))
+def test_a_removal_fills_no_survivor(outage):
+    with outage.server.changing():
+        outage.cluster.data_bytes = 850 * GB
+    command = outage.expect_stop(outage.command("--remove-host", ",".join(outage.hosts[3:])), "850.0 GB")
+
+    with outage.server.changing():
+        outage.cluster.data_bytes = 100 * GB
+    expect_whole_cluster(outage, outage.run(command), nodes=4)
 
 
-def minority():
-    """Three nodes live. One lost host is replaced, and the other one is removed."""
-    cluster.founded, cluster.former = cluster.former, None
-    vars(cluster.members()[2]).update(serves=True, lives=True)
-    cluster.open_ports()
-    line = [",".join(cluster.hosts[3:]) if cluster.hosts[2] in it else it for it in RECOVER]
+def test_a_newer_release_needs_its_option(outage):
+    with outage.server.changing():
+        for node in outage.cluster.nodes:
+            node.release = NEWER_RELEASE
+    assert outage.recover("--dry-run").code == 2
 
+    code, events = outage.recover("--dry-run", "--accept", "newer-release")
+    assert code == 0 and "can never return" in str(events[-1])
+    assert not any(outage.folder.iterdir())
+
+    assert outage.recover().code == 2 and not outage.actions
+    expect_whole_cluster(outage, outage.recover("--accept", "newer-release", "--skip-repair"))
+
+
+def test_a_run_without_journal_and_ssh_names_the_loss_and_the_repair(outage):
+    assert outage.recover(kill_at=lambda action: action.kind == "repair").code == KILLED
+
+    code, events = outage.recover("--journal", "other.json")
+    assert code == 2 and "the loss is not known" in str(events) and "repair" in events[-1]["text"]
+
+
+@pytest.mark.parametrize("survivors", [3])
+def test_a_lost_minority_is_replaced_unless_the_user_shrinks(outage):
+    """One lost host is replaced, and the other one is removed."""
     # Scripts for release 0.5 pass these options.
     for options in [], ["--add-nodes", "--accept", "living-majority"]:
-        code, events = run([*line, *options, "--dry-run"])
-        assert code == 0 and "Group 0 has its majority, and stays" in str(events) and "is removed" not in str(events) and not cluster.writes, code
+        code, events = outage.recover(*options, "--dry-run")
+        assert code == 0 and "Group 0 has its majority, and stays" in str(events) and "is removed" not in str(events)
+        assert not outage.actions
 
-    code, events = run([*line, "--shrink", "--dry-run"])
-    assert code == 0 and "is removed" in str(events) and not cluster.writes, code
+    code, events = outage.recover("--shrink", "--dry-run")
+    assert code == 0 and "is removed" in str(events) and not outage.actions
 
     # The choice in the journal needs no option again.
-    assert run([*line, "--remove-host", cluster.hosts[4]], lambda write: write[1] == "replace")[0] == -9
-    code, events = run(line)
-    assert code == 0 and len(cluster.members()) == 4 and "Restore shop.b" in str(events[-1]), code
-    assert {it[1] for it in cluster.writes} == {"exclude_node", "replace", "remove_node", "repair"}
-    assert count("replace").total() == 1 and run(line)[0] == 1
-    assert [len(it.snapshots) for it in cluster.members()] == [1, 1, 1, 0]
+    assert outage.recover("--remove-host", outage.hosts[4], kill_at=lambda action: action.kind == "replace").code == KILLED
+    code, events = outage.recover()
+    assert code == 0 and len(outage.cluster.members()) == 4 and "Restore shop.b" in str(events[-1])
+    assert {action.kind for action in outage.actions} == {"exclude_node", "replace", "remove_node", "repair"}
+    assert outage.count("replace").total() == 1
+
+    assert outage.recover().code == 1
+    assert [len(node.snapshots) for node in outage.cluster.members()] == [1, 1, 1, 0]
 
 
-def late_shrink():
-    assert run([*RECOVER, "--skip-repair"], lambda write: write[1] == "exclude_node")[0] == -9
+def test_a_user_without_servers_can_still_shrink_after_the_approval(outage):
+    assert outage.recover("--skip-repair", kill_at=lambda action: action.kind == "exclude_node").code == KILLED
 
-    code, events = run([*RECOVER, "--skip-repair", "--shrink"])
-    is_whole(code, events, nodes=2)
-    assert "is removed" in str(events), "the changed plan is shown"
-
-
-globals()[STORY](*ARGUMENTS)
+    run = outage.recover("--skip-repair", "--shrink")
+    expect_whole_cluster(outage, run, nodes=2)
+    assert "is removed" in str(run.events), "the changed plan is shown"

@@ -1,27 +1,24 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=tests python3 -B
 """Measures a dry run on 60 replayed nodes behind a slow link: distance.py PROGRAM...
 
 Each flight of requests waits 150 ms, and all answers share 50 Mbit/s. The floor is the time of the bytes on that link.
 """
-import functools
-import importlib
 import json
 import os
 import socket
 import sys
 import threading
 import time
-from collections import Counter
-from typing import Any
 
-sys.dont_write_bytecode = True
-import scale  # noqa: E402
+from scylla.scenes.scale import measure
+from support.fake_scylla import scaled
+from support.fake_scylla.server import Port
+from support.listener import in_thread
 
-replay: Any = importlib.import_module("replay")
 NET, DELAY, BYTES_A_SECOND = f"127.{91 + os.getpid() % 100}.210", 0.15, 6.25e6
 CQL, REST = 19042, 20000
 DRY_RUN = f"upgrade --dry-run --to 2026.2 --install true --stop true --start true --watch 0 --hosts {NET}.1 --cql-port {CQL} --api-port {REST}"
-link, counts = threading.Lock(), Counter[str]()
+link = threading.Lock()
 
 
 def copy(source: socket.socket, target: socket.socket, is_answer: bool) -> None:
@@ -29,7 +26,6 @@ def copy(source: socket.socket, target: socket.socket, is_answer: bool) -> None:
         while data := source.recv(65536):
             if is_answer:
                 with link:
-                    counts["bytes"] += len(data)
                     time.sleep(len(data) / BYTES_A_SECOND)
             else:
                 time.sleep(DELAY)
@@ -43,34 +39,26 @@ def forward(listener: socket.socket, address: tuple[str, int]) -> None:
     while True:
         near, far = listener.accept()[0], socket.create_connection(address)
         near.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        replay.background(copy, near, far, False)
-        replay.background(copy, far, near, True)
+        in_thread(copy, near, far, False)
+        in_thread(copy, far, near, True)
 
 
 def main() -> None:
-    scene, cached = scale.generated(NET, 60, 100, is_healthy=True), functools.cache(replay.select)
-    endpoints, gossip = scene["rest"][replay.GOSSIP][f"{NET}.1"][1]["body"], b""
+    replay = scaled.ScaledReplay(scaled.healthy(NET, 60, 100))
+    for address, port in replay.wanted_ports():
+        in_thread(forward, socket.create_server((address, CQL if port == Port.CQL else REST)), (address, port))
 
-    def counted(reply: bytes) -> bytes:
-        counts["requests"] += 1
-        return gossip if reply.endswith(b'["gossip"]') else reply
-
-    replay.report, replay.Replay.gossip = lambda *_: None, lambda *_: ["gossip"]
-    replay.select = lambda it, node, query: cached(it, node if "system.local" in query else f"{NET}.1", query)
-    for name, own in ("cql", CQL), ("rest", REST):
-        port, serve = replay.SERVERS[name]
-        replay.SERVERS[name] = port, lambda *given, serve=serve: map(counted, serve(*given))
-        for node in scene["nodes"]:
-            replay.background(forward, socket.create_server((node, own)), (node, port))
-    replay.Replay(scene, 1).show(1)
     for tables in 200, 2000:
-        rates = scale.hit_rates(tables)
-        gossip = replay.response(200, json.dumps([it | {"application_state": [*it["application_state"], rates]} for it in endpoints]))
+        replay.gossip_hit_rates(tables)
         for program in sys.argv[1:]:
-            counts.clear()
-            seconds, _, memory, text = scale.measure(program, *DRY_RUN.split(), "-o", "json")
-            print(f"{tables:4} tables, {program}: {json.loads(text.splitlines()[-1])['outcome']} in {seconds:.1f} s, "
-                  f"floor {counts['bytes'] / BYTES_A_SECOND:.1f} s, {counts['bytes'] / 1e6:.1f} MB, {counts['requests']} requests, memory {memory:.0f} MB", flush=True)
+            replay.requests.clear()
+            replay.bytes_sent = 0
+            seconds, _, memory, text = measure(program, *DRY_RUN.split(), "-o", "json")
+
+            outcome = json.loads(text.splitlines()[-1])["outcome"]
+            print(f"{tables:4} tables, {program}: {outcome} in {seconds:.1f} s, floor {replay.bytes_sent / BYTES_A_SECOND:.1f} s, "
+                  f"{replay.bytes_sent / 1e6:.1f} MB, {replay.requests.total()} requests, memory {memory:.0f} MB", flush=True)
 
 
-main()
+if __name__ == "__main__":
+    main()

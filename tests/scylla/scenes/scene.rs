@@ -1,4 +1,4 @@
-//! Loads a recorded scene, changes it, and serves it with `replay.py`.
+//! Loads a recorded scene, changes it, and serves it with `tests/support/fake_scylla`.
 
 use flate2::{Compression, read::GzDecoder, write::GzEncoder};
 use group0_testkit::subnet::Subnet;
@@ -212,7 +212,7 @@ impl Scene {
         let mut packed = GzEncoder::new(&file, Compression::fast());
         packed.write_all(self.0.to_string().as_bytes()).unwrap();
         packed.finish().unwrap();
-        Replay::start("replay.py", &[option, file.path().to_str().unwrap()])
+        Replay::start("replay", &[option, file.path().to_str().unwrap()])
     }
 }
 
@@ -232,12 +232,13 @@ pub struct Replay {
 }
 
 impl Replay {
-    /// Runs a server of this folder, whose last argument is its subnet.
-    pub fn start(script: &str, arguments: &[&str]) -> Self {
+    /// Runs a module of the fake ScyllaDB, whose last argument is its subnet.
+    pub fn start(module: &str, arguments: &[&str]) -> Self {
         let subnet = Subnet::take();
         let first = subnet.host(0).to_string();
         let mut process = Command::new("python3")
-            .args(["-B", &format!("{FOLDER}/{script}")])
+            .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests"))
+            .args(["-B", "-m", &format!("support.fake_scylla.{module}")])
             .args(arguments)
             .arg(first.rsplit_once('.').unwrap().0)
             .stdout(Stdio::piped())

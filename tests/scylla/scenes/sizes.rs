@@ -8,7 +8,7 @@ fn expect_screens(name: &str, scene: &str, lost_racks: &str, line: &str) {
     let time = Regex::new(r"\d{8}T\d{6}").unwrap();
     for count in ["6", "60"] {
         let (replay, folder) =
-            (Replay::start("grown.py", &[scene, count, lost_racks]), tempfile::tempdir().unwrap());
+            (Replay::start("scaled", &[scene, count, lost_racks]), tempfile::tempdir().unwrap());
         let file = folder.path().join("facts");
         replay.run("health", 1, &["--timeout", "60", "--save", file.to_str().unwrap()]);
         // The length of the replay's addresses would change where lines break.

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S python3 -B
+#!/usr/bin/env -S PYTHONPATH=tests python3 -B
 """Measures what `roll --ssh` itself costs on 20 and on 200 replayed nodes: bench_roll.py PROGRAM
 
 A restart takes no time, so all time between two finished nodes is the program's, and that of the replay. The floor is
@@ -12,17 +12,18 @@ import urllib.request
 from contextlib import closing
 from pathlib import Path
 
-from replayed import Replayed, prepare
+from scylla.ssh.cluster import SshCluster
+from support.hosts.hosts import isolate, lacking
 
 SIZES, RESTARTS = (20, 200), 6
 
 
-def measure(cluster: Replayed, count: int) -> None:
+def measure(cluster: SshCluster, count: int) -> None:
     def load() -> dict[str, dict[str, int]]:
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        return dict(json.load(direct.open(f"http://{machine.address}:10000/load")))
+        return dict(json.load(direct.open(f"http://{server.address}:10000/load")))
 
-    machine = cluster.serve_many(count)
+    server = cluster.serve_many(count)
     nodes = [f"{cluster.net}.{count - it}" for it in range(RESTARTS)]
     for _ in range(2):
         began = time.monotonic()
@@ -31,6 +32,7 @@ def measure(cluster: Replayed, count: int) -> None:
     restart = 'curl -fso /dev/null --noproxy "*" -X POST "http://$NODE:10000/restart"'
     process = cluster.spawn("roll", *nodes, "--yes", "--timeout", "60", "-o", "json", "--restart", restart, *cluster.ssh)
     marks, memory, line = [], 0, ""
+    assert process.stdout
     for line in process.stdout:
         if json.loads(line).get("state") == "done":
             marks.append((time.monotonic(), load()))
@@ -41,13 +43,15 @@ def measure(cluster: Replayed, count: int) -> None:
     each = (end - start) / (RESTARTS - 1)
     print(f"{count} nodes: {each:.2f} s a node, {each / floor:.1f} x the floor; {memory / 1024:.0f} MB without ssh; the busiest server gets "
           f"{requests / (RESTARTS - 1):.0f} requests a restart, which are {requests / (end - start):.1f} requests and "
-          f"{logins / (end - start):.2f} logins a second; {machine.whole_log().count('connect_to')} failed forwardings", flush=True)
+          f"{logins / (end - start):.2f} logins a second; {server.whole_log().count('connect_to')} failed forwardings", flush=True)
 
 
 if __name__ == "__main__":
     if len(sys.argv) != 2:
         sys.exit(__doc__)
-    prepare()
-    for size in SIZES:
-        with closing(Replayed(sys.argv[1])) as replayed:
-            measure(replayed, size)
+    if why := lacking():
+        sys.exit(why)
+    isolate()
+    for number, size in enumerate(SIZES, 1):
+        with closing(SshCluster(Path(sys.argv[1]), number)) as cluster:
+            measure(cluster, size)

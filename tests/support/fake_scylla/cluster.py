@@ -1,180 +1,246 @@
-"""The state of a simulated cluster of ScyllaDB, and the rules by which its nodes start."""
-import re
+"""The state that the nodes of a cluster share, and the rules by which it changes."""
 import time
 import uuid
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from sandbox import Sandbox
+from support.fake_scylla.node import CLUSTER_NAME, GOSSIP_KEY, LEADER_KEY, RAFT_KEY, REPLACE_KEY, Node, settings_in
+from support.fake_scylla.repairs import Repairs
 
-GOSSIP_KEY, LEADER_KEY, REPLACE_KEY = "force_gossip_topology_changes", "recovery_leader", "replace_node_first_boot"
-RAFT_KEY, TIMEOUT_KEY = "consistent_cluster_management", "write_request_timeout_in_ms"
-SHARES_KEY = "compaction_static_shares"
-FOUNDERS, RELEASE = 3, "2026.1.11"
-# The table of jumps does not have this series.
-NEWER_RELEASE = "2027.1.0"
+GB = 10**9
+DISK_BYTES = 1000 * GB
+# Above this, the survivors have no room for the data of a removed node.
+REMOVAL_BYTES_MAX = 600 * GB
 
 
 def time_id() -> str:
     return str(uuid.uuid1(node=1))
 
 
-def settings_in(text: str) -> dict[str, str]:
-    return dict(re.findall(r"""^[ -]*(\w+): ["']?([^\s"']+)""", text, re.M))
+@dataclass
+class Keyspace:
+    replication_factor: int
+    tables: list[str] = field(default_factory=lambda: ["orders"])
+    # Each table has one tablet, and these hosts are its replicas. A keyspace with vnodes has no entry.
+    tablets: dict[str, list[str]] = field(default_factory=dict)
 
 
 @dataclass
-class Node:
-    address: str
-    group: str
-    stored_group: str | None
-    logs: set[str]
-    state: str = "normal"
-    host: str = field(default_factory=lambda: str(uuid.uuid4()))
-    settings: dict[str, str] = field(default_factory=dict)
-    release: str = RELEASE
-    generation: int = 0
-    runs: bool = False
-    is_lost: bool = False
-    is_seen_down: bool = False
-
-    @property
-    def serves(self) -> bool:
-        return self.runs and self.state == "normal"
-
-    def sees(self, other: "Node") -> bool:
-        return other is self or (other.runs and not other.is_seen_down)
+class ReplaceRequest:
+    """A finished row of system.topology_requests."""
+    error: str | None
+    id: str = field(default_factory=time_id)
+    end_time: float = field(default_factory=time.time)
 
 
-class Database:
-    def __init__(self, box: Sandbox, on_gossip: bool) -> None:
-        self.data_bytes = 100 << 20
-        self.box, self.on_gossip, self.has_tablets_feature = box, on_gossip, not on_gossip
-        self.former = self.group = self.history = time_id()
-        self.nodes = [Node(f"{box.net}.{number + 1}", self.group, self.group, {self.group}) for number in range(FOUNDERS)]
+class Cluster:
+    def __init__(self, net: str, size: int = 3, on_gossip: bool = False, say: Callable[[str], object] = print, failures: list[str] | None = None) -> None:
+        """The first nodes get the addresses from `net`.1 on. None of them runs yet."""
+        self.say = say
+        # Each action that would have harmed a real cluster.
+        self.failures = [] if failures is None else failures
+        self.failed_starts: list[str] = []
+
+        self.on_gossip = on_gossip
+        self.has_tablets_feature = not on_gossip
         self.has_group = False
+        # The two differ once a recovery has created a new group 0.
+        self.first_group = self.group = time_id()
+        # The newest state id of group 0. Each change of the topology or the schema must renew it.
+        self.history = self.group
+
+        self.nodes = [Node(f"{net}.{number + 1}", self.group) for number in range(size)]
         self.disks: dict[str, Node] = {}
         self.excluded: list[str] = []
-        self.failed_starts: list[str] = []
-        self.replicas = {"shop": 3, "system_auth": 1}
+        self.replace_requests: list[ReplaceRequest] = []
+
+        self.keyspaces = {
+            "shop": Keyspace(3, tablets={"orders": [node.host for node in self.nodes[:3]]}),
+            "system_auth": Keyspace(1, ["roles"]),
+        }
+        # Whether the other keyspaces of the recording exist, too. Some of them need three nodes.
+        self.has_system_keyspaces = True
+        # The data of each node.
+        self.data_bytes = 100 << 20
+        self.repairs = Repairs()
+        # The tags that a recovery would need for a rollback or a restore, by host.
+        self.safety_snapshots: dict[str, set[str]] = {}
 
     def demand(self, holds: object, harm: str) -> None:
         if not holds:
-            self.box.failures.append(f"harm to the database: {harm}")
+            self.failures.append(f"harm to the database: {harm}")
 
     def members(self) -> list[Node]:
-        return [it for it in self.nodes if it.state != "left"]
+        return [node for node in self.nodes if node.state != "left"]
 
     def in_group(self, group: str) -> list[Node]:
-        return [it for it in self.members() if group in (it.group, self.former)]
+        """The first group keeps the members that have moved to the new one."""
+        return [node for node in self.members() if group in (node.group, self.first_group)]
 
-    def leader(self, node: Node) -> Node | None:
-        voters = [it for it in self.in_group(node.group) if it.state == "normal"]
-        up = [it for it in voters if it.runs and it.group == node.group]
+    def leader(self, group: str) -> Node | None:
+        voters = [node for node in self.in_group(group) if node.state == "normal"]
+        up = [node for node in voters if node.is_up and node.group == group]
         return up[0] if 2 * len(up) > len(voters) else None
 
+    # Starts and stops
+
+    def node_on(self, address: str, disk: str) -> Node | None:
+        """Each of the first nodes gets the disk of its first start."""
+        for node in self.nodes:
+            if node.address == address and not node.generation:
+                self.disks[disk] = node
+        return self.disks.get(disk)
+
     def refusal(self, address: str, node: Node | None, settings: dict[str, str]) -> str | None:
-        if settings.get("cluster_name", "test") != "test":
-            return "Saved cluster name test != configured name"
+        """Returns the error with which a start would fail. An empty disk has no node."""
+        replaced = settings.get(REPLACE_KEY)
         if settings.get(GOSSIP_KEY) == "true" and self.has_tablets_feature:
             return "Feature 'TABLETS' was previously enabled in the cluster"
-        if settings.get(REPLACE_KEY) and address in settings["seeds"].split(","):
+        if replaced and address in settings["seeds"].split(","):
             return "Cannot replace with a node that is a seed"
         if node:
-            if node.state == "left":
-                return "This node was decommissioned and will not rejoin the ring"
-            if node.is_lost:
-                return "the disk is broken"
-            return None if node.stored_group or LEADER_KEY in settings else "persistent group 0 ID is not present"
+            return node.refusal(settings)
+
+        if settings.get("cluster_name", CLUSTER_NAME) != CLUSTER_NAME:
+            return "Cluster name check failed"
         if LEADER_KEY in settings:
             return "recovery_leader is set on a new node"
-        if any(it.address == address and it.host != settings.get(REPLACE_KEY) for it in self.members()):
+        if any(member.address == address and member.host != replaced for member in self.members()):
             return f"A node with address {address} already exists, cancelling join"
         return None
 
-    def node_on(self, address: str, disk: str) -> Node | None:
-        """A founder gets the disk of its first start."""
-        for founder in self.nodes:
-            if founder.address == address and not founder.generation:
-                self.disks[disk] = founder
-        return self.disks.get(disk)
-
-    def refuses(self, address: str, disk: str, text: str) -> bool:
-        """Whether the disk keeps this server from starting."""
+    def is_bad_disk(self, address: str, disk: str, yaml: str) -> bool:
+        """Whether this disk keeps the server from starting."""
         node = self.node_on(address, disk)
         is_sound = node and not node.is_lost and node.state != "left"
-        return not is_sound and bool(self.refusal(address, node, settings_in(text)))
+        return not is_sound and bool(self.refusal(address, node, settings_in(yaml)))
+
+    def start(self, address: str, disk: str, yaml: str, release: str) -> Node | None:
+        """Returns None if the start fails. A new node is still joining when this returns."""
+        settings = settings_in(yaml)
+        node = self.node_on(address, disk)
+        if error := self.refusal(address, node, settings):
+            self.failed_starts.append(error)
+            self.say(f"{address}: Startup failed: {error}")
+            return None
+
+        if not node:
+            node = self.disks[disk] = self.begin_join(address, settings.get(REPLACE_KEY))
+        elif not node.stored_group:
+            self.join_new_group(node, settings[LEADER_KEY])
+        node.start(settings, release, int(time.time()))
+        self.say(f"{address} starts with {[key for key in (GOSSIP_KEY, LEADER_KEY, REPLACE_KEY) if key in settings]}")
+
+        members = self.members()
+        self.has_group |= all(member.generation and member.settings.get(RAFT_KEY) != "false" for member in members)
+        self.has_tablets_feature |= all(member.generation and GOSSIP_KEY not in member.settings for member in members)
+        return node
+
+    def stop(self, address: str) -> None:
+        self.say(f"{address} stops")
+        for node in self.nodes:
+            if node.address == address and node.runs:
+                self.demand(node.state == "normal", "a node is stopped during its join")
+                node.runs = False
 
     def lose(self, disk: str) -> None:
         if node := self.disks.get(disk):
-            node.runs, node.is_lost = False, True
+            node.lose()
 
-    def start(self, address: str, disk: str, text: str, release: str) -> Node | None:
-        settings, node = settings_in(text), self.node_on(address, disk)
-        if why := self.refusal(address, node, settings):
-            self.failed_starts.append(why)
-            self.box.say(f"{address}: Startup failed: {why}")
-            return None
-        if not node:
-            node = self.disks[disk] = self.join(address, settings.get(REPLACE_KEY))
-        elif not node.stored_group:
-            self.regroup(node, settings[LEADER_KEY])
-        node.settings, node.runs, node.generation = settings, True, max(int(time.time()), node.generation + 1)
-        node.release = release
-        self.has_group |= all(it.generation and it.settings.get(RAFT_KEY) != "false" for it in self.members())
-        self.has_tablets_feature |= all(it.generation and GOSSIP_KEY not in it.settings for it in self.members())
-        self.box.say(f"{address} starts with {[it for it in (GOSSIP_KEY, LEADER_KEY, REPLACE_KEY) if it in settings]}")
-        return node
+    # Members
 
-    def regroup(self, node: Node, leader: str) -> None:
-        self.demand((leader == node.host) == (self.group == self.former), "a survivor restarts out of order")
-        if leader == node.host:
-            self.group = self.history = time_id()
-        node.group = node.stored_group = self.group
-        node.logs.add(self.group)
+    def begin_join(self, address: str, replaced: str | None) -> Node:
+        awaited = [node for node in self.members() if node.host not in (replaced, *self.excluded)]
+        self.demand(all(node.serves for node in awaited), "a node joins while a member is down or joins")
+        self.demand(all(node.is_lost for node in self.nodes if node.host == replaced), "a living host is replaced")
 
-    def join(self, address: str, replaced: str | None) -> Node:
-        self.demand(all(it.serves or it.host in (replaced, *self.excluded) for it in self.members()), "a node joins while a member is down or joins")
-        self.demand(all(it.is_lost for it in self.nodes if it.host == replaced), "a living host is replaced")
-        self.nodes.append(Node(address, self.group, self.group, {self.group}, "replacing" if replaced else "bootstrapping"))
+        self.nodes.append(Node(address, self.group, state="replacing" if replaced else "bootstrapping"))
         return self.nodes[-1]
 
-    def finish_join(self, node: Node) -> None:
-        node.state, self.history = "normal", time_id()
+    def finish_replace_request(self, error: str | None = None) -> None:
+        self.replace_requests.append(ReplaceRequest(error))
+        self.history = time_id()
+
+    def take_tokens(self, node: Node) -> None:
+        """Makes a joining node a member. It serves no client before `finish_join`."""
+        node.state = "normal"
+        node.mode = "STARTING"
+        self.history = time_id()
         for lost in self.nodes:
             if lost.host == node.settings.get(REPLACE_KEY):
                 lost.state = "left"
 
-    def leave(self, address: str) -> None:
-        [node] = [it for it in self.members() if it.address == address]
-        node.state, node.runs, self.history = "left", False, time_id()
+    def finish_join(self, node: Node) -> None:
+        self.take_tokens(node)
+        self.rebuild_tablets(node)
+        node.mode = "NORMAL"
 
-    def stop(self, address: str) -> None:
-        self.box.say(f"{address} stops")
-        for node in self.nodes:
-            if node.address == address and node.runs:
-                self.demand(node.serves, "a node is stopped during its join")
-                node.runs = False
+    def rebuild_tablets(self, target: Node) -> None:
+        """Moves the replicas of former members to one node."""
+        hosts = {node.host for node in self.members()}
+        for keyspace in self.keyspaces.values():
+            for replicas in keyspace.tablets.values():
+                replicas[:] = [host if host in hosts else target.host for host in replicas]
+        self.history = time_id()
 
-    def set_replicas(self, keyspace: str, count: int) -> None:
-        self.replicas[keyspace], self.history = count, time_id()
+    def decommission(self, address: str) -> None:
+        [node] = [member for member in self.members() if member.address == address]
+        node.state = "left"
+        node.runs = False
+        self.history = time_id()
 
-    def execute(self, node: Node, statement: str) -> None:
-        if "raft_group0_id" in statement:
-            if str(node.stored_group) in statement or " IF " not in statement:
-                self.demand(node.stored_group != self.group or self.group == self.former, "a node forgets the new group")
-                node.stored_group = None
-        elif statement.startswith("DELETE FROM system.raft "):
-            node.logs.discard(statement[-36:])
-        elif raised := re.match(r"ALTER KEYSPACE \W?(\w+).*'dc1': '?(\d+)", statement):
-            self.set_replicas(raised[1], int(raised[2]))
+    def exclude(self, hosts: list[str]) -> None:
+        self.excluded += hosts
+        self.history = time_id()
+        for node in self.members():
+            self.protect_snapshots(node)
+
+    def remove(self, host: str) -> None:
+        [node] = [each for each in self.nodes if each.host == host]
+        self.demand(node.is_lost, "a living host is removed")
+        self.demand(self.data_bytes < REMOVAL_BYTES_MAX, "a removal has filled the survivors")
+
+        node.state = "left"
+        self.rebuild_tablets(next(member for member in self.members() if member.serves))
+
+    # Group 0
+
+    def move_topology_to_raft(self) -> None:
+        self.demand(all(node.serves and GOSSIP_KEY not in node.settings for node in self.members()), "the upgrade begins too early")
+        self.on_gossip = False
+        self.history = time_id()
+
+    def check_group_deletion(self, node: Node) -> None:
+        self.demand(node.stored_group == self.first_group, "a node forgets the new group")
+        self.demand(node.snapshots, "a node without a snapshot forgets its group")
+        self.protect_snapshots(node)
+
+    def join_new_group(self, node: Node, leader: str) -> None:
+        is_first = self.group == self.first_group
+        self.demand((leader == node.host) == is_first, "a survivor restarts out of order")
+        if leader == node.host:
+            self.group = self.history = time_id()
+
+        node.group = node.stored_group = self.group
+        node.logs.add(self.group)
+
+    # Data
+
+    def set_replication(self, keyspace: str, factor: int) -> None:
+        self.keyspaces.setdefault(keyspace, Keyspace(factor)).replication_factor = factor
+        self.history = time_id()
+
+    def protect_snapshots(self, node: Node) -> None:
+        self.safety_snapshots.setdefault(node.host, set()).update(node.snapshots)
+
+    def check_snapshot_deletion(self, node: Node, tag: str | None) -> None:
+        """A request without a tag deletes all snapshots."""
+        self.demand(tag and tag not in self.safety_snapshots.get(node.host, ()), "a needed snapshot is deleted")
+
+    def repair(self, node: Node, table: str | None, has_tablets: bool) -> None:
+        if table and has_tablets:
+            self.demand(not self.repairs.runs_for(table), "two repairs run at once")
+            self.repairs.begin_tablets(node.address, table)
         else:
-            self.demand(re.search(r"system\.(discovery|raft_snapshot)", statement), f"an unexpected statement: {statement}")
-
-    def post(self, path: str, given: dict[str, str]) -> None:
-        if path.endswith("/raft_topology/upgrade"):
-            self.demand(all(it.serves and GOSSIP_KEY not in it.settings for it in self.members()), "the upgrade begins too early")
-            self.on_gossip, self.history = False, time_id()
-        elif path.endswith("/exclude_node"):
-            self.excluded += given["hosts"].split(",")
-        else:
-            self.demand(re.search("repair|snapshots|sync_point|drain", path), f"an unexpected request: {path}")
+            self.demand(not self.repairs.runs_on(node.address), "two repairs run at once")
+            self.repairs.begin_vnodes(node.address, table)

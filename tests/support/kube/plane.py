@@ -14,10 +14,10 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+from support.paths import ROOT, TOOLS
+
 Json = dict[str, Any]
-CHART = Path(__file__).resolve().parents[3] / "charts/group0-operator"
-CACHE = Path(os.environ.get("GROUP0_CACHE") or Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "group0")
-TOOLS = CACHE / "cluster/bin"
+CHART = ROOT / "charts/group0-operator"
 # No child may outlive a suite that is killed.
 TIED = ["setpriv", "--pdeathsig", "KILL"]
 # The programs in Go then need more memory, and less processor time.
@@ -85,8 +85,8 @@ class Plane:
 
 
 @contextmanager
-def control_plane(program: str) -> Iterator[Plane]:
-    with tempfile.TemporaryDirectory(prefix="group0-gitops-") as name:
+def control_plane(program: str | Path) -> Iterator[Plane]:
+    with tempfile.TemporaryDirectory(prefix="group0-kube-") as name:
         folder = Path(name)
         # A build may replace the program during the run.
         (folder / "kubectl-group0").symlink_to(shutil.copy(program, folder / "group0-operator"))

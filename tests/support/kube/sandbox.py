@@ -1,16 +1,17 @@
-"""Owns the resources of one story: a namespace, a subnet, threads, processes and a log."""
-import os
+"""Owns the resources of one test: a namespace, a subnet, threads, processes and a log."""
 import socket
 import subprocess
 import threading
 import time
 import traceback
 from collections.abc import Callable
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any, TypeVar
 
-from plane import TIED, Json, Plane
+from support.kube.plane import TIED, Json, Plane
+from support.listener import Listener
+from support.subnet import reserve_subnet
 
 T = TypeVar("T")
 GROUPS = {"statefulsets": "apps/v1", "group0upgrades": "group0.dev/v1alpha1", "poddisruptionbudgets": "policy/v1",
@@ -18,24 +19,15 @@ GROUPS = {"statefulsets": "apps/v1", "group0upgrades": "group0.dev/v1alpha1", "p
 
 
 class Sandbox(ExitStack):
-    def __init__(self, plane: Plane, name: str) -> None:
+    def __init__(self, plane: Plane, name: str, log: Path) -> None:
         super().__init__()
         self.plane, self.name, self.began, self.ended = plane, name, time.monotonic(), threading.Event()
-        self.log = plane.folder / f"{name}.log"
-        # Other threads cannot fail the story, so its next wait does that.
+        self.log = log
+        # Other threads cannot fail the test, so its next wait does that.
         self.failures: list[str] = []
         self.callback(self.ended.set)
-        self.net = self.reserve_subnet()
+        self.net = self.enter_context(reserve_subnet())
         plane.call("POST", "/api/v1/namespaces", {"metadata": {"name": name}})
-
-    def reserve_subnet(self) -> str:
-        """Takes the same lock as tests/support/kit/src/subnet.rs, in a range that other suites do not use."""
-        for number in range(1, 251):
-            net = f"127.{210 + os.getpid() % 30}.{number}"
-            with suppress(OSError):
-                self.enter_context(socket.create_server((f"{net}.254", 7000)))
-                return net
-        raise AssertionError("no subnet is free")
 
     def path(self, resource: str, namespace: str = "") -> str:
         group = GROUPS.get(resource.partition("/")[0])
@@ -56,6 +48,11 @@ class Sandbox(ExitStack):
                 self.failures.append(traceback.format_exc())
 
         threading.Thread(target=run, daemon=True).start()
+
+    def listen(self, address: tuple[str, int], serve: Callable[[socket.socket], None]) -> Listener:
+        listener = Listener(address, serve, self.background)
+        self.callback(listener.close)
+        return listener
 
     def watch(self, resource: str, notice: Callable[[str, Json], None]) -> None:
         def run() -> None:

@@ -14,7 +14,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from job import Build, Job, Outcome, Pytest, Result, Tests
+from support.runner.job import Build, Job, Outcome, Pytest, Result, Tests
 
 HERE = Path(__file__).parent
 SKIPPED = "skipped: "
@@ -57,7 +57,8 @@ class Executor:
         for other in earlier:
             if other.outcome != Outcome.OK:
                 return Result(job.name, Outcome.SKIPPED, f"{SKIPPED}{job.name}, it needs {other.name}")
-        tools = subprocess.run([HERE.with_name("needs"), job.needs], capture_output=True, text=True, check=False)
+        needs = ["pytest", *job.needs.split()] if isinstance(job.work, Pytest) else job.needs.split()
+        tools = subprocess.run([HERE.with_name("needs"), *needs], capture_output=True, text=True, check=False)
         if tools.returncode:
             result = Result(job.name, Outcome.SKIPPED, f"{SKIPPED}{job.name}, {tools.stderr.strip()}")
         else:
@@ -99,7 +100,8 @@ class Executor:
             yield shlex.split(f"{os.environ.get('CARGO', 'cargo')} {work.arguments} --message-format json-render-diagnostics"), Path(), {}
         elif isinstance(work, Pytest):
             built = [f"--bin={Path(paths['group0-operator']).parent}"] if "group0-operator" in paths else []
-            yield ["tests/pytest", work.folder, f"--numprocesses={work.workers}", "--verbose", *built], Path(), {}
+            # Small chunks keep the order of the tests, in which the longest come first.
+            yield ["tests/pytest", work.folder, f"--numprocesses={work.workers}", "--maxschedchunk=1", "--verbose", *built], Path(), {}
         elif isinstance(work, str):
             yield ["bash", "-ec", work.format_map({name: shlex.quote(path) for name, path in paths.items()})], Path(), {}
         else:

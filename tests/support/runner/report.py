@@ -6,8 +6,8 @@ import re
 import textwrap
 from collections.abc import Sequence
 
-from execute import SKIPPED
-from job import Outcome, Result
+from support.runner.execute import SKIPPED
+from support.runner.job import Outcome, Result
 
 COUNTS = re.compile(r"^test result: \w+\. (\d+) passed; (\d+) failed", re.MULTILINE)
 PYTEST_SUMMARY = re.compile(r"^=+ (.+) in [\d.]+s\b.* =+$", re.MULTILINE)
@@ -32,7 +32,7 @@ def minutes(seconds: float) -> str:
 
 def one(result: Result) -> None:
     if result.outcome == Outcome.FAILED:
-        print(*(line for line in result.output.splitlines() if not line.endswith(" ... ok")), sep="\n")
+        print(*(line for line in result.output.splitlines() if not line.endswith(" ... ok") and " PASSED " not in line), sep="\n")
     print(f"{result.name}: {result.outcome.value} after {minutes(result.wall)}", flush=True)
 
 

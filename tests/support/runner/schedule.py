@@ -6,8 +6,8 @@ import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 
-from execute import Executor
-from job import Job, Result
+from support.runner.execute import Executor
+from support.runner.job import Job, Result
 
 
 def schedule(jobs: Sequence[Job], executor: Executor, show: Callable[[Result], None]) -> tuple[list[Result], float]:

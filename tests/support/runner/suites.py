@@ -4,7 +4,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from job import Build, Depth, Job, Pytest, Slot, Tests
+from support.runner.job import Build, Depth, Job, Pytest, Slot, Tests
 
 QUICK, CI, ALL = Depth
 # Suites of real processes mostly wait, and have deadlines. All other work runs beside them at a low priority.
@@ -63,15 +63,16 @@ JOBS = [
     build("build-fast-core", FAST, "test --no-run --package group0-core --lib"),
 
     # ScyllaDB and Kubernetes.
-    given(waits("ssh-1", CI, "tests/scylla/ssh/run.py {group0-operator}", "build"), HALF="0"),
-    given(waits("ssh-2", CI, "tests/scylla/ssh/run.py {group0-operator}", "build"), HALF="1"),
-    waits("gitops", CI, "tests/scylla/gitops/run.py {group0-operator}", "build-fast", slots=[HEAVY], needs="operator"),
-    waits("cluster-chart", CI, "tests/kubernetes/chart/run.py {group0-operator} {group0-node}", "build-fast", needs="operator"),
+    waits("ssh", CI, Pytest("tests/scylla/ssh", workers=2), "build", slots=[WAITS], needs="hosts"),
+    # With more tests at once on two busy cores, the API server answers too late for the operators to keep their Leases.
+    waits("gitops", CI, Pytest("tests/scylla/gitops", workers=7), "build-fast", slots=[HEAVY], needs="operator"),
+    waits("cluster-chart", CI, Pytest("tests/kubernetes/chart"), "build-fast", needs="operator"),
+    waits("recover", CI, Pytest("tests/scylla/recover", workers=3), "build-fast"),
     waits("operator", CI, Tests("operator"), "build-fast", slots=[HEAVY], needs="operator"),
     sample(given(waits("scenes", QUICK, Tests("scylla", ["scenes::"], SLOW_SCENES), *SAMPLES), GROUP0_SCENES="sample")),
     sample(waits("upgrade-and-recovery", QUICK, Tests("scylla", ["recovery_plan::"]), *SAMPLES)),
     waits("every-scene", CI, Tests("scylla", ["scenes::"]), *FAST_SCYLLA),
-    waits("commands", CI, Tests("scylla", ["check::", "facts::", "recover::", "recovery_plan::"]), *FAST_SCYLLA),
+    waits("commands", CI, Tests("scylla", ["check::", "facts::", "recovery_plan::"]), *FAST_SCYLLA),
     computes("scylla-sim", CI, Tests("scylla", ["sim::"]), *FAST_SCYLLA),
     sample(given(computes("scylla-sim-sample", QUICK, Tests("scylla", SEEDED), *SAMPLES), GROUP0_SCYLLA_FIRST_SEED="300", GROUP0_SCYLLA_SEEDS="10")),
 
@@ -79,7 +80,7 @@ JOBS = [
     waits("unit", QUICK, Tests("unit", skip=[WHOLE_NODES]), *DEV_TESTS),
     computes("tidy", CI, Tests("project", ["tidy::"]), "build-project"),
     computes("lint-scripts", CI, "make --keep-going format shellcheck python"),
-    computes("runner", CI, "tests/support/runner/test.py"),
+    computes("runner", CI, Pytest("tests/support/runner")),
     computes("qualify", CI, Pytest("tests/scylla/qualify")),
     computes("charts", CI, "make charts"),
     replace(computes("deny", CI, "make deny"), needs="deny", is_optional=True),
@@ -87,7 +88,7 @@ JOBS = [
     computes("rustdoc", CI, "make doc", "build", slots=[DEV]),
     waits("stored", CI, Tests("project", ["released::"], [MIXED]), "build", "build-project"),
     Job("build-releases", None, "tests/project/released/build", ["build"], [DEV], niceness=10, needs="released"),
-    waits("mixed-releases", ALL, Tests("project", [MIXED]), "build", "build-project", "build-releases", slots=[HEAVY]),
+    waits("mixed-releases", ALL, Tests("project", [MIXED]), "build", "build-project", "build-releases", slots=[HEAVY], needs="pytest"),
     computes("doctests", ALL, "cargo test --workspace --doc", "build", slots=[DEV]),
 
     # group0-node.

@@ -1,90 +1,127 @@
-#!/usr/bin/env -S python3 -B
 """Tests that the runner hides no failure, no skipped suite and no test."""
-import contextlib
-import io
 import json
 import os
+import signal
 import subprocess
 import sys
-import tempfile
-import unittest
-from pathlib import Path
+from typing import NamedTuple
 
-import report
-from execute import Executor
-from job import Build, Depth, Job, Slot, Tests
-from schedule import schedule
-from suites import JOBS
+import pytest
 
-
-class Runner(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = Path(folder.name)
-        os.environ["CARGO_TARGET_DIR"] = folder.name
-
-    def run_jobs(self, *jobs, may_skip=True):
-        """Returns the exit code and the outcomes."""
-        self.results, seconds = schedule(jobs, Executor(jobs, may_skip), lambda _: None)
-        with contextlib.redirect_stdout(io.StringIO()):
-            return report.summary(self.results, seconds, []), [it.outcome.value for it in self.results]
-
-    def test_a_failure_fails_the_run_and_stops_only_what_depends_on_it(self):
-        jobs = Job("a", None, "kill -9 $$"), Job("b", None, "true", ["a"]), Job("c", None, "true")
-        self.assertEqual(self.run_jobs(*jobs), (1, ["FAILED", "skipped", "ok"]))
-
-    def test_ci_accepts_a_missing_tool_only_for_an_optional_job(self):
-        skips = "echo skipped: no tool"
-        self.assertEqual(self.run_jobs(Job("a", None, skips))[0], 0)
-        self.assertEqual(self.run_jobs(Job("a", None, skips), may_skip=False)[0], 1)
-        self.assertEqual(self.run_jobs(Job("a", None, skips, is_optional=True), may_skip=False)[0], 0)
-
-    def test_a_slot_keeps_jobs_apart(self):
-        work = f"cd {self.folder}; mkdir lock; sleep 0.3; rmdir lock"
-        jobs = [Job(name, None, work, slots=[Slot("one")]) for name in "ab"]
-        self.assertEqual(self.run_jobs(*jobs, Job("c", None, work, is_last=True)), (0, ["ok"] * 3))
-
-    def test_an_interrupt_ends_the_jobs_and_fails_the_run(self):
-        jobs = Job("a", None, f"sleep 1; kill {os.getpid()}; sleep 300"), Job("b", None, "true", is_last=True)
-        self.assertEqual(self.run_jobs(*jobs), (1, ["FAILED", "FAILED"]))
-
-    def test_the_time_of_an_orphan_counts(self):
-        self.run_jobs(Job("a", None, f"({sys.executable} -c 'import time\nwhile time.process_time() < 0.5: pass' &) | cat"))
-        self.assertGreaterEqual(self.results[0].processor, 0.5)
-
-    def test_a_test_without_a_suite_and_a_suite_without_a_test_fail(self):
-        manifest = self.folder / "Cargo.toml"
-        manifest.write_text('[package]\nname = "toy"\nedition = "2024"\n[lib]\npath = "lib.rs"\n[workspace]')
-        (self.folder / "lib.rs").write_text("#[test] fn one() {}\n#[test] fn other_one() { panic!() }")
-        build = Job("build", None, Build(f"test --no-run --manifest-path {manifest}"))
-        one, other, gone = (Job(it, None, Tests("unit", [it]), ["build"]) for it in ("one", "other", "gone"))
-        self.assertEqual(self.run_jobs(build, one, other, gone), (1, ["ok", "ok", "FAILED", "FAILED"]))
-        self.assertEqual(self.run_jobs(build, one), (1, ["ok", "FAILED"]))
-        self.assertIn("no suite has the test other_one", self.results[1].output)
-
-    def test_each_test_program_has_a_suite(self):
-        packages = json.loads(subprocess.check_output("cargo metadata --no-deps --format-version 1".split()))["packages"]
-        programs = {it["name"] for package in packages for it in package["targets"] if "test" in it["kind"]}
-        self.assertEqual(programs | {"unit"}, {job.work.program for job in JOBS if isinstance(job.work, Tests)} | {"sim"})
-
-    def test_ci_has_the_tests_of_each_sample(self):
-        suites = [job.work for job in JOBS if job.is_in(Depth.CI) and isinstance(job.work, Tests) and not job.work.skip]
-        samples = [job for job in JOBS if job.is_sample]
-        self.assertTrue(samples)
-        for job in samples:
-            self.assertEqual([job.is_in(depth) for depth in Depth], [True, False, True])
-            for start in job.work.only:
-                self.assertTrue(any(suite.has(job.work.program, start) for suite in suites), start)
-
-    def test_the_readme_has_each_suite_with_its_depth(self):
-        rows = [line.split("|") for line in Path("tests/README.md").read_text().splitlines() if line.startswith("| `")]
-        told = {(name.strip(" `"), row[2].strip()) for row in rows for name in row[1].split(",") if row[2].strip().upper() in Depth.__members__}
-        self.assertEqual(told, {(job.name, job.depth.name.lower()) for job in JOBS if job.depth})
+from support.paths import ROOT, TESTS
+from support.runner import report
+from support.runner.execute import Executor
+from support.runner.job import Build, Depth, Job, Pytest, Slot
+from support.runner.job import Tests as RustTests
+from support.runner.schedule import schedule
+from support.runner.suites import JOBS
 
 
-if __name__ == "__main__":
-    result = unittest.main(exit=False).result
-    failed = len(result.failures + result.errors)
-    print(f"test result: {'FAILED' if failed else 'ok'}. {result.testsRun - failed} passed; {failed} failed")
-    sys.exit(bool(failed))
+class Run(NamedTuple):
+    code: int
+    results: list
+
+    def outcomes(self):
+        return [result.outcome.value for result in self.results]
+
+
+@pytest.fixture(autouse=True)
+def environment(tmp_path, monkeypatch):
+    monkeypatch.setenv("CARGO_TARGET_DIR", str(tmp_path))
+    monkeypatch.chdir(ROOT)
+
+    # The scheduler sets its own.
+    handlers = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)}
+    yield
+    for number, handler in handlers.items():
+        signal.signal(number, handler)
+
+
+def run_jobs(*jobs, may_skip=True):
+    results, seconds = schedule(jobs, Executor(jobs, may_skip), lambda _: None)
+    return Run(report.summary(results, seconds, []), results)
+
+
+def test_a_failure_fails_the_run_and_stops_only_what_depends_on_it():
+    run = run_jobs(Job("a", None, "kill -9 $$"), Job("b", None, "true", ["a"]), Job("c", None, "true"))
+    assert run.code == 1
+    assert run.outcomes() == ["FAILED", "skipped", "ok"]
+
+
+def test_ci_accepts_a_missing_tool_only_for_an_optional_job():
+    skips = "echo skipped: no tool"
+    assert run_jobs(Job("a", None, skips)).code == 0
+    assert run_jobs(Job("a", None, skips), may_skip=False).code == 1
+    assert run_jobs(Job("a", None, skips, is_optional=True), may_skip=False).code == 0
+
+
+def test_a_slot_keeps_jobs_apart(tmp_path):
+    work = f"cd {tmp_path}; mkdir lock; sleep 0.3; rmdir lock"
+    jobs = [Job(name, None, work, slots=[Slot("one")]) for name in "ab"]
+
+    run = run_jobs(*jobs, Job("c", None, work, is_last=True))
+    assert run.code == 0
+    assert run.outcomes() == ["ok"] * 3
+
+
+def test_an_interrupt_ends_the_jobs_and_fails_the_run():
+    run = run_jobs(Job("a", None, f"sleep 1; kill {os.getpid()}; sleep 300"), Job("b", None, "true", is_last=True))
+    assert run.code == 1
+    assert run.outcomes() == ["FAILED", "FAILED"]
+
+
+def test_the_time_of_an_orphan_counts():
+    run = run_jobs(Job("a", None, f"({sys.executable} -c 'import time\nwhile time.process_time() < 0.5: pass' &) | cat"))
+    assert run.results[0].processor >= 0.5
+
+
+@pytest.mark.parametrize("workers", [0, 2])
+def test_the_results_of_pytest_are_counted(tmp_path, workers):
+    (tmp_path / "test_toy.py").write_text("def test_a(): pass\ndef test_b(): pass\ndef test_c(): assert False\n")
+
+    run = run_jobs(Job("a", None, Pytest(str(tmp_path), workers)))
+    assert run.code == 1
+    assert report.counts(run.results[0]) == (2, 1)
+
+
+def test_a_test_without_a_suite_and_a_suite_without_a_test_fail(tmp_path):
+    manifest = tmp_path / "Cargo.toml"
+    manifest.write_text('[package]\nname = "toy"\nedition = "2024"\n[lib]\npath = "lib.rs"\n[workspace]')
+    (tmp_path / "lib.rs").write_text("#[test] fn one() {}\n#[test] fn other_one() { panic!() }")
+    build = Job("build", None, Build(f"test --no-run --manifest-path {manifest}"))
+    one, other, gone = (Job(name, None, RustTests("unit", [name]), ["build"]) for name in ("one", "other", "gone"))
+
+    run = run_jobs(build, one, other, gone)
+    assert run.code == 1
+    assert run.outcomes() == ["ok", "ok", "FAILED", "FAILED"]
+
+    run = run_jobs(build, one)
+    assert run.code == 1
+    assert run.outcomes() == ["ok", "FAILED"]
+    assert "no suite has the test other_one" in run.results[1].output
+
+
+def test_each_test_program_has_a_suite():
+    packages = json.loads(subprocess.check_output("cargo metadata --no-deps --format-version 1".split()))["packages"]
+    programs = {target["name"] for package in packages for target in package["targets"] if "test" in target["kind"]}
+    assert programs | {"unit"} == {job.work.program for job in JOBS if isinstance(job.work, RustTests)} | {"sim"}
+
+
+def test_each_python_test_has_a_suite():
+    # These need a ScyllaDB or kind.
+    folders = [TESTS / "scylla/real", TESTS / "kubernetes/e2e"]
+    folders += [ROOT / job.work.folder for job in JOBS if isinstance(job.work, Pytest)]
+
+    for file in TESTS.rglob("test_*.py"):
+        assert any(file.is_relative_to(folder) for folder in folders), f"no suite has {file}"
+
+
+def test_ci_has_the_tests_of_each_sample():
+    suites = [job.work for job in JOBS if job.is_in(Depth.CI) and isinstance(job.work, RustTests) and not job.work.skip]
+    samples = [job for job in JOBS if job.is_sample]
+    assert samples
+
+    for job in samples:
+        assert [job.is_in(depth) for depth in Depth] == [True, False, True]
+        for start in job.work.only:
+            assert any(suite.has(job.work.program, start) for suite in suites), start
