@@ -227,8 +227,19 @@ def test_members_of_scylla_operator_are_its_own(box):
 def call_webhook(world, path):
     tls = ssl.create_default_context(cadata=world.release.certificates())
     link = http.client.HTTPSConnection(world.release.host, WEBHOOK_PORT, context=tls, timeout=30)
-    request = {"uid": "1", "namespace": world.box.name, "name": "db-0", "dryRun": True, "object": {}}
-    link.request("POST", path, json.dumps({"request": request}), {"Content-Type": "application/json"})
+    request = {
+        "uid": "1",
+        "kind": {"group": "policy", "version": "v1", "kind": "Eviction"},
+        "resource": {"group": "", "version": "v1", "resource": "pods"},
+        "operation": "CREATE",
+        "userInfo": {},
+        "namespace": world.box.name,
+        "name": "db-0",
+        "dryRun": True,
+        "object": {},
+    }
+    review = {"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "request": request}
+    link.request("POST", path, json.dumps(review), {"Content-Type": "application/json"})
     return link.getresponse().status
 
 
