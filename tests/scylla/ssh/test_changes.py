@@ -27,7 +27,7 @@ def test_a_failure_that_can_be_foreseen_stops_no_node(cluster):
 
 def test_a_crash_ends_the_run_in_the_start_and_after_it(cluster):
     cluster.write("hook.py", 'if "compaction_static_shares" in settings: crash()\n'
-                          'if "2026.2" in server.node.release: threading.Timer(4, crash).start()')
+                  'if "2026.2" in server.node.release: threading.Timer(4, crash).start()')
     cluster.undo(cluster.expect(2, "# Segmentation fault", "roll", *SHARES, *cluster.yes))
     text = cluster.expect(2, "has crashed", *UPGRADE, INSTALL, *cluster.yes)
     assert cluster.releases().count("2026.2") == 1
@@ -59,7 +59,7 @@ def test_clients_and_a_check_have_a_say(cluster):
 
 def test_a_repair_is_awaited_and_an_unclean_stop_gets_no_install(cluster):
     cluster.write("hook.py", 'server.answer_with("GET /storage_service/active_repair", [7])\n'
-                          "signal.signal(signal.SIGTERM, lambda *_: crash())", restarts=True)
+                  "signal.signal(signal.SIGTERM, lambda *_: crash())", restarts=True)
     cluster.expect(0, "A repair runs", "ok-to-stop", cluster.servers[0].address, *cluster.ssh)
     cluster.expect(2, "--accept ended-repair", *UPGRADE, INSTALL, "--wait", "0", *cluster.yes)
     cluster.expect(2, "did not stop cleanly", *UPGRADE, INSTALL, "--accept", "ended-repair", *cluster.yes)

@@ -75,6 +75,6 @@ def test_an_install_that_would_fail_or_have_no_way_back_is_refused(cluster):
     cluster.servers[0].run(f"install -Dt /var/lib/group0-packages/2026.1.11 {former}/*.deb")
     assert "The former ones stay" in plan(0, "so there is no rollback", "2026.1.12", "--accept", "no-rollback")
     packages.run(root, "export GNUPGHOME=gpg; key=$(gpg -k --with-colons | grep -m 1 ^fpr | cut -d: -f10);"
-                            "gpg --faked-system-time 20200102T000000 --quick-set-expire $key 1d; gpg --export >expired")
+                 "gpg --faked-system-time 20200102T000000 --quick-set-expire $key 1d; gpg --export >expired")
     cluster.run_on_each(f"cp {root}/expired {packages.KEYRING}")
     plan(1, "of 2026.1 has expired", "2026.1.12")

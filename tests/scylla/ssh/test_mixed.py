@@ -1,6 +1,4 @@
 """Every cluster between two releases can go on."""
-
-
 from scylla.ssh.cluster import INSTALL
 
 

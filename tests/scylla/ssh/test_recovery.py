@@ -82,7 +82,7 @@ def test_a_host_that_returns_before_the_deletion_or_the_restart_stops_it(cluster
 def test_the_file_keeps_all_else_and_the_restart_outlives_ssh(cluster, recover):
     for server in cluster.servers:
         server.run("cd /etc/scylla; mv scylla.yaml 'my file'; ln -s 'my file' scylla.yaml; chown scylla 'my file'; chmod 640 'my file';"
-                    "echo 'ExecStop=sleep 3' >>/run/units/scylla-server.service; systemctl daemon-reload")
+                   "echo 'ExecStop=sleep 3' >>/run/units/scylla-server.service; systemctl daemon-reload")
     process = cluster.spawn(*recover, "--yes", *cluster.ssh)
     until(lambda: any("Stopping scylla-server" in it.whole_log() for it in written(cluster)))
     process.kill()

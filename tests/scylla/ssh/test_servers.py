@@ -55,7 +55,7 @@ def test_a_stop_hook_may_fail_on_a_server_that_has_ended(cluster):
 def test_an_alias_finds_an_api_on_the_private_address_and_a_wait_floods_no_log(cluster):
     server = cluster.servers[0]
     server.run(f"echo 'api_address: {server.address}' >/etc/scylla/scylla.yaml; systemctl restart scylla-server;"
-                "echo 'ExecStartPre=sleep 15' >>/run/units/scylla-server.service; systemctl daemon-reload")
+               "echo 'ExecStartPre=sleep 15' >>/run/units/scylla-server.service; systemctl daemon-reload")
     cluster.configure_ssh(f"Host db1\nHostName {server.address}")
     restart = hook(cluster, "--restart", "systemctl restart --no-block scylla-server")
     assert "NoRestApi" not in cluster.expect(0, "healthy", "health", *cluster.ssh, host="db1")
