@@ -62,12 +62,12 @@ pub mod plan {
 
 /// One reconcile, and its parts.
 pub mod reconcile {
-    pub use crate::reconcile::{act, audit, database, decision, operator, plan, status};
+    pub use crate::reconcile::{act, audit, database, decision, operator, status};
 }
 
 /// ScyllaDB.
 pub mod scylla {
-    pub use crate::scylla::{NodeView, Observation, ScyllaNode, facts, readiness};
+    pub use crate::scylla::{NodeView, Observation, ScyllaNode, facts, inventory, readiness};
 
     /// The requests to a node.
     pub mod procedure {

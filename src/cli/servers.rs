@@ -8,13 +8,12 @@ use super::{
     terminal::{self, WIDTH},
 };
 use crate::{
-    crd::Group0Upgrade,
     error::Error,
     observation::Service,
     scylla::recovery::snapshot,
     servers::{
         host::{Connections, hooks::Hooks, inspections},
-        journal::{RunJournal, storage::LiveStorage},
+        journal::{RunJournal, recovery::RecoveryJournal, storage::LiveStorage},
         progress::Events,
         readers::polled::{Member, PolledReader},
     },
@@ -69,7 +68,7 @@ pub(super) fn demand_hosts(arguments: &CheckArguments) -> Result<(), Error> {
 /// Finds the cluster, and makes sure that a stored journal is its own. `lost` are the declared hosts.
 pub(super) async fn read(
     (arguments, hooks): (&CheckArguments, &Hooks),
-    stored: Option<&Group0Upgrade>,
+    stored: Option<&RecoveryJournal>,
     save: Option<&Path>,
     lost: BTreeSet<Uuid>,
 ) -> Result<(Source, Cluster), Error> {
@@ -78,7 +77,7 @@ pub(super) async fn read(
 
     let cluster = source.read(Purpose::Recovery).await?.swap_remove(0);
     let nodes = &cluster.cluster_facts.nodes;
-    let journal = stored.and_then(|object| object.status.as_ref()?.journal.as_deref());
+    let journal = stored.and_then(|stored| stored.state.as_ref());
 
     if cluster.name().is_none()
         && let Some(Err(why)) = nodes.first().map(|node| &node.answer)

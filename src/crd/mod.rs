@@ -14,6 +14,7 @@ mod meta;
 mod outage;
 mod protection;
 mod rollout;
+mod rollout_default;
 mod spec;
 mod spec_parts;
 mod status;
@@ -28,6 +29,7 @@ pub use outage::SchemaOutage;
 pub use protection::Protection;
 pub(crate) use rollout::CONSENT;
 pub use rollout::RolloutSpec;
+pub(crate) use rollout_default::Restarts;
 pub use spec::{Group0Upgrade, Group0UpgradeSpec};
 pub(crate) use spec_parts::RELEASE;
 pub use spec_parts::{

@@ -2,11 +2,11 @@
 //! (`consistent_cluster_management`) from the pod templates. Then recreates each pod that has the
 //! flag, one at a time.
 
-use super::{node::PlanInput, restart};
+use super::{input::PlanInput, restart};
 use crate::{
     crd::Phase,
     observation::UpgradeState,
-    plan::{Plan, ownership::cancelled},
+    plan::{Plan, blocker::Blocker},
 };
 
 /// Returns the plan for the next step of a cancellation. If the Raft flag is already gone from all
@@ -27,4 +27,13 @@ pub(super) fn next(input: &PlanInput<'_>) -> Plan {
         }
         None => cancelled(input),
     }
+}
+
+/// Returns the plan that ends the run, and gives up the ownership of the StatefulSets. A later run
+/// starts from the beginning.
+fn cancelled(input: &PlanInput<'_>) -> Plan {
+    let mut plan = input.wait(Phase::Cancelled, vec![Blocker::Cancelled]);
+    plan.journal.cancelled_at.get_or_insert(input.now);
+    plan.actions = input.racks().disowning();
+    plan
 }

@@ -1,16 +1,13 @@
 //! Finds out why the upgrade makes no progress. Looks for evidence of each stall class, in a fixed
 //! order.
 
-use super::{
-    node::{ObservedNode, PlanInput},
-    quorum::Voters,
-};
+use super::{hosts, input::PlanInput, node::ObservedNode, quorum::Voters};
 use crate::{
     crd::Phase,
     observation::{
         KubernetesNode, Pod, PodName, Procedure, UpgradeState, UpgradeStep, Wait, WaitKind,
     },
-    plan::{Plan, blocker::Blocker, hosts, timing::signed},
+    plan::{Plan, blocker::Blocker, timing::signed},
     stored::journal::StallClass,
 };
 use std::{collections::BTreeSet, time::Duration};

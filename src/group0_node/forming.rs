@@ -2,7 +2,7 @@
 //! upgrade by themselves. The operator sends each node the signal to begin (`Proceed`). The
 //! operator also retries upgrades that failed, and reports what the nodes wait for.
 
-use super::{health::Member, node::PlanInput, restart};
+use super::{health::Member, input::PlanInput, restart};
 use crate::{
     crd::Phase,
     observation::{GroupId, PodName, Procedure, UpgradeState, Wait},
@@ -38,7 +38,7 @@ pub(super) fn follow(input: &PlanInput<'_>) -> Plan {
     waiting.extend(
         (0..input.spec.cluster_ref.stateful_sets.len()).filter_map(|rack| input.set_of(rack).err()),
     );
-    waiting.extend(input.scaled_to_zero());
+    waiting.extend(input.racks().scaled_to_zero(input.observed.nodes.len()));
     waiting.extend(members.iter().filter_map(not_final));
     waiting.extend(not_one_group(&members));
     waiting.extend(input.cluster.missing.iter().map(|&host| Blocker::HostMissing { host }));

@@ -8,7 +8,7 @@
 //! It is not enough that a restarted node reports itself ready. Its peers also need to notice the
 //! restart, and the node that restarts next must not hold the only copy of any schema change.
 
-use super::{health::Member, node::PlanInput};
+use super::{health::Member, input::PlanInput};
 use crate::{
     observation::{PodName, UpgradeState},
     plan::blocker::Blocker,

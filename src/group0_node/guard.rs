@@ -1,11 +1,11 @@
 //! The guards: safety checks that must pass before the first restart and before the point of no
 //! return. A person can override most of them by name in `spec.overrides`.
 
-use super::{health::Member, node::PlanInput};
+use super::{health::Member, input::PlanInput};
 use crate::{
     crd::GuardOverride,
     observation::{HostId, Set, UpgradeState},
-    plan::{blocker::Blocker, ownership::taken},
+    plan::blocker::Blocker,
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;
@@ -211,6 +211,10 @@ pub(super) fn valid_override<'a>(input: &PlanInput<'a>, name: &str) -> Option<&'
     input.spec.overrides.iter().find(|entry| entry.guard == name && entry.expires_at.0 > input.now)
 }
 
+fn taken(input: &PlanInput<'_>) -> Vec<Blocker> {
+    input.racks().unavailable()
+}
+
 fn not_on_delete(input: &PlanInput<'_>) -> Vec<Blocker> {
     blockers_of_sets(input, |_, set| {
         (!set.on_delete).then(|| Blocker::NotOnDelete { set: set.name.clone() })
@@ -278,7 +282,7 @@ fn budget(input: &PlanInput<'_>) -> Vec<Blocker> {
 /// blocker if exactly one node is unhealthy and that node needs a restart anyway. The operator
 /// restarts that node first, and checks its health before the next restart.
 fn unreachable_nodes(input: &PlanInput<'_>) -> Vec<Blocker> {
-    if let Some(why) = input.scaled_to_zero() {
+    if let Some(why) = input.racks().scaled_to_zero(input.observed.nodes.len()) {
         return vec![why];
     }
     let judge = |(name, view)| {

@@ -1,13 +1,14 @@
 //! Decides whether a single node or StatefulSet is healthy. Unknown and outdated observations count
 //! as unhealthy.
 
-use super::node::{NodeView, ObservedNode, PlanInput};
+use super::{
+    input::PlanInput,
+    node::{NodeView, ObservedNode},
+};
+use crate::plan::timing::answer_max;
 use crate::{
     observation::{Pod, PodName, PodState},
-    plan::{
-        blocker::Blocker,
-        timing::{fresh, signed},
-    },
+    plan::{blocker::Blocker, timing::signed},
 };
 
 /// A node that answers, in a running pod.
@@ -31,12 +32,12 @@ impl<'a> PlanInput<'a> {
     /// Returns the nodes that answer. Skips permanently removed nodes, because they still report
     /// the group from which they were removed.
     pub(super) fn members(&self) -> impl Iterator<Item = (&'a PodName, &'a ObservedNode)> {
-        let (spec, removed) = (self.spec, &self.cluster.removed);
+        let (age_max, removed) = (answer_max(self.spec), &self.cluster.removed);
         let answering = self
             .observed
             .nodes
             .iter()
-            .filter_map(|(name, view)| Some((name, fresh(spec, &view.node).ok()?)));
+            .filter_map(move |(name, view)| Some((name, view.node.fresh(age_max).ok()?)));
         answering.filter(|(_, node)| !removed.contains(&node.host))
     }
 

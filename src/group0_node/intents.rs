@@ -3,10 +3,13 @@
 //! also announces its epoch to every node, so that the nodes refuse requests from earlier
 //! operators.
 
-use super::node::{NodeView, Observation, PlanInput};
+use super::{
+    input::PlanInput,
+    node::{NodeView, Observation},
+};
 use crate::{
     observation::{Part, PodName, Set},
-    plan::{Plan, RECONCILE_EVERY, blocker::Blocker, ownership::owning},
+    plan::{Plan, RECONCILE_EVERY, blocker::Blocker},
     stored::journal::{Action, Intent, Journal},
 };
 use k8s_openapi::jiff::Timestamp;
@@ -28,7 +31,12 @@ pub(super) fn newer_operator(input: &PlanInput<'_>) -> Option<Blocker> {
 /// - keep an earlier action from taking effect late.
 pub(super) fn settle(input: &PlanInput<'_>, plan: Plan) -> Plan {
     let open = open(input, &plan);
-    let first: Vec<Action> = owning(input).into_iter().chain(claiming(input)).collect();
+    let mut first = Vec::new();
+    if input.journal.cancelled_at.is_none() {
+        first = input.racks().owning();
+    }
+    first.extend(claiming(input));
+
     let Some(oldest) = open.first() else {
         return if first.is_empty() { at_last(input, plan) } else { before(input, plan, first) };
     };
@@ -179,7 +187,7 @@ fn ending(input: &PlanInput<'_>, intent: &Intent) -> Option<Action> {
             Some(Action::TouchPod { node: node.clone(), uid })
         }
         Action::SetTemplate { set, .. } => {
-            let version = input.set(set)?.version;
+            let version = input.racks().known().find(|known| known.name == *set)?.version;
             Some(Action::TouchSet { set: set.clone(), version })
         }
         _ => None,
@@ -216,7 +224,7 @@ fn has_traces_of_another_operator(observed: &Observation) -> bool {
 /// Returns placeholders for the requests that another operator may have sent, for use when that
 /// operator's journal is lost. That operator may have begun to change any pod template or to
 /// recreate any pod, and its requests may still take effect.
-pub(super) fn lost(observed: &Observation, at: Timestamp) -> Vec<Intent> {
+pub(crate) fn lost(observed: &Observation, at: Timestamp) -> Vec<Intent> {
     if !has_traces_of_another_operator(observed) {
         return Vec::new();
     }
@@ -229,7 +237,7 @@ pub(super) fn lost(observed: &Observation, at: Timestamp) -> Vec<Intent> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::observation::{Object, Reach};
+    use crate::observation::{Environment, Object};
     use k8s_openapi::jiff::SignedDuration;
     use std::collections::BTreeMap;
 
@@ -239,7 +247,7 @@ mod tests {
             sets,
             budgets: Part::Unknown("forbidden".into()),
             nodes: BTreeMap::new(),
-            reach: Reach::default(),
+            environment: Environment::default(),
         }
     }
 

@@ -12,9 +12,9 @@
 //!
 //! [`restart`] restarts one pod at a time, after the health check in [`gate`] has passed. [`intents`]
 //! delays actions while an earlier one may still take effect. [`stall`] reacts if the upgrade makes
-//! no progress, and [`diagnosis`] finds the cause. Only [`client`] does I/O.
+//! no progress, and [`diagnosis`] finds the cause.
 
-mod audit;
+pub(crate) mod audit;
 mod cancel;
 mod diagnosis;
 pub(crate) mod eviction;
@@ -22,19 +22,21 @@ mod forming;
 mod gate;
 pub mod guard;
 mod health;
-mod intents;
+mod hosts;
+mod input;
+pub(crate) mod intents;
 pub(crate) mod node;
 mod outlook;
+pub(crate) mod planner;
 mod preflight;
 mod profile;
 mod quorum;
 mod record;
 mod recovery;
 mod removal;
-mod report;
+pub(crate) mod report;
 mod restart;
 mod rolling;
-mod rules;
 mod stall;
 mod template;
 

@@ -1,9 +1,6 @@
 //! The status that a `group0-node` reports, in parsed form.
 
-use crate::{
-    observation::{self, NodeFacts},
-    plan::input,
-};
+use crate::observation::{self, NodeFacts};
 use group0_types::{Evidence, GroupId, HostId, Procedure, UpgradeState};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{
@@ -15,7 +12,6 @@ use std::{
 pub type Observation = observation::Observation<ObservedNode>;
 /// One of its members.
 pub type NodeView = observation::NodeView<ObservedNode>;
-pub(super) type PlanInput<'a> = input::PlanInput<'a, ObservedNode>;
 
 /// The status that a node reports.
 #[derive(Clone, Debug, PartialEq)]

@@ -1,10 +1,6 @@
 //! Describes the steps that are still to come, one line each, for `status.plan`.
 
-use super::{
-    guard,
-    node::{NodeView, PlanInput},
-    restart,
-};
+use super::{guard, input::PlanInput, node::NodeView, restart};
 use crate::{
     crd::{Mode, OtherWriter, Phase},
     observation::PodName,

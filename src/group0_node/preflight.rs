@@ -1,7 +1,7 @@
 //! Plans the stage before the first restart. Evaluates every safety check ([`guard`]). When all of
 //! them pass, the journal records the hashes of the pod templates.
 
-use super::{guard, node::PlanInput, rolling};
+use super::{guard, input::PlanInput, rolling};
 use crate::{crd::Phase, plan::Plan};
 
 /// Evaluates every safety check. If all pass, the rolling restart begins.
@@ -13,7 +13,7 @@ pub(super) fn next(input: &PlanInput<'_>) -> Plan {
     }
     let mut journal = input.journal.clone();
     journal.preflight_passed_at = Some(input.now);
-    journal.template_hash = Some(input.template_hash());
+    journal.template_hash = Some(input.racks().template_hash());
     journal.overridden = guard::overrides_used(&verdicts).collect();
     rolling::next(&input.with(&journal))
 }

@@ -1,6 +1,6 @@
 //! The names and sentences that platforms and commands use for `group0-node`.
 
-use crate::{plan::rules::Profile, stored::journal::Step};
+use crate::{plan::profile::Profile, stored::journal::Step};
 
 /// The port of a node's REST API.
 const API_PORT: u16 = 10_000;

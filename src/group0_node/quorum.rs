@@ -1,6 +1,9 @@
 //! Counts the voters of group 0 that answer, and finds the hosts that were removed from it.
 
-use super::node::{Observation, ObservedNode, PlanInput};
+use super::{
+    input::PlanInput,
+    node::{Observation, ObservedNode},
+};
 use crate::{
     observation::{HostId, UpgradeState},
     plan::quorum::Quorum,

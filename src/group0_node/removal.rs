@@ -5,14 +5,11 @@
 //! - `recovery.mode` is `Automatic`.
 //! - Kubernetes proves the loss, or the host was lost while it was joining.
 
-use super::{
-    intents::is_free,
-    node::{ObservedNode, PlanInput},
-};
+use super::{input::PlanInput, intents::is_free, node::ObservedNode};
 use crate::{
     crd::RecoveryMode,
     observation::{KubernetesNode, Pod, PodName, PodState, UpgradeState},
-    plan::{Plan, blocker::Remover, hosts::still_holds_its_pod},
+    plan::{Plan, blocker::Remover, record::unresponsive::still_holds_its_pod},
     stored::journal::Action,
 };
 

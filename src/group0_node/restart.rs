@@ -2,10 +2,7 @@
 //! until the health check ([`gate`]), `spec.pacing` and `spec.window` allow it. This code is used
 //! for the rolling restart, for its rollback, and for restarts after the point of no return.
 
-use super::{
-    gate,
-    node::{NodeView, PlanInput},
-};
+use super::{gate, input::PlanInput, node::NodeView};
 use crate::{
     crd::Phase,
     observation::{Part, Pod, PodName, PodState, Set, UpgradeState},
@@ -196,7 +193,7 @@ pub(super) fn recreate_corrected(input: &PlanInput<'_>, phase: Phase) -> Option<
 /// Returns the journal's hash of the templates, with the present template of this rack. The templates of
 /// the other racks may have changed as well, and nobody has checked those changes.
 pub(super) fn hash_with_correction(input: &PlanInput<'_>, corrected: usize) -> Option<String> {
-    let present = Some(input.template_hash()).filter(|hash| !hash.contains('?'))?;
+    let present = Some(input.racks().template_hash()).filter(|hash| !hash.contains('?'))?;
     let former = input.journal.template_hash.as_deref().unwrap_or(&present).split(' ');
     let both = former.zip(present.split(' ')).enumerate();
     let hashes =

@@ -6,7 +6,7 @@
 use super::{
     forming, gate,
     guard::{self, GuardTiming},
-    node::PlanInput,
+    input::PlanInput,
     restart,
 };
 use crate::{
@@ -78,7 +78,7 @@ fn halted(input: &PlanInput<'_>) -> Option<Plan> {
     let journal = input.journal;
     if let Some(halt) = &journal.halted
         && halt.generation == input.observed.object.generation
-        && journal.template_hash.as_deref() == Some(&input.template_hash())
+        && journal.template_hash.as_deref() == Some(&input.racks().template_hash())
     {
         return Some(roll_back(input, halt));
     }
@@ -93,7 +93,7 @@ fn halted(input: &PlanInput<'_>) -> Option<Plan> {
     let has_failed = (input.had_time(pod) && journal.last_restart_at.is_none_or(had_time))
         || matches!(pod.state, PodState::Broken(_));
     if !(pod.flag && is_only_one && has_failed)
-        || input.template_hash() != journal.template_hash.clone()?
+        || input.racks().template_hash() != journal.template_hash.clone()?
     {
         return None;
     }

@@ -11,15 +11,12 @@
 //! - Otherwise it only reports the stall and waits.
 
 use super::{
-    diagnosis,
-    intents::is_free,
-    node::{ObservedNode, PlanInput},
-    recovery, removal,
+    diagnosis, hosts, input::PlanInput, intents::is_free, node::ObservedNode, recovery, removal,
 };
 use crate::{
     crd::{Phase, RecoveryMode},
     observation::{PodName, Procedure},
-    plan::{Plan, Stall, blocker::Blocker, hosts, timing::after, window},
+    plan::{Plan, Stall, blocker::Blocker, timing::after, window},
     stored::journal::{Action, Intent, RecoveryStep, StallClass},
 };
 use k8s_openapi::jiff::Timestamp;

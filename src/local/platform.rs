@@ -11,7 +11,7 @@ use crate::{
     crd::Group0UpgradeStatus,
     error::Error,
     group0_node::Observation,
-    observation::{Object, Part, PodName, Reach},
+    observation::{Environment, Object, Part, PodName},
     plan::act::{Event, Failure, Order, Stored},
     reconcile::{act::Platform, database::Observed, status::journal},
     stored::journal::Action,
@@ -178,7 +178,7 @@ impl Platform for LocalPlatform {
         let set = self.set.observed(&self.set_name(), &self.program, &self.uid());
         let known = |value| Part::Known { value, age: SignedDuration::ZERO };
         Observed::Group0(Observation {
-            reach: Reach::default(),
+            environment: Environment::default(),
             object: Object {
                 uid: self.uid(),
                 namespace: String::new(),

@@ -10,6 +10,7 @@ pub(crate) mod faults;
 use crate::{
     crd::{Dialect, Group0UpgradeStatus, MAX_NODES, MemberStatus, MemberVolume, ProtectedSet},
     observation::{HostId, NodeFacts, NodeView, Observation, Part, PodName, PodState},
+    plan::report::ClusterReport,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{
@@ -64,6 +65,8 @@ pub(crate) struct Neighbour {
 pub(crate) struct Census<'a, N> {
     observed: &'a Observation<N>,
     places: &'a Places,
+    /// The addresses of the members that run in none of the pods.
+    remote: &'a BTreeMap<HostId, String>,
     /// The members that some node sees up.
     seen_up: BTreeSet<HostId>,
     pub members: BTreeMap<HostId, MemberStatus>,
@@ -74,11 +77,12 @@ impl<'a, N: NodeFacts> Census<'a, N> {
     /// founded another cluster.
     pub fn of(
         observed: &'a Observation<N>,
-        removed: &BTreeSet<HostId>,
+        cluster: &'a ClusterReport,
         own_hosts: &BTreeSet<Uuid>,
         now: Timestamp,
     ) -> Option<Self> {
-        let places = observed.reach.hosting.places()?;
+        let places = observed.environment.places.as_deref()?;
+        let removed = &cluster.removed;
         let is_witness = |node: &&N| {
             let is_own = own_hosts.is_empty() || own_hosts.contains(&node.host().0);
             is_own && node.has_joined() && !removed.contains(&node.host())
@@ -117,7 +121,7 @@ impl<'a, N: NodeFacts> Census<'a, N> {
             member.volumes = volumes;
         }
 
-        Some(Self { observed, places, seen_up, members })
+        Some(Self { observed, places, remote: &cluster.remote, seen_up, members })
     }
 
     /// Returns the hosts that have left, and whose data a new pod would find. A host without known
@@ -157,7 +161,7 @@ impl<'a, N: NodeFacts> Census<'a, N> {
             return Vec::from_iter(neighbours.get(pod).map(|neighbour| neighbour.set.as_str()));
         }
 
-        let address = self.observed.reach.remote.get(&host).map(|node| node.address.parse());
+        let address = self.remote.get(&host).map(|address| address.parse());
         let is_elsewhere = self.seen_up.contains(&host) && self.all_pods_answer();
         let may_have_it = |neighbour: &&Neighbour| match &address {
             Some(Ok(address)) => neighbour.addresses.contains(address),

@@ -6,9 +6,10 @@
 //! dialect.
 
 pub(crate) mod command_settings;
+mod environment;
 mod facts;
-mod hosting;
 mod inspection;
+mod instance;
 mod layout;
 mod packages;
 mod pod;
@@ -18,13 +19,14 @@ mod storage;
 mod traffic;
 mod writer;
 
+pub use environment::Environment;
 pub(crate) use facts::NodeFacts;
 pub use group0_types::{
     Evidence, GroupId, HostId, Incarnation, Micros, PlanState, Position, Procedure, StoredPlan,
     UpgradeState, UpgradeStep, Wait, WaitKind,
 };
-pub use hosting::{Copied, Fence, Home, Hosting, Image, Pvc, Seeding, Traces};
 pub use inspection::{Configuration, InEffect, Inspection, Service, StartFailure};
+pub use instance::{Fence, Image, Instance, Pvc, Seeding, Traces};
 pub(crate) use layout::{
     Arguments, FileSource, Layout, Layouts, Reading, SeedRole, Server, StopHook, Updater, User,
     Webhook,
@@ -40,10 +42,7 @@ pub(crate) use writer::{FLUX_SWITCH, Writer};
 
 use k8s_openapi::jiff::SignedDuration;
 use serde::{Deserialize, Serialize};
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt,
-};
+use std::{collections::BTreeMap, fmt};
 
 /// The name of a pod: StatefulSet and ordinal. Stored as `RACK/NAME`.
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -116,6 +115,17 @@ impl<T> Part<T> {
             Self::Unknown(_) => None,
         }
     }
+
+    /// Returns the value if it is no older than this. Otherwise says why it cannot be used.
+    pub(crate) fn fresh(&self, age_max: SignedDuration) -> Result<&T, String> {
+        match self {
+            Self::Known { value, age } if *age <= age_max => Ok(value),
+            Self::Known { age, .. } => {
+                Err(format!("the last answer is too old ({} s)", age.as_secs()))
+            }
+            Self::Unknown(why) => Err(why.clone()),
+        }
+    }
 }
 
 /// Everything that the planner may know.
@@ -129,8 +139,8 @@ pub struct Observation<N> {
     pub budgets: Part<Vec<String>>,
     /// Each member of the cluster.
     pub nodes: BTreeMap<PodName, NodeView<N>>,
-    /// The pods that refuse the operator, and the members without a pod.
-    pub reach: Reach<N>,
+    /// The objects around the pods.
+    pub environment: Environment,
 }
 
 /// The object that asks for the upgrade.
@@ -155,42 +165,9 @@ pub struct NodeView<N> {
     pub node: Part<N>,
 }
 
-/// The nodes that are out of the ordinary reach of the operator.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Reach<N> {
-    /// The pods that cannot be read for another reason than an outage, such as a refused login.
-    pub refusing: BTreeSet<PodName>,
-    /// The members that run in none of the pods, such as those of another Kubernetes cluster.
-    pub remote: BTreeMap<HostId, RemoteNode<N>>,
-    /// The places in which the nodes run.
-    pub hosting: Hosting,
-}
-
-impl<N> Default for Reach<N> {
-    fn default() -> Self {
-        Self { refusing: BTreeSet::new(), remote: BTreeMap::new(), hosting: Hosting::default() }
-    }
-}
-
-/// A member that is read at the address that the other nodes report for it.
-#[derive(Clone, Debug, PartialEq)]
-pub struct RemoteNode<N> {
-    /// That address.
-    pub address: String,
-    /// Its answer.
-    pub node: Part<N>,
-    /// Whether it cannot be read for another reason than an outage.
-    pub refuses: bool,
-}
-
 impl<N> Observation<N> {
     /// Returns the last answer of each node in a pod, however old.
     pub(crate) fn answers(&self) -> impl Iterator<Item = &N> {
         self.nodes.values().filter_map(|view| view.node.known())
-    }
-
-    /// The same, with the members without a pod.
-    pub(crate) fn all_answers(&self) -> impl Iterator<Item = &N> {
-        self.answers().chain(self.reach.remote.values().filter_map(|remote| remote.node.known()))
     }
 }

@@ -5,14 +5,13 @@ pub(crate) mod approval;
 pub mod blocker;
 pub(crate) mod details;
 pub mod finding;
-pub(crate) mod hosts;
-pub(crate) mod input;
-pub(crate) mod ownership;
 pub(crate) mod patch;
+pub(crate) mod profile;
+pub(crate) mod progress;
 pub mod quorum;
+pub(crate) mod racks;
+pub(crate) mod record;
 pub(crate) mod report;
-pub(crate) mod rollout_default;
-pub(crate) mod rules;
 pub(crate) mod runbook;
 pub mod step_failure;
 pub(crate) mod timing;
@@ -152,6 +151,45 @@ pub fn node_runbook(name: &str) -> String {
 }
 
 impl Plan {
+    /// Returns the plan without its actions and without its changes to the journal. Only one change
+    /// is kept: the journal still records a failed health check. `why` becomes the first blocker.
+    pub(crate) fn suspended(mut self, before: &Journal, why: Option<Blocker>) -> Self {
+        let held = before.gate_held_since.filter(|_| self.journal.gate_held_since.is_some());
+        self.journal = Journal { gate_held_since: held, ..before.clone() };
+
+        self.actions.clear();
+        self.report.blockers.splice(0..0, why);
+        self.report.needs.traffic = None;
+        self.new_run = false;
+        self
+    }
+
+    /// Returns the plan of a paused run.
+    pub(crate) fn paused(mut self, before: &Journal) -> Self {
+        if self.report.phase == Phase::Complete {
+            return self.suspended(before, None);
+        }
+
+        self.report.phase = Phase::Paused;
+        self.suspended(before, Some(Blocker::Paused))
+    }
+
+    /// Returns the plan of a dry run.
+    pub(crate) fn dry_run(self, before: &Journal) -> Self {
+        let is_open = self.report.phase != Phase::Complete;
+        self.suspended(before, is_open.then_some(Blocker::DryRun))
+    }
+
+    /// Makes the last failure the first blocker, if its action is planned again. Otherwise the journal
+    /// forgets it, unless a later plan `will_repeat` that action.
+    pub(crate) fn report_failure(&mut self, will_repeat: bool) {
+        match self.last_failure() {
+            Some(failure) => self.report.blockers.insert(0, failure),
+            None if will_repeat => {}
+            None => self.journal.failed_action = None,
+        }
+    }
+
     /// The same plan without its actions, because the audit refused it.
     pub fn refused(mut self, before: &Journal, violation: String) -> Self {
         self.journal = before.clone();

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 /// Returns the command that merges these fields into the spec. `None` outside of Kubernetes.
 pub(crate) fn command<N>(observed: &Observation<N>, spec: &Value) -> Option<String> {
-    let name = &observed.reach.hosting.places()?.object;
+    let name = &observed.environment.places.as_ref()?.object;
 
     Some(format!(
         "kubectl patch -n {} g0u/{name} --field-manager {PERSON} --type merge -p {}",

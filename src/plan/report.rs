@@ -6,11 +6,15 @@ use crate::{
     observation::{HostId, NodeView, Observation, Pod, PodName, PodState},
 };
 use k8s_openapi::jiff::Timestamp;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The state of a cluster. Where a yes or no is an `Option`, `None` means unknown.
 pub struct ClusterReport {
     pub(crate) nodes: BTreeMap<PodName, NodeReport>,
+    /// The permanently removed hosts. Their answers count for nothing.
+    pub(crate) removed: BTreeSet<HostId>,
+    /// The addresses of the members that run in none of the pods.
+    pub(crate) remote: BTreeMap<HostId, String>,
     /// The number of nodes that have done the present part of the upgrade.
     pub(crate) done: usize,
     /// The releases of the nodes, if the dialect has any.

@@ -1,13 +1,14 @@
 //! Says what a person must do about the other writers of an object. The operator never suspends one itself.
 
-use super::{blocker::Blocker, input::PlanInput};
+use super::blocker::Blocker;
 use crate::{
     crd::OtherWriter,
     observation::{Observation, Shared, Writer},
     stored::journal::{Action, Journal},
     text::shell_word,
 };
-use k8s_openapi::jiff::SignedDuration;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use std::collections::BTreeSet;
 
 /// The status reminds for this time of a suspension that the operator cannot see.
 const REMIND_FOR: SignedDuration = SignedDuration::from_hours(24);
@@ -25,89 +26,96 @@ pub(crate) enum Need<'a> {
     Resumption(&'a str),
 }
 
-impl<N> PlanInput<'_, N> {
-    pub(crate) fn other_writers(&self, need: Need<'_>) -> Vec<OtherWriter> {
-        let entry = |it: &Shared| {
-            let (advice, command) = self.advice(it, need)?;
-            Some(OtherWriter {
-                object: format!("{} {}", it.kind, it.name),
-                writer: it.writer.to_string(),
-                advice,
-                command,
-            })
-        };
-        self.observed.reach.hosting.shared.iter().filter_map(entry).take(WRITERS_MAX).collect()
-    }
+/// Returns the advice for each shared object. `ended_at` is the end of the last procedure.
+pub(crate) fn of(
+    objects: &BTreeSet<Shared>,
+    need: Need<'_>,
+    ended_at: Option<Timestamp>,
+    now: Timestamp,
+) -> Vec<OtherWriter> {
+    let since_end = ended_at.map(|at| now.duration_since(at));
 
-    fn advice(&self, shared: &Shared, need: Need<'_>) -> Option<(String, Option<String>)> {
-        let recovered = self.journal.database_recovery.as_ref().and_then(|it| it.ended_at);
-        Some(match (need, shared.suspension()) {
-            (Need::Change(change), _) => (format!("In its source, such as Git, {change}"), None),
-            (Need::Suspension, _) if shared.is_suspended() => return None,
-            (Need::Suspension, None) => {
-                ("Keep that tool from applying it until the recovery has ended".into(), None)
-            }
-            (Need::Suspension, command) => (
-                "A sync would undo steps of the recovery, so suspend it until the end".into(),
-                command,
-            ),
-            (Need::Resumption(change), _) => {
-                let ([_, resume], ended) =
-                    (shared.switches()?, recovered.max(self.journal.completed_at)?);
-                let text = match shared.writer {
-                    Writer::Flux { is_suspended, .. } => {
-                        is_suspended.then_some("It is suspended. Resume it")
-                    }
-                    _ => (self.now.duration_since(ended) < REMIND_FOR)
-                        .then_some("If you have suspended it, resume it with its former options"),
-                }?;
-                (format!("{text}{change}"), Some(resume))
-            }
+    let entry = |shared: &Shared| {
+        let (advice, command) = advice(shared, need, since_end)?;
+        Some(OtherWriter {
+            object: format!("{} {}", shared.kind, shared.name),
+            writer: shared.writer.to_string(),
+            advice,
+            command,
         })
-    }
+    };
+    objects.iter().filter_map(entry).take(WRITERS_MAX).collect()
+}
 
-    /// Returns the reason for a change that the operator no longer repeats.
-    pub(crate) fn reverted(&self, action: Action) -> Blocker {
-        let hosting = &self.observed.reach.hosting;
-        if hosting.is_on_machines {
-            let fix = "Make the change in the source of that writer, such as Git or Puppet, or \
-                        suspend the writer and make it by hand";
-            return Blocker::ChangeReverted { action, fix: fix.into() };
+fn advice(
+    shared: &Shared,
+    need: Need<'_>,
+    since_end: Option<SignedDuration>,
+) -> Option<(String, Option<String>)> {
+    Some(match (need, shared.suspension()) {
+        (Need::Change(change), _) => (format!("In its source, such as Git, {change}"), None),
+        (Need::Suspension, _) if shared.is_suspended() => return None,
+        (Need::Suspension, None) => {
+            ("Keep that tool from applying it until the recovery has ended".into(), None)
         }
-        let shared = match &action {
-            Action::SetTemplate { set, .. } => hosting.shared.iter().find(|it| it.name == *set),
-            other => other.pod().and_then(|it| hosting.inspection(it)?.file()?.shared.as_ref()),
-        };
-        let shared = shared.filter(|it| !it.is_suspended());
-        let who = shared.map(|it| format!("{it}. ")).unwrap_or_default();
-        let either = match action {
-            Action::RecoverDatabase { .. } => "Suspend that writer",
-            _ => "Make the change in its source, such as Git, or suspend that writer",
-        };
-        let how = shared
-            .and_then(Shared::suspension)
-            .map(|it| format!(" with `{it}`"))
-            .unwrap_or_default();
-        let then = match shared.map(|it| &it.writer) {
-            Some(Writer::Flux { .. }) => ". The operator then goes on by itself".into(),
-            _ => format!(
-                ", and run `kubectl group0 retry -n {}`",
-                shell_word(&self.observed.object.namespace)
-            ),
-        };
-        Blocker::ChangeReverted { action, fix: format!("{who}{either}{how}{then}") }
+        (Need::Suspension, command) => {
+            ("A sync would undo steps of the recovery, so suspend it until the end".into(), command)
+        }
+        (Need::Resumption(change), _) => {
+            let [_, resume] = shared.switches()?;
+            let since_end = since_end?;
+
+            let text = match shared.writer {
+                Writer::Flux { is_suspended, .. } => {
+                    is_suspended.then_some("It is suspended. Resume it")
+                }
+                _ => (since_end < REMIND_FOR)
+                    .then_some("If you have suspended it, resume it with its former options"),
+            }?;
+            (format!("{text}{change}"), Some(resume))
+        }
+    })
+}
+
+/// Returns the reason for a change of this object that the operator no longer repeats.
+pub(crate) fn reverted(action: Action, object: Option<&Shared>, namespace: &str) -> Blocker {
+    let object = object.filter(|shared| !shared.is_suspended());
+
+    let who = object.map(|shared| format!("{shared}. ")).unwrap_or_default();
+    let either = match action {
+        Action::RecoverDatabase { .. } => "Suspend that writer",
+        _ => "Make the change in its source, such as Git, or suspend that writer",
+    };
+    let suspension = object.and_then(Shared::suspension);
+    let how = suspension.map(|command| format!(" with `{command}`")).unwrap_or_default();
+    let then = match object.map(|shared| &shared.writer) {
+        Some(Writer::Flux { .. }) => ". The operator then goes on by itself".into(),
+        _ => format!(", and run `kubectl group0 retry -n {}`", shell_word(namespace)),
+    };
+
+    Blocker::ChangeReverted { action, fix: format!("{who}{either}{how}{then}") }
+}
+
+/// Records that a change is no longer repeated, if these blockers say so.
+pub(crate) fn note_contest<N>(
+    observed: &Observation<N>,
+    blockers: &[Blocker],
+    journal: &mut Journal,
+) {
+    if blockers.iter().any(|why| matches!(why, Blocker::ChangeReverted { .. })) {
+        journal.contested = Some(reaction(observed));
     }
 }
 
 /// Forgets the reverts once a person has reacted to them: by a change of the spec, or by a suspension.
 pub(crate) fn note_reaction<N>(observed: &Observation<N>, journal: &mut Journal) {
-    if journal.contested.take_if(|it| *it != reaction(observed)).is_some() {
+    if journal.contested.take_if(|contested| *contested != reaction(observed)).is_some() {
         journal.changes.values_mut().for_each(|count| *count = 0);
     }
 }
 
 /// Returns the generation of the spec, and the number of suspended writers.
-pub(crate) fn reaction<N>(observed: &Observation<N>) -> (i64, usize) {
-    let shared = observed.reach.hosting.shared.iter();
-    (observed.object.generation, shared.filter(|it| it.is_suspended()).count())
+fn reaction<N>(observed: &Observation<N>) -> (i64, usize) {
+    let suspended = observed.environment.shared.iter().filter(|shared| shared.is_suspended());
+    (observed.object.generation, suspended.count())
 }

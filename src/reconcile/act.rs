@@ -10,7 +10,7 @@ use crate::{
     plan::act::{Event, Failure, Order, Stored},
     stored::journal::Action,
 };
-use k8s_openapi::jiff::Timestamp;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 
 /// The cluster that the operator observes and changes. Each action is idempotent and has a
 /// precondition.
@@ -45,20 +45,9 @@ pub async fn perform(
 ) -> Vec<Result<(), Failure>> {
     let mut outcomes = Vec::new();
     for action in actions {
-        let elapsed = platform.now().duration_since(observed_at).abs();
-        let outcome = if action.begin_within().is_some_and(|limit| elapsed > limit) {
-            Err(Failure::Refused(format!(
-                "the nodes were last observed {} s ago, but this action needs a more recent \
-                 observation",
-                elapsed.as_secs()
-            )))
-        } else {
-            tracing::info!(%action, epoch = order.epoch, "performing an action");
-            platform.act(action, order).await
-        };
-        if let Err(failure) = &outcome {
-            tracing::warn!(%action, %failure, "the action failed, or its outcome is unknown");
-        }
+        let observed_ago = platform.now().duration_since(observed_at);
+        let outcome = attempt(action, order.epoch, observed_ago, platform.act(action, order)).await;
+
         // An action without an answer may have taken place, so it gets an event, too.
         if let Some(event) = event(action)
             .filter(|_| matches!(outcome, Ok(()) | Err(Failure::Unknown(_) | Failure::Running)))
@@ -68,6 +57,31 @@ pub async fn perform(
         outcomes.push(outcome);
     }
     outcomes
+}
+
+/// Awaits the `work` of this action, unless the observation is too old for it.
+pub(crate) async fn attempt(
+    action: &Action,
+    epoch: u64,
+    observed_ago: SignedDuration,
+    work: impl Future<Output = Result<(), Failure>>,
+) -> Result<(), Failure> {
+    let observed_ago = observed_ago.abs();
+
+    let outcome = if action.begin_within().is_some_and(|limit| observed_ago > limit) {
+        Err(Failure::Refused(format!(
+            "the nodes were last observed {} s ago, but this action needs a more recent observation",
+            observed_ago.as_secs()
+        )))
+    } else {
+        tracing::info!(%action, epoch, "performing an action");
+        work.await
+    };
+
+    if let Err(failure) = &outcome {
+        tracing::warn!(%action, %failure, "the action failed, or its outcome is unknown");
+    }
+    outcome
 }
 
 /// Returns the event that informs people of this action, or `None` if they need not know of it.

@@ -1,18 +1,14 @@
 //! Makes the decisions of one reconcile, without I/O. Decides how the reconcile starts, which
 //! actions it plans, and what it writes to the status before and after these actions.
 
-use super::{audit::audit, events, plan::plan, status};
+use super::{audit::audit, database::Database, events, outcomes::Attempt, status};
 use crate::{
     crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
-    observation::Observation,
     plan::{
         Plan,
         act::{Event, Failure, Order},
-        rules::Rules,
     },
-    stored::journal::{
-        Action, Contradiction, FailedAction, Intent, Journal, MaintenanceTask, Turn,
-    },
+    stored::journal::Journal,
 };
 use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::Time,
@@ -26,14 +22,6 @@ const REFRESH_EVERY: SignedDuration = SignedDuration::from_secs(1);
 /// changed except measurements, such as times and log indexes. The interval is longer than during
 /// the upgrade, because clients keep changing the schema, and each change alters these values.
 const REFRESH_AFTER_COMPLETION: SignedDuration = SignedDuration::from_mins(1);
-
-/// The pause after an action, until its effect can be observed.
-const EFFECT_VISIBLE_AFTER: SignedDuration = SignedDuration::from_millis(20);
-/// The pause after a ScyllaDB node has refused a move or a repair. The pause is long,
-/// because the node writes each refusal into its log.
-const RETRY_REQUEST_AFTER: SignedDuration = SignedDuration::from_secs(5);
-/// The pause after an action that failed or whose outcome is unknown.
-const RETRY_AFTER: SignedDuration = SignedDuration::from_millis(500);
 
 /// How a reconcile starts.
 #[derive(Clone, Debug, PartialEq)]
@@ -62,12 +50,7 @@ pub struct Decision {
     /// Events for people. They report waits that only a person can end, and reasons for which a
     /// recovery waits.
     pub events: Vec<Event>,
-    /// When this was decided.
-    pub at: Timestamp,
-    /// The last restart that was in the journal before this decision.
-    before: LastRestart,
-    /// The journal's point of no return before this reconcile.
-    no_return_before: Option<Timestamp>,
+    attempt: Attempt,
 }
 
 /// How a status differs from the one before it.
@@ -95,45 +78,20 @@ impl StatusChange {
     }
 }
 
-/// The journal's record of the last restart.
-#[derive(Clone, Debug, PartialEq)]
-struct LastRestart {
-    intent: Option<Intent>,
-    at: Option<Timestamp>,
-    gate_held_since: Option<Timestamp>,
-}
-
-impl LastRestart {
-    fn of(journal: &Journal) -> Self {
-        Self {
-            intent: journal.last_restart.clone(),
-            at: journal.last_restart_at,
-            gate_held_since: journal.gate_held_since,
-        }
-    }
-
-    fn restore(&self, journal: &mut Journal) {
-        journal.last_restart.clone_from(&self.intent);
-        journal.last_restart_at = self.at;
-        journal.gate_held_since = self.gate_held_since;
-    }
-}
-
 /// Decides how a reconcile starts. `epoch` is the epoch that this operator process has claimed, or
 /// `None` if it has not claimed one yet. If this reconcile begins a new run, `run_id` becomes the
 /// id of that run.
-pub fn start<N: Rules>(
+pub fn start(
     epoch: Option<u64>,
     object: &Group0Upgrade,
-    observed: &Observation<N>,
+    observed: &impl Database,
     run_id: &str,
     now: Timestamp,
 ) -> Start {
     let mut status = object.status.clone().unwrap_or_default();
     let sets = &object.spec.cluster_ref.stateful_sets;
-    let stored = status::journal(&status, observed.nodes.keys()).for_racks(sets);
-    let is_on_machines = observed.reach.hosting.is_on_machines;
-    let rollout_default = object.spec.first_rollout_default().filter(|_| !is_on_machines);
+    let stored = status::journal(&status, observed.observation().nodes.keys()).for_racks(sets);
+    let rollout_default = object.spec.first_rollout_default();
     let begin_if_new = |journal: Journal| match journal.started_at {
         Some(_) => journal,
         None => {
@@ -143,7 +101,8 @@ pub fn start<N: Rules>(
 
     // Neither source is enough alone: the object may have been recreated, and a node may have lost
     // its data.
-    let highest = N::highest_epoch(observed).max(stored.epoch);
+    let fencing = observed.fencing(now);
+    let highest = fencing.as_ref().map_or(0, |fencing| fencing.highest_epoch).max(stored.epoch);
     let only_watches = object.spec.only_watches(&stored);
     match epoch {
         Some(epoch) if epoch != stored.epoch => Start::Deposed,
@@ -154,8 +113,10 @@ pub fn start<N: Rules>(
         None if only_watches => Start::Continue(begin_if_new(stored)),
         _ => {
             let mut journal = Journal { epoch: highest + 1, ..begin_if_new(stored.clone()) };
-            if stored.epoch == 0 {
-                journal.intents.extend(N::lost_intents(observed, now));
+            if let Some(fencing) = fencing
+                && stored.epoch == 0
+            {
+                journal.intents.extend(fencing.lost_intents);
             }
             status::write_journal(&journal, &mut status);
             Start::NewEpoch(journal, Box::new(status))
@@ -164,22 +125,27 @@ pub fn start<N: Rules>(
 }
 
 /// Plans, audits, and writes the intents into the journal.
-pub fn decide<N: Rules>(
+pub fn decide(
     object: &Group0Upgrade,
-    observed: &Observation<N>,
+    observed: &impl Database,
     journal: &Journal,
     run_id: &str,
     now: Timestamp,
 ) -> Decision {
-    let mut plan = plan_and_audit(object, observed, journal, now);
+    let mut plan = observed.plan(&object.spec, journal, now);
+    let violations = audit(&object.spec, observed, journal, &plan, now);
+    if !violations.is_empty() {
+        plan = plan.refused(journal, violations.join("; "));
+    }
     if plan.new_run {
         plan.journal = plan.journal.next(run_id.into(), now);
     }
+
     let frozen = plan.journal.recovery.as_ref().map(|recovery| recovery.plan.clone());
     let order =
         Order { run_id: plan.journal.run_id.clone(), epoch: plan.journal.epoch, plan: frozen };
-    let intend = |action: &Action| Intent { action: action.clone(), epoch: order.epoch, at: now };
-    plan.journal.intents.extend(plan.actions.iter().map(intend));
+    let attempt = Attempt::begin(&mut plan, journal, observed.observation().object.generation, now);
+
     let before = object.status.clone().unwrap_or_default();
     let status = status::render(&plan, observed, &before, now);
     let change =
@@ -191,138 +157,15 @@ pub fn decide<N: Rules>(
         events::of_transitions(&before, &status),
     ]
     .concat();
-    Decision {
-        plan,
-        order,
-        status,
-        change,
-        events,
-        at: now,
-        before: LastRestart::of(journal),
-        no_return_before: journal.point_of_no_return_at,
-    }
-}
 
-fn plan_and_audit<N: Rules>(
-    object: &Group0Upgrade,
-    observed: &Observation<N>,
-    journal: &Journal,
-    now: Timestamp,
-) -> Plan {
-    let plan = plan(&object.spec, observed, journal, now);
-    let violations = audit(&object.spec, observed, journal, &plan, now);
-    if violations.is_empty() { plan } else { plan.refused(journal, violations.join("; ")) }
+    Decision { plan, order, status, change, events, attempt }
 }
 
 impl Decision {
-    /// Records the outcomes of the actions in the journal. When the outcome of an action is known,
-    /// its intent is deleted from the journal.
-    ///
-    /// Schedules the next reconcile after a short pause. The effects of the actions need time to
-    /// become visible, and an immediate retry of a failed action would fail again.
+    /// Records the outcomes of the actions in the journal and in the status.
     pub fn settle(&mut self, outcomes: &[Result<(), Failure>]) {
-        let journal = &mut self.plan.journal;
-        let mut again_after = RETRY_AFTER;
-        for (action, outcome) in self.plan.actions.iter().zip(outcomes) {
-            if !matches!(outcome, Err(Failure::Unknown(_) | Failure::Running)) {
-                journal.intents.retain(|intent| intent.action != *action);
-            }
-            if let Action::Maintain { node, task } = action
-                && *outcome != Err(Failure::Running)
-            {
-                journal.settle_task(node, task, outcome);
-                if journal.logins.is_some() && *task != MaintenanceTask::CompareMetadata {
-                    again_after = RETRY_REQUEST_AFTER;
-                }
-            }
-            match outcome {
-                Ok(()) => record_success(journal, action),
-                // After a refused eviction, restore the journal's record of the previous restart,
-                // whose outcome may still be unknown. The journal already names the eviction as the
-                // last restart, but a disruption budget prevented it.
-                //
-                // In contrast, keep the record if a node refused to restart its process. Without
-                // the record, the planner would repeat the request at once, and the node would
-                // refuse again.
-                Err(Failure::Refused(_)) => match action {
-                    Action::Recreate { .. } => self.before.restore(journal),
-                    // Nothing has begun, so the upgrade can still be cancelled.
-                    Action::UpgradeTopology { node } => {
-                        journal.point_of_no_return_at = self.no_return_before;
-                        journal.nodes.entry(node.clone()).or_default().last_attempt_at = None;
-                        again_after = RETRY_REQUEST_AFTER;
-                    }
-                    _ => {}
-                },
-                Err(Failure::HostAlive(answer)) => {
-                    let (answer, generation) = (answer.clone(), self.status.observed_generation);
-                    if let Some(recovery) = &mut journal.database_recovery {
-                        recovery.contradiction = Some(Contradiction { answer, generation });
-                    }
-                }
-                Err(Failure::Unknown(_) | Failure::Running) => {}
-            }
-        }
-        let failed = self
-            .plan
-            .actions
-            .iter()
-            .zip(outcomes)
-            .find_map(|(action, outcome)| Some((action, outcome.as_ref().err()?)));
-        journal.failed_action = failed.map(|(action, failure)| FailedAction {
-            action: action.request(),
-            error: failure.to_string(),
-            is_running: *failure == Failure::Running,
-        });
-        status::write_journal(journal, &mut self.status);
-        self.plan.reconcile_at = self.at
-            + if outcomes.iter().all(Result::is_ok) { EFFECT_VISIBLE_AFTER } else { again_after };
-    }
-}
-
-/// Records the effects of an action that took place. After the eviction of a pod, the journal
-/// stores a minimum resource version, just above that of the evicted pod. The planner can then
-/// ignore a stale cache entry that still shows the evicted pod.
-fn record_success(journal: &mut Journal, action: &Action) {
-    if action.can_be_reverted() {
-        journal.open_count(action);
-        journal.count_change(action);
-    }
-    match action {
-        Action::Backup { node } => journal.nodes.entry(node.clone()).or_default().backed_up = true,
-        Action::Recreate { node, version, .. } => {
-            let remembered = journal.nodes.entry(node.clone()).or_default();
-            remembered.pod_version = remembered.pod_version.max(version + 1);
-        }
-        Action::TouchPod { node, .. } => {
-            journal.intents.retain(|intent| intent.action != Action::lost_recreate(node));
-        }
-        Action::Replace { node, .. } => {
-            journal
-                .recovery
-                .iter_mut()
-                .for_each(|recovery| recovery.replaced.extend([node.clone()]));
-            let lost_there =
-                journal.unresponsive.values_mut().filter(|host| host.pod.as_ref() == Some(node));
-            lost_there.for_each(|host| host.replaced = true);
-        }
-        Action::RecoverDatabase { node, task } => {
-            journal.update_recovery(|recovery| recovery.complete(&node.name, task));
-        }
-        // In pods, this is all that a node needs before its stop.
-        Action::RemoveForcedGossip { node } | Action::EnableRaftSchema { node }
-            if journal.maintenance.is_none() =>
-        {
-            let turns = journal.roll.iter_mut().flat_map(|it| &mut it.turns);
-            turns.filter(|it| it.node == node.name).for_each(Turn::has_prepared);
-        }
-        // The planner opens this count only beside another writer.
-        Action::SetTemplate { flag: true, .. } => journal.count_change(action),
-        Action::SetTemplate { .. } => journal.changes.clear(),
-        Action::TouchSet { set, .. } => {
-            journal.intents.retain(|intent| intent.action != Action::lost_template(set));
-        }
-        _ => {}
+        self.attempt.settle(&mut self.plan, outcomes);
+        status::write_journal(&self.plan.journal, &mut self.status);
     }
 }
 

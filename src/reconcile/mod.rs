@@ -10,6 +10,5 @@ pub mod database;
 pub mod decision;
 mod events;
 pub mod operator;
-pub mod plan;
-mod record;
+pub(crate) mod outcomes;
 pub mod status;

@@ -71,18 +71,23 @@ impl Recovery {
             None => Consent::WholePlan.powers(self),
         }
     }
+
+    /// Whether `dryRun` does not forbid an approved recovery. So an object that watches a cluster can
+    /// stay as it is in Git.
+    pub(crate) fn may_act_in_dry_run(&self, journal: &Journal) -> bool {
+        let has_loss = journal.active_database_recovery().is_some()
+            || journal.declared_lost(self).next().is_some();
+
+        self.present_powers(journal).acts_in_dry_run
+            && (has_loss || self.despite_dry_run == Some(true))
+    }
 }
 
 impl Group0UpgradeSpec {
-    /// Whether `dryRun` forbids every action. It does not forbid the approved recovery of a ScyllaDB
-    /// cluster, so that an object which watches a cluster can stay as it is in Git.
+    /// Whether `dryRun` forbids every action.
     pub(crate) fn only_watches(&self, journal: &Journal) -> bool {
-        let has_loss = journal.active_database_recovery().is_some()
-            || journal.declared_lost(&self.recovery).next().is_some();
         let may_recover = self.cluster_ref.dialect == Dialect::ScyllaDb
-            && self.recovery.present_powers(journal).acts_in_dry_run
-            && (has_loss || self.recovery.despite_dry_run == Some(true));
-
+            && self.recovery.may_act_in_dry_run(journal);
         self.dry_run && !may_recover
     }
 }

@@ -85,7 +85,7 @@ impl Eviction<'_> {
     }
 
     pub fn guards_changes(&self) -> bool {
-        self.object.enabled_rollout().is_some()
+        self.object.rolls_out()
             && !self.object.spec.dry_run
             && self.journal().is_none_or(|it| it.active_database_recovery().is_none())
     }
@@ -235,7 +235,7 @@ impl Eviction<'_> {
             .is_some_and(|it| it.in_stage(TurnStage::Restarting).any(|it| it.node == self.pod));
         if let Some(roll) = self.object.enabled_roll().filter(|_| has_turn) {
             return RollOptions {
-                ignored: roll.ignore_keyspaces.clone(),
+                ignored: roll.ignore_keyspaces,
                 ..RollOptions::new(Goal::WithoutForcedGossip)
             };
         }

@@ -6,7 +6,7 @@
 //! their steps. A [`roll`] restarts nodes through the gate, and an [`upgrade`] joins rolls and the move.
 //! Only [`client`] does I/O.
 
-mod audit;
+pub(crate) mod audit;
 mod canary;
 pub(crate) mod cluster;
 mod configuration;
@@ -17,19 +17,22 @@ pub(crate) mod eviction;
 pub mod facts;
 pub(crate) mod findings;
 pub(crate) mod health;
+pub(crate) mod input;
+pub mod inventory;
 pub(crate) mod log;
 pub(crate) mod node;
 pub(crate) mod observation;
+pub(crate) mod planner;
 pub mod procedure;
 mod profile;
 pub(crate) mod protection;
 pub mod readiness;
 pub mod recovery;
 pub mod release;
-mod report;
+pub(crate) mod report;
 pub(crate) mod request;
-mod rules;
 pub(crate) mod settings;
+pub(crate) mod state;
 pub(crate) mod stop_check;
 pub(crate) mod upgrade;
 

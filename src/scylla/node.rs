@@ -5,22 +5,16 @@ use super::facts::{
     cluster::Samples,
     details::Details,
     heartbeats::HeartbeatPair,
-    identity::{belongs, main_cluster},
     node::{Facts, Migration},
     rehearsal::Rehearsal,
 };
-use crate::{
-    observation::{self, HostId, NodeFacts, Part},
-    plan::input,
-};
-use std::{borrow::Cow, collections::BTreeSet, time::Duration};
-use uuid::Uuid;
+use crate::observation::{self, HostId, NodeFacts};
+use std::time::Duration;
 
 /// The observation of a ScyllaDB cluster.
 pub type Observation = observation::Observation<ScyllaNode>;
 /// One of its members.
 pub type NodeView = observation::NodeView<ScyllaNode>;
-pub(super) type PlanInput<'a> = input::PlanInput<'a, ScyllaNode>;
 
 /// The answer of a ScyllaDB node.
 #[derive(Clone, Debug, PartialEq)]
@@ -96,22 +90,4 @@ impl NodeFacts for ScyllaNode {
     fn heard(&self) -> impl Iterator<Item = (HostId, Duration)> {
         std::iter::empty()
     }
-}
-
-/// Returns the observation in which the nodes of other clusters are silent. A seed that has lost its volume founds
-/// such a cluster. To a recovery it is a lost pod, not a survivor.
-pub(super) fn without_strangers<'a>(
-    observed: &'a Observation,
-    own: &BTreeSet<Uuid>,
-) -> Cow<'a, Observation> {
-    let cluster = main_cluster(observed.answers().map(|it| &it.facts), own);
-    let is_stranger =
-        |view: &NodeView| view.node.known().is_some_and(|it| !belongs(&it.facts, &cluster));
-    let mut ours = Cow::Borrowed(observed);
-    if observed.nodes.values().any(is_stranger) {
-        for view in ours.to_mut().nodes.values_mut().filter(|it| is_stranger(it)) {
-            view.node = Part::Unknown("it belongs to another cluster".into());
-        }
-    }
-    ours
 }

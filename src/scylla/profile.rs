@@ -1,6 +1,6 @@
 //! The names and sentences that platforms and commands use for ScyllaDB.
 
-use crate::plan::rules::Profile;
+use crate::plan::profile::Profile;
 
 pub(crate) const PROFILE: Profile = Profile {
     software: "ScyllaDB",

@@ -1,11 +1,94 @@
 //! The request of a run: from the options of `roll` or `upgrade`, or from the spec of a `Group0Upgrade`.
 
 use super::coverage::Capability;
-use crate::plan::finding::Code;
+use crate::{
+    crd::{ClusterRef, Dialect, Group0UpgradeSpec, Pacing, Recovery, Restarts, Window},
+    plan::{
+        finding::Code,
+        timing::{answer_max, signed},
+    },
+};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 use uuid::Uuid;
+
+/// The default of `--wait` once the work has begun.
+const WAIT: SignedDuration = SignedDuration::from_mins(10);
+
+/// All that the user asks of the planner. The spec of a `Group0Upgrade` and the options of a command
+/// both convert to it.
+#[derive(Clone, Debug)]
+pub(crate) struct PlanRequest {
+    /// The options of `roll` or `upgrade`. Without them, the planner upgrades to Raft once that is approved.
+    pub command: Option<Request>,
+    pub recovery: Recovery,
+    pub approved_run_id: Option<String>,
+    /// Counts the changes of the request. A change lets the planner repeat what has failed.
+    pub generation: i64,
+
+    pub is_paused: bool,
+    pub is_dry_run: bool,
+    pub is_cancelled: bool,
+    pub window: Option<Window>,
+
+    /// An older answer of a node counts as none.
+    pub answer_max: SignedDuration,
+    /// The time without progress that counts as a stall.
+    pub no_progress: Duration,
+
+    /// The names of the racks. This and the following fields concern only pods.
+    pub stateful_sets: Vec<String>,
+    pub restarts: Restarts,
+    pub pacing: Pacing,
+    pub pod_ready: SignedDuration,
+    pub connection: ConnectionSettings,
+}
+
+impl PlanRequest {
+    pub fn of_spec(spec: &Group0UpgradeSpec, generation: i64) -> Self {
+        let access = spec.cluster_ref.scylla.clone().unwrap_or_default();
+        let has_certificate = spec.cluster_ref.tls_secret_ref.is_some();
+
+        Self {
+            command: None,
+            recovery: spec.recovery.clone(),
+            approved_run_id: spec.approved_run_id.clone(),
+            generation,
+            is_paused: spec.paused,
+            is_dry_run: spec.dry_run,
+            is_cancelled: spec.cancel,
+            window: spec.window.clone(),
+            answer_max: answer_max(spec),
+            no_progress: spec.deadlines.no_progress.into(),
+            stateful_sets: spec.cluster_ref.stateful_sets.clone(),
+            restarts: spec.restarts(),
+            pacing: spec.pacing.clone(),
+            pod_ready: signed(spec.deadlines.pod_ready.into()),
+            connection: ConnectionSettings {
+                has_login: access.credentials_secret_ref.is_some(),
+                has_tls: has_certificate || access.ca_config_map_ref.is_some(),
+                has_certificate,
+                cql_port: access.cql_port,
+                api_port: access.api_port,
+                ..ConnectionSettings::default()
+            },
+        }
+    }
+
+    /// Returns the request of a command. It has the defaults of a spec for all that no option says.
+    pub fn of_options(command: Option<Request>, recovery: Recovery) -> Self {
+        let cluster = ClusterRef { dialect: Dialect::ScyllaDb, ..ClusterRef::new(Vec::new()) };
+        Self { command, recovery, ..Self::of_spec(&Group0UpgradeSpec::new_for(cluster), 1) }
+    }
+
+    pub fn approves(&self, run_id: &str) -> bool {
+        self.approved_run_id.as_deref() == Some(run_id)
+    }
+}
 
 /// The options of one run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -80,6 +163,15 @@ pub(crate) struct Intent {
 }
 
 impl Request {
+    /// Returns how long an obstacle may last before the run ends. `is_open` says whether its work has begun.
+    pub const fn patience(&self, is_open: bool) -> SignedDuration {
+        match self.wait {
+            Some(wait) => wait,
+            None if is_open && !self.is_dry_run => WAIT,
+            None => SignedDuration::ZERO,
+        }
+    }
+
     pub fn origin(&self) -> Origin {
         self.undoes.unwrap_or(if self.is_upgrade { Origin::Upgrade } else { Origin::Roll })
     }

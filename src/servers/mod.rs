@@ -2,7 +2,8 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | [`platform`] | joins the parts below for the engine |
+//! | [`reconcile`] | one pass: read, plan, audit, store, act, store |
+//! | [`platform`] | joins the parts below |
 //! | [`actions`] | carries out each write |
 //! | [`readers`] | reads the nodes, each alone or all together |
 //! | [`journal`] | stores the run in a local file, and in a record on the servers |
@@ -18,4 +19,4 @@ mod lock;
 pub(crate) mod platform;
 pub(crate) mod progress;
 pub(crate) mod readers;
-pub(crate) mod standin;
+pub(crate) mod reconcile;

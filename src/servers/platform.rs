@@ -1,22 +1,17 @@
-//! The platform on which a command runs the engine.
+//! The platform on which a command reconciles.
 
 use super::{
     actions::{Execution, Executor, install::Installer},
     host::{Connections, inspections::Inspections},
     journal::{RunJournal, storage::LiveStorage, store::Storage},
     readers::Reader,
-    standin,
 };
 use crate::{
     client::route::Route,
-    crd::Group0UpgradeStatus,
     error::Error,
     observation::{HostId, PodName},
-    plan::{
-        act::{Event, Failure, Order, Stored},
-        details::Needs,
-    },
-    reconcile::{act::Platform, database::Observed},
+    plan::{act::Failure, details::Needs},
+    scylla::inventory::Servers,
     stored::journal::Action,
 };
 use k8s_openapi::jiff::Timestamp;
@@ -30,9 +25,16 @@ pub(crate) enum RunError {
     Error(Error),
 }
 
-/// The calls that a command makes between two reconciles. The simulator implements them, too. It has
-/// neither ssh nor hooks, and so keeps the default methods.
-pub(crate) trait ServerPlatform: Platform {
+/// The servers of a cluster. The simulator implements this, too. It has neither ssh nor hooks, and so
+/// keeps the default methods.
+pub(crate) trait ServerPlatform {
+    /// Returns the present time, or that of a saved reading.
+    fn now(&self) -> Timestamp;
+
+    async fn observe(&mut self) -> Servers;
+
+    async fn act(&mut self, action: &Action) -> Result<(), Failure>;
+
     fn journal(&mut self) -> &mut RunJournal<impl Storage>;
 
     /// Takes the lock on the cluster, or the leases that it has lost.
@@ -63,7 +65,7 @@ pub(crate) trait ServerPlatform: Platform {
 }
 
 /// A cluster on real servers.
-pub(crate) struct Servers {
+pub(crate) struct LiveServers {
     connections: Connections,
     journal: RunJournal<LiveStorage>,
     reader: Reader,
@@ -71,7 +73,7 @@ pub(crate) struct Servers {
     executor: Executor,
 }
 
-impl Servers {
+impl LiveServers {
     pub fn new(connections: Connections, journal: RunJournal<LiveStorage>, reader: Reader) -> Self {
         Self {
             connections,
@@ -89,28 +91,20 @@ impl Servers {
     }
 }
 
-impl Platform for Servers {
+impl ServerPlatform for LiveServers {
     fn now(&self) -> Timestamp {
         self.reader.now()
     }
 
-    async fn read(&mut self) -> Result<Option<Stored>, Failure> {
-        Ok(Some(self.journal.stored()))
+    async fn observe(&mut self) -> Servers {
+        let mut servers = Box::pin(self.reader.reading(&self.connections, &self.journal)).await;
+        self.inspections.add_to(&mut servers, self.now());
+        servers
     }
 
-    async fn write(&mut self, _: &str, status: &Group0UpgradeStatus) -> Result<String, Failure> {
-        self.journal.write(status).await?;
-        Ok(String::new())
-    }
-
-    async fn observe(&mut self) -> Observed {
-        let reading = Box::pin(self.reader.reading(&self.connections, &self.journal)).await;
-        standin::observed(reading, &self.inspections, self.now())
-    }
-
-    async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {
-        // Only one process uses the journal, so no StatefulSet has to be claimed.
-        let Some(node) = action.pod() else { return Ok(()) };
+    async fn act(&mut self, action: &Action) -> Result<(), Failure> {
+        let node =
+            action.pod().ok_or_else(|| Failure::Refused(format!("a server cannot {action}")))?;
 
         let route = self.reader.route(node)?;
         let execution = Execution {
@@ -130,10 +124,6 @@ impl Platform for Servers {
         Ok(())
     }
 
-    async fn event(&mut self, _: &Event) {}
-}
-
-impl ServerPlatform for Servers {
     fn journal(&mut self) -> &mut RunJournal<impl Storage> {
         &mut self.journal
     }

@@ -20,8 +20,7 @@ pub(super) async fn add(client: &Client, namespace: &str, pods: &mut BTreeMap<St
     let objects = list(client, namespace).await;
     for set in sets {
         let of_set = |object: &&Group0Upgrade| {
-            object.spec.cluster_ref.stateful_sets.contains(&set)
-                && object.enabled_rollout().is_some()
+            object.spec.cluster_ref.stateful_sets.contains(&set) && object.rolls_out()
         };
         let object = objects.iter().flatten().filter(of_set).min_by_key(|it| it.spec.dry_run);
         let neglect = match &objects {

@@ -288,7 +288,7 @@ impl Source {
         let journals = match &self.place {
             Place::Namespace(namespace) => namespace.upgrades().await,
             Place::Hosts(_) | Place::File(_) => {
-                Vec::from_iter(cluster.copies().last_recovery().await)
+                Vec::from_iter(cluster.copies().last_recovery().await.map(Into::into))
             }
         };
         unloaded::add(&self.settings.access, cluster, &journals).await;

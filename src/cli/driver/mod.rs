@@ -1,4 +1,4 @@
-//! Drives the engine from a terminal, for `upgrade`, `roll` and `recover`.
+//! Drives the reconciles from a terminal, for `upgrade`, `roll` and `recover`.
 //!
 //! The one loop reconciles, shows the plan to a [`Procedure`], and has the platform read what the plan needs. A
 //! procedure prints, asks, and chooses the exit code. It decides no action.
@@ -16,14 +16,13 @@ use super::connection::ssh::Warnings;
 use crate::{
     error::Error,
     plan::{Plan, blocker::Blocker},
-    reconcile::operator::{Operator, Reconciled},
     servers::{
         platform::{RunError, ServerPlatform},
         progress::{End, Outcome},
+        reconcile,
     },
     stored::journal::Journal,
     text::outline::Entry,
-    unique,
 };
 use console::Console;
 use end::STOPPED;
@@ -87,7 +86,6 @@ async fn repeat<P: Procedure>(
     console: &mut Console,
     mut warnings: Warnings,
 ) -> Result<End, Error> {
-    let mut operator = Operator::default();
     let mut locked_out_code = P::LOCKED_OUT;
 
     if let Err(error) = Box::pin(platform.lock()).await {
@@ -95,9 +93,8 @@ async fn repeat<P: Procedure>(
     }
 
     loop {
-        let plan = match Box::pin(operator.reconcile(platform, &unique::id().to_string())).await {
-            Ok(Reconciled::Planned(plan, _)) => plan,
-            Ok(_) => return Err(Error::failure("the journal has changed; run the command again")),
+        let plan = match Box::pin(reconcile::once(platform)).await {
+            Ok(plan) => plan,
             Err(why) => {
                 console.refuse(true, vec![Entry::item(why.reason())]);
                 return Ok(STOPPED);

@@ -15,10 +15,11 @@ use crate::{
         details::{Advice, Notice},
     },
     scylla::{
-        request::{Risk, Scope},
+        request::{Request, Risk, Scope},
         upgrade::roll::summary,
     },
     servers::{
+        journal::{RunJournal, store::Storage},
         platform::ServerPlatform,
         progress::{End, Event, Events},
     },
@@ -35,6 +36,7 @@ const SHOW_AFTER: SignedDuration = SignedDuration::from_secs(5);
 
 #[derive(Default)]
 pub(crate) struct Rolling {
+    request: Request,
     /// The rolling restart as the person has last seen it.
     shown: Option<ShownRoll>,
     /// Since when the next step is forbidden.
@@ -118,7 +120,7 @@ impl Procedure for Rolling {
     fn leave(&mut self, journal: Option<&Journal>, console: &Console, is_interrupted: bool) {
         let Some(journal) = journal else { return };
         let Some(run) = journal.maintenance.as_deref() else { return };
-        if self.is_advised || run.request.is_dry_run {
+        if self.is_advised || self.request.is_dry_run {
             return;
         }
 
@@ -128,7 +130,7 @@ impl Procedure for Rolling {
             let text = "A node that restarts finishes that by itself. A prepared node has the new \
                         scylla.yaml for its next start.";
             self.summarize(events, journal, text);
-        } else if run.request.undoes.is_some() {
+        } else if self.request.undoes.is_some() {
             self.advise(events, run, None);
         } else {
             self.summarize(events, journal, "");
@@ -181,8 +183,13 @@ impl Procedure for Rolling {
 
 impl Rolling {
     /// `journal` has the run that this command continues.
-    pub fn new(journal: Option<&Journal>, is_short: bool) -> Self {
-        Self { is_short, shown: journal.and_then(ShownRoll::of), ..Self::default() }
+    pub fn new(journal: &RunJournal<impl Storage>, is_short: bool) -> Self {
+        Self {
+            request: journal.command().cloned().unwrap_or_default(),
+            shown: journal.state().and_then(ShownRoll::of),
+            is_short,
+            ..Self::default()
+        }
     }
 
     async fn show_notice(
@@ -197,9 +204,7 @@ impl Rolling {
         let now = platform.now();
 
         let end = match notice {
-            Notice::Ask(scope, sections) => {
-                self.ask(scope, sections, run, platform, console).await?
-            }
+            Notice::Ask(scope, sections) => self.ask(scope, sections, platform, console).await?,
             Notice::AskLast(text) => self.ask_last(text, journal, platform, console).await?,
             Notice::Remark(text) => {
                 events.say(text);
@@ -234,7 +239,7 @@ impl Rolling {
             Notice::Stalled { text, dead, survivors } => {
                 self.summarize(events, journal, "");
 
-                let recovery = commands::recovery(&survivors, &dead, run.request.access.has_hooks);
+                let recovery = commands::recovery(&survivors, &dead, self.request.access.has_hooks);
                 events.instruct(text, vec![recovery]);
                 Some(end_of_refusal(run))
             }
@@ -255,17 +260,16 @@ impl Rolling {
         &mut self,
         scope: Scope,
         sections: Vec<Section>,
-        run: &Maintenance,
         platform: &mut impl ServerPlatform,
         console: &mut Console,
     ) -> Result<Option<End>, Error> {
         console.show_plan(if self.is_short { short_plan::of(&sections) } else { sections });
-        if run.request.is_dry_run {
+        if self.request.is_dry_run {
             return Ok(Some(PLANNED));
         }
 
         let question =
-            if run.request.is_upgrade { "Carry this plan out?" } else { "Restart these nodes?" };
+            if self.request.is_upgrade { "Carry this plan out?" } else { "Restart these nodes?" };
         if !console.confirms(question).await {
             return Ok(Some(NOT_CONFIRMED));
         }
@@ -399,7 +403,7 @@ impl Rolling {
         let first = reasons.first()?.line();
         let lasted = now.duration_since(*self.held_since.get_or_insert(now));
 
-        if lasted >= run.patience().max(usual) {
+        if lasted >= self.request.patience(run.is_open).max(usual) {
             return Some(refuse(console, run, reasons));
         }
         if lasted >= SHOW_AFTER.max(usual / 2) {

@@ -1,5 +1,5 @@
 //! `recover` runs the operator's recovery on a ScyllaDB cluster on servers, with a person at the
-//! terminal in place of the `Group0Upgrade`. It opens the journal, has the plan reviewed, and drives the engine.
+//! terminal. It opens the journal, has the plan reviewed, and drives the engine.
 
 pub(super) mod args;
 pub(super) mod dialogue;
@@ -24,7 +24,6 @@ use super::{
     terminal::Output,
 };
 use crate::{
-    crd::Group0Upgrade,
     error::Error,
     servers::{
         host::hooks::Hooks,
@@ -32,13 +31,13 @@ use crate::{
             RunJournal,
             file::{JournalFile, beside},
             record::Recorded as _,
+            recovery::RecoveryJournal,
             storage::{LiveStorage, Opening},
             store::JournalStore,
         },
-        platform::Servers,
+        platform::LiveServers,
         progress::{End, Events},
         readers::Reader,
-        standin::new_object,
     },
     stored::journal::Completion,
     text::outline::Section,
@@ -62,7 +61,7 @@ struct Run<'a> {
     cluster: Cluster,
     journal_store: JournalStore<LiveStorage>,
     /// The journal of the last recovery, which may have ended.
-    stored: Option<Group0Upgrade>,
+    stored: Option<RecoveryJournal>,
     /// The file that gets the facts from before the first write. Only these show what was lost.
     facts: Option<PathBuf>,
     console: Console,
@@ -74,7 +73,7 @@ async fn start(arguments: &RecoverArguments, events: Events) -> Result<End, Erro
     let (file, local) = if arguments.dry_run && !arguments.journal.exists() {
         (None, None)
     } else {
-        let (file, local) = JournalFile::open::<Group0Upgrade>(&arguments.journal)?;
+        let (file, local) = JournalFile::open::<RecoveryJournal>(&arguments.journal)?;
         (Some(file), local)
     };
 
@@ -107,7 +106,9 @@ async fn start(arguments: &RecoverArguments, events: Events) -> Result<End, Erro
 
     let stored = object::valid(local, &mut journal_store)?;
     if arguments.abandon {
-        let run = stored.and_then(|object| object.open_runs().pop()).map(|run| (run, new_object()));
+        let run = stored
+            .and_then(|object| object.open_runs().pop())
+            .map(|run| (run, RecoveryJournal::default()));
         return abandon(run, (journal_store, cluster.copies()), console).await;
     }
 
@@ -150,7 +151,7 @@ async fn carry_out(run: Run<'_>) -> Result<End, Error> {
         ));
     }
 
-    let begun = stored.filter(|object| object::active_recovery(object).is_some());
+    let begun = stored.filter(|object| object.active().is_some());
     if let Some(begun) = &begun
         && !may_continue(arguments, begun, &mut console).await
     {
@@ -166,9 +167,9 @@ async fn carry_out(run: Run<'_>) -> Result<End, Error> {
         lacks_consent: is_jump && version_upgrade::lacks_consent(arguments, begun.as_ref()),
     };
 
-    let mut object = object::declared(arguments, begun, &lost);
-    object.spec.deadlines.rpc = source.settings.access.limit.into();
-    let journal = RunJournal::of_object(journal_store, object);
+    let object = object::declared(arguments, begun, &lost);
+    let journal = RunJournal::of_recovery(journal_store, object)
+        .with_time_limit(source.settings.access.limit);
     let connections = connections(&source, hooks, events);
 
     let mut reader = poll(&source, cluster, &connections, &journal);
@@ -177,24 +178,24 @@ async fn carry_out(run: Run<'_>) -> Result<End, Error> {
     reader.metrics_port = arguments.metrics_port;
 
     let mut platform =
-        Servers::new(connections, journal, Reader::Polled(reader)).with_installer(installer);
+        LiveServers::new(connections, journal, Reader::Polled(reader)).with_installer(installer);
     drive(&mut platform, Recovery::new(remarks, is_brief, terms), console, source.warnings).await
 }
 
 /// Asks again where the approval of a recovery does not cover this run.
 async fn may_continue(
     arguments: &RecoverArguments,
-    begun: &Group0Upgrade,
+    begun: &RecoveryJournal,
     console: &mut Console,
 ) -> bool {
-    let Some(state) = object::active_recovery(begun) else { return true };
+    let Some(state) = begun.active() else { return true };
 
     // ScyllaDB has called a lost host alive.
     if state.contradiction.is_some() && !arguments.dry_run && !console.confirms(ARE_OFF).await {
         return false;
     }
 
-    let adds_nodes = begun.spec.recovery.powers(&state.plan_hash).adds_nodes
+    let adds_nodes = begun.recovery.powers(&state.plan_hash).adds_nodes
         && state.completion.as_ref().is_some_and(Completion::adds_nodes);
     if state.led.is_none() && adds_nodes && arguments.replaces_none() {
         console.events.say(

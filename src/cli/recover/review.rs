@@ -3,7 +3,7 @@
 
 use super::{
     args::{LITTLE_SPACE, NO_SNAPSHOT, RecoverArguments},
-    object, situation, space, version_upgrade,
+    situation, space, version_upgrade,
 };
 use crate::{
     cli::{
@@ -11,7 +11,6 @@ use crate::{
         connection::source::{Cluster, Source},
         driver::end::{NOT_NEEDED, RECOVERY_REFUSED},
     },
-    crd::Group0Upgrade,
     error::Error,
     observation::HostId,
     scylla::{
@@ -29,6 +28,7 @@ use crate::{
     servers::{
         actions::{install::Installer, preflight},
         host::hooks::Hooks,
+        journal::recovery::RecoveryJournal,
         progress::{End, Event, Events},
     },
     stored::journal::RecoveryOutcome,
@@ -53,7 +53,7 @@ pub(super) struct Review<'a> {
     pub installer: &'a Installer,
     pub events: &'a Events,
     /// The journal of the last recovery, which may have ended.
-    pub stored: Option<&'a Group0Upgrade>,
+    pub stored: Option<&'a RecoveryJournal>,
 }
 
 /// A recovery that the engine may run.
@@ -119,7 +119,7 @@ impl Review<'_> {
 
     fn situation<'a>(&self, cluster: &'a Cluster) -> Result<Situation<'a>, Error> {
         let arguments = self.arguments;
-        let begun = self.stored.and_then(object::active_recovery);
+        let begun = self.stored.and_then(RecoveryJournal::active);
 
         let mut lost = arguments.declared();
         if let Some(begun) = &begun
@@ -133,7 +133,7 @@ impl Review<'_> {
         let approved_release = self
             .stored
             .filter(|_| begun.is_some())
-            .and_then(|object| object.spec.recovery.to_release.as_ref()?.parse().ok());
+            .and_then(|object| object.recovery.to_release.as_ref()?.parse().ok());
 
         situation.begun = begun;
         situation.is_assumed_down = arguments.assume_down;
@@ -158,7 +158,7 @@ impl Review<'_> {
         let approved = situation.begun.as_ref().and_then(|begun| begun.led.as_ref());
         let has_shrunk = self
             .stored
-            .is_some_and(|object| approved.is_some() && !object.spec.recovery.replace_lost_nodes);
+            .is_some_and(|object| approved.is_some() && !object.recovery.replace_lost_nodes);
         for host in situation.lost.difference(&removed) {
             let fate = approved.and_then(|led| led.fates.get(&HostId(*host)));
             if !arguments.shrink && fate.map_or(!has_shrunk, |fate| fate.is_replaced) {
@@ -233,7 +233,7 @@ impl Review<'_> {
         }
 
         if let Some(stored) = self.stored
-            && let Some(ended) = object::last_recovery(stored)
+            && let Some(ended) = stored.last()
             && let Some(led) = &ended.led
         {
             self.events.say(match ended.outcome() {
@@ -245,7 +245,7 @@ impl Review<'_> {
                 }
             });
 
-            let (skips_repair, files) = (stored.spec.recovery.skip_repair, Files::after(&ended));
+            let (skips_repair, files) = (stored.recovery.skip_repair, Files::after(&ended));
             let tasks = afterwards(ended.loss.as_deref(), led, skips_repair, &files);
             let tasks = tasks.into_iter().map(Section::text).collect();
             self.events.show(remaining::after(&ended, tasks, &commands));

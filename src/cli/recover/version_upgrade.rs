@@ -1,18 +1,14 @@
 //! The options of a recovery in which the survivors get a newer release.
 
-use super::{
-    args::{RecoverArguments, UNDOCUMENTED},
-    object,
-};
+use super::args::{RecoverArguments, UNDOCUMENTED};
 use crate::{
     cli::roll::values::script,
-    crd::Group0Upgrade,
     error::Error,
     scylla::{
         recovery::{Situation, version_upgrade},
         request::{Changes, Target},
     },
-    servers::actions::install::Installer,
+    servers::{actions::install::Installer, journal::recovery::RecoveryJournal},
 };
 
 pub(super) fn installer(arguments: &RecoverArguments) -> Result<Installer, Error> {
@@ -58,12 +54,12 @@ pub(super) fn checked(
 /// Whether the plan may only be shown, because nobody has consented to its jump.
 pub(in crate::cli) fn lacks_consent(
     arguments: &RecoverArguments,
-    begun: Option<&Group0Upgrade>,
+    begun: Option<&RecoveryJournal>,
 ) -> bool {
     let is_approved =
-        begun.and_then(object::active_recovery).is_some_and(|state| state.jump.is_some());
-    let is_wanted = arguments.to.is_some()
-        || begun.is_some_and(|object| object.spec.recovery.to_release.is_some());
+        begun.and_then(RecoveryJournal::active).is_some_and(|state| state.jump.is_some());
+    let is_wanted =
+        arguments.to.is_some() || begun.is_some_and(|object| object.recovery.to_release.is_some());
 
     is_wanted && !is_approved && !arguments.accepts(UNDOCUMENTED)
 }

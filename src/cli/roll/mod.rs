@@ -37,7 +37,7 @@ use crate::{
             storage::{LiveStorage, Opening},
             store::JournalStore,
         },
-        platform::Servers,
+        platform::LiveServers,
         progress::{End, Events},
         readers::{
             Reader,
@@ -122,7 +122,7 @@ pub(super) async fn start(
 
     let journal = RunJournal::of_roll(store, stored, request, members.members().clone());
     let is_short = !options.details && options.cluster.output == Output::Text;
-    let procedure = Rolling::new(journal.state(), is_short);
+    let procedure = Rolling::new(&journal, is_short);
 
     let keeps_output_clean = options.cluster.output == Output::Json;
     let hooks = Hooks { keeps_output_clean, ..options.hooks.clone() };
@@ -133,7 +133,7 @@ pub(super) async fn start(
     let sample = members.to_sample(cluster, is_live);
     let reader = SampledReader::new(Box::new(members), sessions, sample, saved_at);
 
-    let mut platform = Servers::new(connections, journal, Reader::Sampled(reader));
+    let mut platform = LiveServers::new(connections, journal, Reader::Sampled(reader));
     drive(&mut platform, procedure, console, Warnings::default()).await
 }
 

@@ -22,17 +22,12 @@ use super::{
     upgrade::args::UpgradeArguments,
 };
 use crate::{
-    crd::Group0UpgradeStatus,
     error::Error,
-    observation::{Home, Part, PodName},
-    plan::{
-        act::{Event, Failure, Order, Stored},
-        details::Needs,
-    },
-    reconcile::{act::Platform, database::Observed},
+    observation::{Part, PodName},
+    plan::{act::Failure, details::Needs},
     scylla::{
-        ScyllaNode,
         facts::cluster::{Activity, Samples},
+        inventory::{Server, Servers},
         request::Request,
     },
     servers::{
@@ -45,8 +40,6 @@ use crate::{
         },
         platform::{RunError, ServerPlatform},
         progress::{End, Events},
-        readers::Reading,
-        standin,
     },
     stored::journal::Action,
 };
@@ -66,8 +59,8 @@ pub trait World {
     fn time(&self) -> Timestamp;
     /// Lets at least this time pass.
     fn wait(&mut self, pause: Duration);
-    /// Returns the answer of each member, and its server.
-    fn look(&mut self) -> BTreeMap<PodName, (Part<ScyllaNode>, Home)>;
+    /// Returns each server, with the answer of its node.
+    fn look(&mut self) -> BTreeMap<PodName, Server>;
     /// Inspects one server.
     fn inspect(&self, node: &PodName) -> crate::observation::Inspection;
     /// Carries an action out.
@@ -170,7 +163,7 @@ async fn roll(
     }
 
     let journal = RunJournal::of_roll(store, stored, request, Members::new());
-    let procedure = Rolling::new(journal.state(), false);
+    let procedure = Rolling::new(&journal, false);
     simulate(journal, procedure, console).await
 }
 
@@ -185,7 +178,7 @@ async fn recover(
         Terms { is_dry_run: false, lacks_consent: lacks_consent(arguments, stored.as_ref()) };
 
     let lost = arguments.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect();
-    let journal = RunJournal::of_object(store, declared(arguments, stored, &lost));
+    let journal = RunJournal::of_recovery(store, declared(arguments, stored, &lost));
     simulate(journal, Recovery::new(Vec::new(), false, terms), console).await
 }
 
@@ -238,31 +231,24 @@ impl<W: World> Storage for &mut W {
     }
 }
 
-impl<W: World> Platform for Simulated<'_, W> {
+impl<W: World> ServerPlatform for Simulated<'_, W> {
     fn now(&self) -> Timestamp {
         self.journal.store.storage.time()
     }
 
-    async fn read(&mut self) -> Result<Option<Stored>, Failure> {
-        Ok(Some(self.journal.stored()))
-    }
-
-    async fn write(&mut self, _: &str, status: &Group0UpgradeStatus) -> Result<String, Failure> {
-        self.journal.write(status).await?;
-        Ok(String::new())
-    }
-
     /// Withholds what the last plan has not asked for.
-    async fn observe(&mut self) -> Observed {
+    async fn observe(&mut self) -> Servers {
         let needs = self.needs.as_ref();
         let is_roll = self.journal.is_roll();
         let is_brief = is_roll && needs.is_none_or(|needs| !needs.awaited.is_empty());
         let has_heartbeats = !is_roll || needs.is_some_and(|needs| needs.heartbeats);
         let has_traffic = needs.is_some_and(|needs| needs.traffic.is_some());
 
-        let mut reading = Reading { is_brief, ..Reading::default() };
-        for (name, (mut node, mut server)) in self.journal.store.storage.look() {
-            if let Part::Known { value, .. } = &mut node {
+        let all = self.journal.store.storage.look();
+        let mut servers = Servers { all, is_brief, ..Servers::default() };
+
+        for server in servers.all.values_mut() {
+            if let Part::Known { value, .. } = &mut server.answer {
                 if is_brief {
                     value.details = None;
                 }
@@ -273,15 +259,13 @@ impl<W: World> Platform for Simulated<'_, W> {
             if !has_traffic {
                 server.traffic = None;
             }
-
-            reading.servers.insert(name.clone(), server);
-            reading.nodes.insert(name, node);
         }
 
-        standin::observed(reading, &self.inspections, self.now())
+        self.inspections.add_to(&mut servers, self.now());
+        servers
     }
 
-    async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {
+    async fn act(&mut self, action: &Action) -> Result<(), Failure> {
         self.journal.store.confirm().await?;
         self.journal.store.storage.apply(action).await?;
 
@@ -289,10 +273,6 @@ impl<W: World> Platform for Simulated<'_, W> {
         Ok(())
     }
 
-    async fn event(&mut self, _: &Event) {}
-}
-
-impl<W: World> ServerPlatform for Simulated<'_, W> {
     fn journal(&mut self) -> &mut RunJournal<impl Storage> {
         &mut self.journal
     }

@@ -3,16 +3,15 @@
 use crate::{
     crd::Group0Upgrade,
     observation::{Inspection, PodName, PodState},
-    plan::{
-        Plan,
-        hosts::{Cluster, Liveness},
-        input::PlanInput,
-    },
+    plan::Plan,
     reconcile::database::Observed,
     scylla::{
-        ScyllaNode,
         eviction::{Eviction, Grant, ReplacementPod, Stops},
+        input::PlanInput,
+        inventory::Inventory,
         observation::answers,
+        request::PlanRequest,
+        state::State,
     },
 };
 use k8s_openapi::jiff::Timestamp;
@@ -43,24 +42,22 @@ impl Webhook {
         pod: &PodName,
         now: Timestamp,
     ) -> Result<(), String> {
-        let Observed::Scylla(observed) = observed else {
+        let Observed::Scylla(pods) = observed else {
             return Ok(());
         };
 
-        let spec = &object.spec;
+        let request = &PlanRequest::of_spec(&object.spec, pods.observed.object.generation);
         let stored = object.status.as_ref().and_then(|status| status.journal.as_deref());
         let journal = &stored.cloned().unwrap_or_default();
-        let removed = &BTreeSet::new();
-        let cluster = &Cluster::new(&Liveness { spec, observed, journal, now, removed });
-
-        let input = PlanInput { spec, observed, journal, now, cluster };
+        let state = &State::load(journal, &request.recovery);
+        let input = PlanInput { request, inventory: &Inventory::of_pods(pods), state, now };
         self.answer(&Eviction { object, pod: &pod.name }, &input, pod)
     }
 
     fn answer(
         &mut self,
         eviction: &Eviction<'_>,
-        input: &PlanInput<'_, ScyllaNode>,
+        input: &PlanInput<'_>,
         name: &PodName,
     ) -> Result<(), String> {
         let Some(pod) = input.pod(name).filter(|pod| pod.state != PodState::Ending) else {
@@ -68,8 +65,12 @@ impl Webhook {
         };
 
         if eviction.guards_changes() {
-            let set = input.set_of(name.rack).map_err(|blocker| blocker.to_string())?;
-            let file = input.observed.reach.hosting.inspection(name).and_then(Inspection::file);
+            let set = input
+                .racks()
+                .ok_or("it is no pod")?
+                .get(name.rack)
+                .map_err(|blocker| blocker.to_string())?;
+            let file = input.inventory.inspection(name).and_then(Inspection::file);
 
             eviction.of_change(&ReplacementPod {
                 of: pod.uid.clone(),
@@ -87,7 +88,7 @@ impl Webhook {
 
         let mut deleted = BTreeSet::new();
         let mut uids = BTreeMap::new();
-        for name in input.observed.nodes.keys() {
+        for name in input.inventory.names() {
             let Some(pod) = input.pod(name) else { continue };
             uids.insert(name.name.clone(), pod.uid.clone());
             if pod.state == PodState::Ending {

@@ -4,11 +4,11 @@ use crate::{
     crd::{Admission, Group0Upgrade, MemberVolume, ProtectedSet},
     members::{Neighbour, Places},
     observation::{
-        Arguments, Backing, FileSource, Home, Layout, Layouts, Mount, Observation, PodName,
+        Arguments, Backing, FileSource, Instance, Layout, Layouts, Mount, Observation, PodName,
         PvcState, SeedRole, Server, StopHook, Storage, Updater, User,
     },
     reconcile::database::Observed,
-    scylla::cluster::storage::USUAL_FOLDER,
+    scylla::{cluster::storage::USUAL_FOLDER, inventory::Pods},
 };
 use k8s_openapi::jiff::Timestamp;
 use std::{collections::BTreeMap, net::IpAddr};
@@ -50,9 +50,9 @@ impl Volumes {
     pub fn show(&self, object: &Group0Upgrade, observed: &mut Observed) {
         match observed {
             Observed::Group0(observed) => self.add_places(object, observed),
-            Observed::Scylla(observed) => {
-                self.add_places(object, observed);
-                self.add_layouts(observed);
+            Observed::Scylla(pods) => {
+                self.add_places(object, &mut pods.observed);
+                self.add_layouts(pods);
             }
         }
     }
@@ -101,21 +101,21 @@ impl Volumes {
             places.recall(status, Clone::clone, exists, |volume| !exists(volume));
         }
 
-        observed.reach.hosting.places = Some(places.into());
+        observed.environment.places = Some(places.into());
     }
 
-    fn add_layouts<N>(&self, observed: &mut Observation<N>) {
-        let hosting = &mut observed.reach.hosting;
+    fn add_layouts(&self, pods: &mut Pods) {
+        let namespace = &pods.observed.object.namespace;
 
         let mut layouts = Layouts::default();
-        for (pod, home) in &hosting.homes {
-            layouts.pods.insert(pod.clone(), self.layout(&observed.object.namespace, pod, home));
+        for (pod, instance) in &pods.instances {
+            layouts.pods.insert(pod.clone(), self.layout(namespace, pod, instance));
         }
 
-        hosting.layouts = Some(layouts.into());
+        pods.layouts = Some(layouts.into());
     }
 
-    fn layout(&self, namespace: &str, pod: &PodName, home: &Home) -> Layout {
+    fn layout(&self, namespace: &str, pod: &PodName, instance: &Instance) -> Layout {
         let state = |pvc: &BoundPvc| {
             let state = if pvc.is_deleted { PvcState::Deleted } else { PvcState::Lasting };
             (claim_name(&pod.name), state)
@@ -126,15 +126,15 @@ impl Volumes {
             namespace: namespace.into(),
             set: set_name(&pod.name).into(),
             updater: Updater::Nobody,
-            next: Ok(server(pod, home.image.next_release.clone())),
-            present: Ok(server(pod, home.image.release.clone())),
-            is_outdated: Ok(home.image.changes),
+            next: Ok(server(pod, instance.image.next_release.clone())),
+            present: Ok(server(pod, instance.image.release.clone())),
+            is_outdated: Ok(instance.image.changes),
             file: FileSource::Mounted("the ConfigMap settings".into()),
             unwatched: Vec::new(),
             seed: Ok(SeedRole::None),
             storage: Some(Storage {
                 pvcs,
-                claimed_at: home.emptied_at,
+                claimed_at: instance.emptied_at,
                 going_machine: None,
                 is_vouched: false,
             }),

@@ -8,18 +8,17 @@ use crate::{
         roll::args::Options,
         servers::{connections, demand_hosts, poll, read},
     },
-    crd::Group0Upgrade,
     error::Error,
     scylla::facts::node::Migration,
     servers::{
         host::hooks::Hooks,
         journal::{
-            RunJournal, copies::Copies, file::JournalFile, storage::Opening, store::JournalStore,
+            RunJournal, copies::Copies, file::JournalFile, recovery::RecoveryJournal,
+            storage::Opening, store::JournalStore,
         },
-        platform::Servers,
+        platform::LiveServers,
         progress::{End, Events},
         readers::Reader,
-        standin::new_object,
     },
     text::listed,
 };
@@ -52,19 +51,19 @@ pub(super) async fn start(options: &Options, events: Events) -> Result<End, Erro
     };
     let (store, _) = JournalStore::open(opening).await?;
 
-    let mut object = begun.unwrap_or_else(new_object);
-    object.spec.deadlines.rpc = source.settings.access.limit.into();
-    let journal = RunJournal::of_object(store, object);
+    let stored = begun.unwrap_or_default();
+    let journal =
+        RunJournal::of_recovery(store, stored).with_time_limit(source.settings.access.limit);
 
     let connections = connections(&source, hooks, events);
     let reader = poll(&source, cluster, &connections, &journal);
-    let mut platform = Servers::new(connections, journal, Reader::Polled(reader));
+    let mut platform = LiveServers::new(connections, journal, Reader::Polled(reader));
     drive(&mut platform, TopologyUpgrade::default(), console, source.warnings).await
 }
 
-fn is_under_way(object: &Group0Upgrade) -> bool {
-    let Some(status) = &object.status else { return false };
-    status.point_of_no_return_at.is_some() && status.completed_at.is_none()
+fn is_under_way(stored: &RecoveryJournal) -> bool {
+    let Some(state) = &stored.state else { return false };
+    state.point_of_no_return_at.is_some() && state.completed_at.is_none()
 }
 
 /// Returns why the upgrade cannot be requested from here. Only a node's own REST API shows its repairs.

@@ -12,7 +12,7 @@ use crate::{
 use k8s_openapi::jiff::Timestamp;
 
 /// Returns the rules that the plan breaks.
-pub(super) fn audit(
+pub(crate) fn audit(
     spec: &Group0UpgradeSpec,
     observed: &Observation,
     before: &Journal,

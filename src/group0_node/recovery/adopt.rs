@@ -3,7 +3,7 @@
 //! status is reset to an older version.
 
 use crate::{
-    group0_node::node::PlanInput,
+    group0_node::input::PlanInput,
     observation::{PlanState, StoredPlan},
     stored::journal::{Recovery, StallClass},
 };

@@ -2,7 +2,7 @@
 
 use crate::{
     crd::RecoveryMode,
-    group0_node::node::PlanInput,
+    group0_node::input::PlanInput,
     observation::HostId,
     plan::blocker::{Approval, Blocker},
     stored::journal::{Recovery, plan_hash},

@@ -1,7 +1,7 @@
 //! Describes the survivors of a recovery plan as they are observed now, and gives them orders.
 
 use crate::{
-    group0_node::{health::Member, node::PlanInput},
+    group0_node::{health::Member, input::PlanInput},
     observation::{HostId, PlanState, StoredPlan, UpgradeState},
     plan::blocker::Blocker,
     stored::journal::{Action, Recovery, RecoveryStep},

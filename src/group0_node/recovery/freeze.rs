@@ -3,12 +3,13 @@
 use super::context;
 use crate::{
     crd::RecoveryMode,
-    group0_node::{health::Member, node::PlanInput},
-    observation::{HostId, PodName},
-    plan::{
-        blocker::Blocker,
+    group0_node::{
+        health::Member,
         hosts::{DeadHost, Liveness},
+        input::PlanInput,
     },
+    observation::{HostId, PodName},
+    plan::blocker::Blocker,
     stored::journal::{MAX_PLAN_BYTES, Recovery, RecoveryPlan, StallClass, frozen_plan},
 };
 use std::collections::{BTreeMap, BTreeSet};

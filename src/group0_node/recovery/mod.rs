@@ -18,7 +18,7 @@ mod steps;
 mod successor;
 mod withdraw;
 
-use super::node::PlanInput;
+use super::input::PlanInput;
 use crate::{
     observation::Part,
     plan::{Plan, blocker::Blocker},
@@ -32,8 +32,12 @@ pub(super) fn follow(input: &PlanInput<'_>) -> Option<Plan> {
     // No action of the recovery begins if another `Group0Upgrade` owns one of the StatefulSets.
     // Even an outdated observation of a StatefulSet counts here, because the other `Group0Upgrade`
     // may still be the owner.
-    let taken =
-        input.observed.sets.iter().filter_map(Part::known).find_map(|set| input.taken_by(set));
+    let taken = input
+        .observed
+        .sets
+        .iter()
+        .filter_map(Part::known)
+        .find_map(|set| input.racks().taken_by(set));
     if let Some(taken) = taken {
         plan.actions.clear();
         plan.journal = input.journal.clone();

@@ -2,7 +2,7 @@
 
 use crate::{
     crd::Phase,
-    group0_node::node::PlanInput,
+    group0_node::input::PlanInput,
     plan::{Plan, Stall, blocker::Blocker},
     stored::journal::Recovery,
 };

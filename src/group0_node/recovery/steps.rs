@@ -10,7 +10,7 @@ use crate::{
     group0_node::{
         forming, guard,
         health::{Member, recognized},
-        node::PlanInput,
+        input::PlanInput,
         removal::is_left_behind,
     },
     observation::{HostId, PlanState, PodName, Position},

@@ -6,7 +6,7 @@
 use super::context::{Missing, StepContext};
 use crate::{
     crd::{Phase, RecoveryMode},
-    group0_node::{health::Member, intents, node::PlanInput},
+    group0_node::{health::Member, input::PlanInput, intents},
     observation::{HostId, PlanState, PodName, StoredPlan},
     plan::{Plan, timing::signed},
     stored::journal::{Action, Intent, Recovery, RecoveryStep, Step},

@@ -16,8 +16,9 @@ use crate::{
     },
 };
 use k8s_openapi::jiff::Timestamp;
+use std::collections::BTreeMap;
 
-pub(super) fn report(plan: &Plan, observed: &Observation, now: Timestamp) -> ClusterReport {
+pub(crate) fn report(plan: &Plan, observed: &Observation, now: Timestamp) -> ClusterReport {
     let is_final = |node: &ObservedNode| node.state == Ok(UpgradeState::PostRaft);
     let pods = |holds: fn(&Pod) -> bool| {
         observed.nodes.values().filter(|view| view.pod.known().is_some_and(holds)).count()
@@ -26,6 +27,8 @@ pub(super) fn report(plan: &Plan, observed: &Observation, now: Timestamp) -> Clu
         plan.journal.point_of_no_return_at.is_some() || plan.report.phase == Phase::Complete;
     let how_to = || plan.report.blockers.first()?.how_to().map(str::to_owned);
     ClusterReport {
+        removed: super::quorum::removed(observed),
+        remote: BTreeMap::new(),
         release: None,
         revision: None,
         nodes: observed

@@ -133,7 +133,7 @@ impl Preconditions {
         };
 
         let is_near = lacks_member || is_declared;
-        let is_guarded = object.wanted_rollout().is_some() && !object.spec.dry_run;
+        let is_guarded = object.wants_rollouts() && !object.spec.dry_run;
         let is_wanted = if is_near {
             is_declared && Consent::WholePlan.powers(options).carries_out
         } else {

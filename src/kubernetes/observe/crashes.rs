@@ -6,14 +6,14 @@ use super::{
 };
 use crate::{
     crd::{ClusterRef, Group0Upgrade},
-    observation::{Fence, Hosting, PodName, PodState, StartFailure},
-    scylla::{NodeView, log},
+    observation::{Fence, PodState, StartFailure},
+    scylla::{NodeView, inventory::Pods, log},
     stored::journal::{DatabaseTask, TurnStage},
 };
 use futures::future::join_all;
 use k8s_openapi::{api::core::v1::Pod, jiff::Timestamp};
 use kube::{Api, Client, api::LogParams};
-use std::{collections::BTreeMap, time::Duration};
+use std::time::Duration;
 use tokio::time::timeout;
 
 /// A start of the server logs about a thousand lines.
@@ -30,18 +30,18 @@ pub(crate) async fn add(
     client: &Client,
     reader: &Reader,
     cluster: &ClusterRef,
-    nodes: &BTreeMap<PodName, NodeView>,
-    hosting: &mut Hosting,
+    inventory: &mut Pods,
 ) {
+    let nodes = &inventory.observed.nodes;
     let pods = &Api::namespaced(client.clone(), &reader.namespace);
 
     let mut reads = Vec::new();
-    for (name, home) in &mut hosting.homes {
+    for (name, instance) in &mut inventory.instances {
         // An unresponsive Kubernetes node serves no logs.
-        let has_logs = !matches!(home.fence, Some(Fence::Machine(_)));
+        let has_logs = !matches!(instance.fence, Some(Fence::Machine(_)));
         if has_logs
             && nodes.get(name).is_some_and(may_have_crashed)
-            && let Some(inspection) = &mut home.inspection
+            && let Some(inspection) = &mut instance.inspection
             && let Ok(Some(pod)) = reader.pod(&name.name)
         {
             reads.push(async move {
@@ -95,16 +95,16 @@ pub(crate) async fn add_errors(
     client: &Client,
     reader: &Reader,
     object: &Group0Upgrade,
-    nodes: &BTreeMap<PodName, NodeView>,
-    hosting: &mut Hosting,
+    inventory: &mut Pods,
 ) {
+    let nodes = &inventory.observed.nodes;
     let journal = object.status.as_ref().and_then(|status| status.journal.as_ref());
     let Some(journal) = journal else { return };
     let failed_turns = || journal.roll.iter().flat_map(|roll| roll.in_stage(TurnStage::Failed));
     let pods = Api::namespaced(client.clone(), &reader.namespace);
 
-    for (name, home) in &mut hosting.homes {
-        let has_crashed = home.inspection.as_ref().is_some_and(|it| it.start_failure.is_some());
+    for (name, instance) in &mut inventory.instances {
+        let has_crashed = instance.inspection.as_ref().is_some_and(|it| it.start_failure.is_some());
         let recovery = journal.active_database_recovery();
         let is_restarted = recovery.and_then(|it| it.last.as_ref()).is_some_and(|last| {
             last.node == *name && matches!(last.task, DatabaseTask::RestartPod { .. })
@@ -120,7 +120,7 @@ pub(crate) async fn add_errors(
         let stops = is_restarted && pod.is_some_and(|pod| pod.state == PodState::Ending);
 
         if (failed_turns().any(|turn| turn.node == name.name) || (rejoins && has_crashed) || stops)
-            && let Some(inspection) = &mut home.inspection
+            && let Some(inspection) = &mut instance.inspection
             && let Ok(Some(pod)) = reader.pod(&name.name)
         {
             let serves = nodes.get(name).is_some_and(|view| view.node.known().is_some());

@@ -10,7 +10,7 @@ use crate::{
     crd::{ClusterRef, FLAG, Group0UpgradeSpec},
     group0_node::{NodeView, ObservedNode},
     kubernetes::api::certificate::Certificate,
-    observation::{Hosting, PodName},
+    observation::{Environment, PodName},
     plan::act::Failure,
 };
 use k8s_openapi::api::core::v1::Secret;
@@ -69,10 +69,10 @@ impl Nodes {
 }
 
 /// Returns the other writers of the pod templates, and whether they switch the Raft flag off.
-pub(crate) fn hosting(reader: &Reader, cluster: &ClusterRef) -> Hosting {
-    let mut hosting = Hosting::default();
+pub(crate) fn environment(reader: &Reader, cluster: &ClusterRef) -> Environment {
+    let mut environment = Environment::default();
     for set in cluster.stateful_sets.iter().flat_map(|it| reader.set(it)) {
-        hosting.shared.extend(writers::of(&*set, |fields| {
+        environment.shared.extend(writers::of(&*set, |fields| {
             fields.pointer("/f:spec/f:template/f:spec/f:containers").is_some()
         }));
         let containers = template::pod_spec(&set).into_iter().flat_map(|pod| &pod.containers);
@@ -82,8 +82,8 @@ pub(crate) fn hosting(reader: &Reader, cluster: &ClusterRef) -> Hosting {
             variables.filter(|it| it.name == FLAG).filter_map(|it| it.value.as_deref()).next_back();
         if value.is_some_and(|it| ["false", "0", "no", "off"].contains(&it.to_lowercase().as_str()))
         {
-            hosting.sets_against_flag.extend(set.metadata.name.clone());
+            environment.sets_against_flag.extend(set.metadata.name.clone());
         }
     }
-    hosting
+    environment
 }

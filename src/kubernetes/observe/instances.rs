@@ -14,11 +14,12 @@ use crate::{
     crd::{ClusterRef, Group0Upgrade},
     kubernetes::api::presence::is_attended,
     observation::{
-        FileSource, Home, Hosting, Inspection, Layout, Layouts, PodName, Pvc, SeedRole, Seeding,
+        FileSource, Inspection, Instance, Layout, Layouts, PodName, Pvc, SeedRole, Seeding,
         command_settings::CommandSettings,
     },
     scylla::{
         container::CONTAINER,
+        inventory::Pods,
         procedure::{commands::Commands, pods::NAME_LABEL},
     },
     text::shell_word,
@@ -57,24 +58,25 @@ pub(crate) struct Surroundings<'a> {
     pub names: Names<'a>,
 }
 
-/// Returns the place of each pod. A pod whose objects cannot be read has none. `layouts` has no pod
-/// yet.
-pub(crate) async fn hosting(
+/// Adds the instance and the layout of each pod. A pod whose objects cannot be read has no instance.
+/// `layouts` has no pod yet.
+pub(crate) async fn add(
     client: &Client,
     reader: &Reader,
     cached: &Cached,
     surroundings: &Surroundings<'_>,
     object: &Group0Upgrade,
     mut layouts: Layouts,
-) -> Hosting {
+    inventory: &mut Pods,
+) {
     let cluster = &object.spec.cluster_ref;
-    let mut hosting = Hosting { is_attended: is_attended(object), ..Hosting::default() };
+    inventory.is_attended = is_attended(object);
 
     let sets: Vec<_> = cluster.stateful_sets.iter().map(|name| reader.set(name).ok()).collect();
     let racks = sets.iter().map(async |set| Some(Rack::read(client, set.as_ref()?, cluster).await));
     let racks = join_all(racks).await;
     for file in racks.iter().flatten().filter_map(Rack::configuration) {
-        hosting.shared.extend(file.shared.clone());
+        inventory.observed.environment.shared.extend(file.shared.clone());
     }
 
     let mut probes = BTreeMap::new();
@@ -89,32 +91,30 @@ pub(crate) async fn hosting(
         let names = &surroundings.names;
         let layout = rack.layout(&name.name, pod.as_deref(), revision.as_deref(), names, &disks);
 
-        if let Some(mut home) =
-            home(reader, surroundings.network, rack, name, pod.as_deref(), &layout)
+        if let Some(mut instance) =
+            instance(reader, surroundings.network, rack, name, pod.as_deref(), &layout)
         {
             probes.insert(name.clone(), readiness::of(pod.as_deref(), Timestamp::now()));
 
             let origin =
                 pod.and_then(|pod| template::origin(rack.set, &pod, revision.as_deref()).ok());
-            home.differs_only_in_seeds =
+            instance.differs_only_in_seeds =
                 origin.is_some_and(|origin| template::differs_only_for_recovery(rack.set, &origin));
-            hosting.homes.insert(name.clone(), home);
+            inventory.instances.insert(name.clone(), instance);
         }
         layouts.pods.insert(name.clone(), layout);
     }
 
-    hosting.commands = Some(command_settings(reader, cached, object));
-    hosting.layouts = Some(layouts.into());
-    hosting.readiness = probes;
+    inventory.commands = command_settings(reader, cached, object);
+    inventory.layouts = Some(layouts.into());
+    inventory.readiness = probes;
 
     // The pods of jobs only lead to a command for a person, which can wait for the caches.
     if let Ok(set) = reader.rack(cluster, 0)
         && let Ok(pods) = reader.caches.pods.all()
     {
-        hosting.job_pods = scylla_operator::job_pods(&set, &pods);
+        inventory.job_pods = scylla_operator::job_pods(&set, &pods);
     }
-
-    hosting
 }
 
 /// Returns the names that printed commands need.
@@ -140,22 +140,22 @@ fn command_settings(reader: &Reader, cached: &Cached, object: &Group0Upgrade) ->
     settings
 }
 
-/// Returns `None` if a part is unknown, because a home without it would look harmless.
-fn home(
+/// Returns `None` if a part is unknown, because an instance without it would look harmless.
+fn instance(
     reader: &Reader,
     network: &Network,
     rack: &Rack<'_>,
     name: &PodName,
     pod: Option<&Pod>,
     layout: &Layout,
-) -> Option<Home> {
+) -> Option<Instance> {
     let Rack { set, cluster, .. } = *rack;
     let pvcs = live_pvcs(reader, set, name).ok()?;
     let server = layout::server_of(set, cluster).ok()?;
 
     let mut probes = server.liveness_probe.iter().chain(&server.startup_probe);
     let newest_pvc = pvcs.iter().filter_map(|pvc| pvc.creation_timestamp()).max();
-    let mut home = Home {
+    let mut instance = Instance {
         image: image::of(layout),
         reads_name: rack.reads_name(),
         is_own_seed: layout.is_own_seed(),
@@ -173,30 +173,30 @@ fn home(
         fixed_settings: layout.file.is_fixed().then_some(FileSource::NO_CONFIG_MAP),
         has_impatient_probe: probes.any(|probe| needs_cql(probe, cluster)),
         traces: network.traces(&name.name, pod),
-        ..Home::default()
+        ..Instance::default()
     };
 
     // A missing pod needs no fence, and no other node waits for its address.
     let Some(pod) = pod else {
-        home.seeding = seeding(server, layout, false);
+        instance.seeding = seeding(server, layout, false);
         if !pvcs.is_empty() {
-            home.creation = creation(set, name);
+            instance.creation = creation(set, name);
         }
-        return Some(home);
+        return Some(instance);
     };
 
-    home.is_admitted = is_admitted(pod);
-    home.revision = pod.annotations().get(USERS_REVISION).cloned();
-    home.pod_ip = changing_address(set, pod);
+    instance.is_admitted = is_admitted(pod);
+    instance.revision = pod.annotations().get(USERS_REVISION).cloned();
+    instance.pod_ip = changing_address(set, pod);
 
     // A lost node can return only with its PVCs.
     let needs_policy = !pvcs.is_empty() && !network.isolates(&name.name);
     let machine = Machine::of_pod(reader, pod);
-    home.machine = node_name(pod).map(str::to_owned);
-    home.seeding = seeding(server, layout, lacks_address(pod, &machine));
-    home.fence = machine.fence(needs_policy);
+    instance.kubernetes_node = node_name(pod).map(str::to_owned);
+    instance.seeding = seeding(server, layout, lacks_address(pod, &machine));
+    instance.fence = machine.fence(needs_policy);
 
-    Some(home)
+    Some(instance)
 }
 
 /// Says how the start of other nodes depends on this pod.

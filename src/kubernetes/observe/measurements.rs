@@ -8,9 +8,9 @@ use crate::{
         route::Route,
         scylla::{ask::Access, read::copying::METRICS_PORT, sessions::Sessions},
     },
-    observation::{Hosting, InEffect, Part, PodName, Space, Traffic},
+    observation::{InEffect, Part, PodName, Space, Traffic},
     plan::details::Needs,
-    scylla::{ScyllaNode, facts::node::Migration},
+    scylla::{ScyllaNode, facts::node::Migration, inventory::Pods},
 };
 use futures::future::join_all;
 use std::{
@@ -113,19 +113,19 @@ impl Measurements {
     }
 
     /// Each measurement but that of the space counts for one observation.
-    pub fn hand_over(&mut self, reader: &Reader, hosting: &mut Hosting) {
+    pub fn hand_over(&mut self, reader: &Reader, pods: &mut Pods) {
         let mut traffic = std::mem::take(&mut self.traffic);
         let mut settings = std::mem::take(&mut self.settings);
         self.space.take_if(|(at, _)| at.elapsed() >= 2 * SPACE_EVERY);
 
-        for (name, home) in &mut hosting.homes {
-            home.space = self.space.as_ref().and_then(|(_, all)| all.get(name).cloned());
-            if let Some(Ok(space)) = &mut home.space {
+        for (name, instance) in &mut pods.instances {
+            instance.space = self.space.as_ref().and_then(|(_, all)| all.get(name).cloned());
+            if let Some(Ok(space)) = &mut instance.space {
                 space.capacities = capacity::of_pod(reader, &name.name);
             }
 
-            home.traffic = traffic.remove(name);
-            home.inspection.get_or_insert_default().in_effect = settings.remove(name).flatten();
+            instance.traffic = traffic.remove(name);
+            instance.inspection.get_or_insert_default().in_effect = settings.remove(name).flatten();
         }
     }
 }

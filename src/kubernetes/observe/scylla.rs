@@ -13,14 +13,17 @@ use crate::{
         scylla::{
             ask::Access,
             load::Transfer,
-            poll::{self, Refuses, Shared, focus::Focus},
+            poll::{
+                self, Refuses, Shared,
+                focus::{Focus, Work},
+            },
             read::copying::{Copying, METRICS_PORT},
             write::job::Job,
         },
     },
     crd::{ClusterRef, Group0Upgrade, MAX_NODES, Phase, ScyllaAccess},
     kubernetes::api::credentials::Stored,
-    observation::{Copied, HostId, Hosting, Part, PodName, Reach, RemoteNode},
+    observation::{HostId, Part, PodName},
     plan::{act::Failure, details::Needs},
     scylla::{
         NodeView, ScyllaNode,
@@ -29,6 +32,7 @@ use crate::{
             identity::{belongs, main_cluster},
             rows::HOSTS_MAX,
         },
+        inventory::{Copied, Pods, RemoteNode},
         request::Risk,
     },
     stored::journal::{Action, MaintenanceTask, Preparation, SnapshotLoad},
@@ -162,7 +166,8 @@ impl Nodes {
         }
 
         let views = self.followed.views(cached);
-        self.focus.update(object, views.values().filter_map(|view| view.node.known()));
+        self.focus
+            .update(&Work::of_object(object), views.values().filter_map(|view| view.node.known()));
         self.focus.notice_calm(is_calm(object) && !lacks_a_member(&views));
         views
     }
@@ -246,7 +251,8 @@ impl Nodes {
             }
         }
 
-        Box::pin(self.copying.observe(object, (access, METRICS_PORT), routes.into_iter())).await
+        let journal = object.status.as_ref().and_then(|status| status.journal.as_deref());
+        Box::pin(self.copying.observe(journal, (access, METRICS_PORT), routes.into_iter())).await
     }
 
     /// Says whether a rollout could count the requests of clients.
@@ -255,7 +261,7 @@ impl Nodes {
         object: &Group0Upgrade,
         nodes: &BTreeMap<PodName, NodeView>,
     ) -> Option<Result<(), String>> {
-        if object.wanted_rollout()?.watch_seconds == Some(0) {
+        if !object.wants_rollouts() || object.spec.restarts().rollout.watch_seconds == Some(0) {
             return None;
         }
 
@@ -336,13 +342,11 @@ impl Nodes {
         self.measurements.take(access, &nodes, needs).await;
     }
 
-    /// Returns why pods cannot be read, and the answers of the members without a pod.
-    pub fn reach(&self, cached: &Cached, hosting: Hosting) -> Reach<ScyllaNode> {
-        let mut reach = Reach { hosting, ..Reach::default() };
-
+    /// Adds why pods cannot be read, and the answers of the members without a pod.
+    pub fn add_reach(&self, cached: &Cached, pods: &mut Pods) {
         for (name, member) in &cached.members {
             if self.followed.get(name).is_ok_and(|follower| follower.follow.is_pending()) {
-                reach.hosting.unasked.insert(name.clone());
+                pods.unasked.insert(name.clone());
             }
 
             let is_pod_unknown = member.pod.known().is_none() && !member.is_missing;
@@ -352,17 +356,15 @@ impl Nodes {
                 Err(_) => self.access.is_err() || is_pod_unknown,
             };
             if refuses {
-                reach.refusing.insert(name.clone());
+                pods.refusing.insert(name.clone());
             }
         }
 
         for (host, Remote { addresses, refuses, follow }) in &self.remote {
             let address = addresses.first().map_or_else(|| host.to_string(), IpAddr::to_string);
             let node = RemoteNode { address, node: follow.last(), refuses: refuses.get() };
-            reach.remote.insert(*host, node);
+            pods.remote.insert(*host, node);
         }
-
-        reach
     }
 
     /// Carries out an action that is a request to this node.

@@ -181,7 +181,7 @@ impl Reader {
         cluster_facts.pods = pod_facts(client, namespace, cluster, &pods).await?;
 
         // A rollout judges the image itself, and gives it to a pod only in its turn.
-        if object.enabled_rollout().is_some() && !object.spec.dry_run {
+        if object.rolls_out() && !object.spec.dry_run {
             for facts in cluster_facts.pods.values_mut() {
                 facts.next_release.take_if(|_| !facts.layout.iter().any(Layout::is_managed));
             }

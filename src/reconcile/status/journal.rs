@@ -61,7 +61,7 @@ pub fn write(journal: &Journal, status: &mut Group0UpgradeStatus) {
 
 /// Returns the journal in the form in which the status stores it. Error texts are truncated,
 /// because the API server limits the size of the object.
-fn stored(journal: &Journal) -> Journal {
+pub(crate) fn stored(journal: &Journal) -> Journal {
     let mut journal = journal.clone();
     journal.failed_action.iter_mut().for_each(|failed| failed.error = bounded(&failed.error));
     journal

@@ -11,13 +11,15 @@ mod outage;
 mod recovery;
 mod release_0_1;
 
+pub(crate) use journal::stored as stored_journal;
 pub use journal::{journal, write as write_journal};
 
+use super::database::Database;
 use crate::{
     crd::{FindingStatus, Group0UpgradeStatus, Phase, Protection, Run, Stall},
     members::Census,
-    observation::{Object, Observation},
-    plan::{Plan, blocker::Blocker, report::ClusterReport, rules::Rules},
+    observation::Object,
+    plan::{Plan, blocker::Blocker, report::ClusterReport},
     stored::journal::{Action, Work},
 };
 use conditions::Facts;
@@ -44,22 +46,22 @@ const MAX_OVERRIDDEN: usize = 10;
 /// Creates the status of the `Group0Upgrade` from the plan and the observation. `before` is the
 /// status that is stored now. The new status keeps the history from `before`. It also keeps the
 /// last reported values of each node that does not answer now.
-pub fn render<N: Rules>(
+pub fn render(
     plan: &Plan,
-    observed: &Observation<N>,
+    database: &impl Database,
     before: &Group0UpgradeStatus,
     now: Timestamp,
 ) -> Group0UpgradeStatus {
-    let cluster = &N::report(plan, observed, now);
+    let observed = database.observation();
+    let cluster = &database.report(plan, now);
     let mut status = of_report(plan, cluster, &observed.object, before, now);
-    status.operator_lease.clone_from(&observed.reach.hosting.lease);
+    status.operator_lease.clone_from(&observed.environment.lease);
 
     let approval = message::approval(plan, observed);
     let facts = Facts { plan, cluster, message: &status.message, approval: approval.as_deref() };
     status.conditions = conditions::all(facts, before, observed.object.generation, now);
 
-    if let Some(census) = Census::of(observed, &N::removed(observed), &plan.journal.own_hosts, now)
-    {
+    if let Some(census) = Census::of(observed, cluster, &plan.journal.own_hosts, now) {
         members::add(&census, plan, &mut status, before, now);
     } else {
         // The record of the volumes is the proof of a later loss.
@@ -68,7 +70,7 @@ pub fn render<N: Rules>(
         status.admission.clone_from(&before.admission);
     }
 
-    if let Some(cause) = &observed.reach.hosting.unusable_secret {
+    if let Some(cause) = &observed.environment.unusable_secret {
         faults::Conditions { status: &mut status, before, now }.add_unusable_secret(cause);
     }
 

@@ -6,9 +6,11 @@ use super::*;
 use crate::{
     crd::{ClusterRef, Group0UpgradeSpec},
     group0_node::ObservedNode,
-    observation::{KubernetesNode, NodeView, Object, Part, Pod, PodName, PodState, Reach, Set},
-    reconcile::plan::plan,
-    scylla::ScyllaNode,
+    observation::{
+        Environment, KubernetesNode, NodeView, Object, Observation, Part, Pod, PodName, PodState,
+        Set,
+    },
+    scylla::inventory::Pods,
     stored::journal::{Action, FailedAction, Halt, Intent, Journal, KnownNode, Progress},
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -56,7 +58,7 @@ fn unanswered<N>(count: u32) -> Observation<N> {
         owner: Some(crate::observation::Owner { uid: "uid".into(), exists: true }),
     };
     Observation {
-        reach: Reach::default(),
+        environment: Environment::default(),
         object: Object { uid: "uid".into(), generation: 7, ..Object::default() },
         sets: vec![Part::Known { value: set, age: SignedDuration::ZERO }],
         budgets: Part::Known { value: vec!["db".into()], age: SignedDuration::ZERO },
@@ -72,7 +74,7 @@ fn at(second: i64) -> Timestamp {
 fn conditions_are_complete_and_keep_their_transition_time() {
     let (spec, mut observed, journal) = (spec(), silent(3), Journal::begin("run".into(), at(0)));
     let first = render(
-        &plan(&spec, &observed, &journal, at(1)),
+        &observed.plan(&spec, &journal, at(1)),
         &observed,
         &Group0UpgradeStatus::default(),
         at(1),
@@ -85,7 +87,7 @@ fn conditions_are_complete_and_keep_their_transition_time() {
     ]
     .assert_eq(&names.join(" "));
     observed.object.generation = 8;
-    let second = render(&plan(&spec, &observed, &journal, at(2)), &observed, &first, at(2));
+    let second = render(&observed.plan(&spec, &journal, at(2)), &observed, &first, at(2));
     assert!(
         second
             .conditions
@@ -102,7 +104,7 @@ fn conditions_are_complete_and_keep_their_transition_time() {
 fn status_and_node_status_show_the_same_reason() {
     let (spec, observed, journal) = (spec(), silent(2), Journal::begin("run".into(), at(0)));
     let status = render(
-        &plan(&spec, &observed, &journal, at(1)),
+        &observed.plan(&spec, &journal, at(1)),
         &observed,
         &Group0UpgradeStatus::default(),
         at(1),
@@ -120,7 +122,7 @@ fn the_history_records_who_approved_a_run() {
     let (spec, mut observed, journal) = (spec(), silent(1), Journal::begin("run".into(), at(0)));
     observed.object.approvals =
         [("run".into(), "kubectl-patch".into()), ("another".into(), "helm".into())].into();
-    let mut plan = plan(&spec, &observed, &journal, at(1));
+    let mut plan = observed.plan(&spec, &journal, at(1));
     plan.report.phase = Phase::Complete;
     plan.journal.completed_at = Some(at(1));
     let status = render(&plan, &observed, &Group0UpgradeStatus::default(), at(1));
@@ -181,7 +183,7 @@ fn the_journal_is_restored_from_the_status() {
         overridden: vec!["OneBudget: because".into()],
         ..Journal::begin("run".into(), at(0))
     };
-    let plan = Plan { journal: written.clone(), ..plan(&spec(), &observed, &written, at(7)) };
+    let plan = Plan { journal: written.clone(), ..observed.plan(&spec(), &written, at(7)) };
     let status = render(&plan, &observed, &Group0UpgradeStatus::default(), at(7));
     let text = crate::text::yaml::written(&status).unwrap();
     let read: Group0UpgradeStatus =
@@ -193,13 +195,13 @@ fn the_journal_is_restored_from_the_status() {
 fn the_last_node_status_is_kept_while_the_node_is_unresponsive() {
     let (spec, observed, journal) = (spec(), silent(1), Journal::begin("run".into(), at(0)));
     let mut before = render(
-        &plan(&spec, &observed, &journal, at(1)),
+        &observed.plan(&spec, &journal, at(1)),
         &observed,
         &Group0UpgradeStatus::default(),
         at(1),
     );
     before.nodes[0].host_id = Some("host".into());
-    let after = render(&plan(&spec, &observed, &journal, at(2)), &observed, &before, at(2));
+    let after = render(&observed.plan(&spec, &journal, at(2)), &observed, &before, at(2));
     assert_eq!(after.nodes[0].host_id.as_deref(), Some("host"));
     assert_eq!(after.nodes[0].step, "starting");
 }
@@ -208,7 +210,7 @@ fn the_last_node_status_is_kept_while_the_node_is_unresponsive() {
 fn a_run_is_added_to_the_history_once_with_its_own_end() {
     let (spec, observed) = (spec(), silent(1));
     let journal = Journal { completed_at: Some(at(5)), ..Journal::begin("run".into(), at(0)) };
-    let mut plan = plan(&spec, &observed, &journal, at(9));
+    let mut plan = observed.plan(&spec, &journal, at(9));
     plan.report.phase = Phase::Complete;
     let ended = history(&plan, None, &observed.object, &Group0UpgradeStatus::default(), at(9));
     assert_eq!(
@@ -233,10 +235,10 @@ fn a_run_is_added_to_the_history_once_with_its_own_end() {
 
 #[test]
 fn a_database_that_refuses_every_connection_keeps_its_condition() {
-    let (mut spec, observed, journal) =
-        (spec(), unanswered::<ScyllaNode>(3), Journal::begin("run".into(), at(0)));
+    let (mut spec, journal) = (spec(), Journal::begin("run".into(), at(0)));
     spec.cluster_ref.dialect = crate::crd::Dialect::ScyllaDb;
-    let plan = plan(&spec, &observed, &journal, at(1));
+    let observed = Pods::new(unanswered(3), &spec.cluster_ref);
+    let plan = observed.plan(&spec, &journal, at(1));
     let status = render(&plan, &observed, &Group0UpgradeStatus::default(), at(1));
     let possible = status.conditions.iter().find(|it| it.type_ == "RecoveryPossible").unwrap();
     assert_eq!(possible.message, "db-0 cannot be checked: connection refused");

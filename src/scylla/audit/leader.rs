@@ -1,42 +1,42 @@
 //! Checks the tasks of a recovery with `recovery_leader` against the state of the survivors.
 
 use crate::{
-    crd::Group0UpgradeSpec,
     observation::{HostId, NodeFacts as _, PodName},
     scylla::{
-        node::{NodeView, Observation, ScyllaNode},
+        inventory::Inventory,
+        node::ScyllaNode,
         procedure::writes::{IGNORE_KEY, LEADER_KEY, REPLACE_KEY},
         release::Behavior,
+        request::PlanRequest,
     },
     stored::journal::{
         Action, DatabaseTask, Journal, LeaderPlan, MaintenanceTask, RecoveryState, Write,
     },
 };
 
-fn starts_with_key(observed: &Observation, led: &LeaderPlan, node: &PodName) -> bool {
-    super::would_start(observed, node, |it| it.has(LEADER_KEY, Some(&led.leader.to_string())))
+fn starts_with_key(inventory: &Inventory<'_>, led: &LeaderPlan, node: &PodName) -> bool {
+    super::would_start(inventory, node, |it| it.has(LEADER_KEY, Some(&led.leader.to_string())))
 }
 
 /// Whether each node that answers has the snapshot of this recovery, or needs none.
 pub(super) fn has_snapshots(
-    spec: &Group0UpgradeSpec,
-    observed: &Observation,
+    request: &PlanRequest,
+    inventory: &Inventory<'_>,
     recovery: &RecoveryState,
 ) -> bool {
-    let is_covered = |(name, view): (&PodName, &NodeView)| {
-        let stores_rows = view.node.known().is_some_and(|node| {
+    let is_covered = |name: &PodName| {
+        let stores_rows = inventory.node(name).is_some_and(|node| {
             !node.facts.is_group0_node() && !recovery.lost.contains(&node.host())
         });
         !stores_rows || recovery.has_snapshot(&name.name)
     };
 
-    (spec.recovery.skip_snapshot && recovery.jump.is_none())
-        || observed.nodes.iter().all(is_covered)
+    (request.recovery.skip_snapshot && recovery.jump.is_none()) || inventory.names().all(is_covered)
 }
 
 /// Whether this action prepares an approved recovery, and changes no setting.
 pub(super) fn permits_maintenance(
-    observed: &Observation,
+    inventory: &Inventory<'_>,
     journal: &Journal,
     action: &Action,
 ) -> bool {
@@ -49,13 +49,13 @@ pub(super) fn permits_maintenance(
         }
         MaintenanceTask::SaveSchema { .. } | MaintenanceTask::CheckSuperuser { .. } => true,
         MaintenanceTask::TidySettings { lost, seeds } => {
-            let mut members = observed.answers().flat_map(|node| node.facts.member_ids());
+            let mut members = inventory.answers().flat_map(|node| node.facts.member_ids());
             let have_left = members.all(|host| !recovery.lost.contains(&HostId(host)));
             have_left && !seeds.is_empty() && seeds.iter().all(|seed| !lost.contains(seed))
         }
         MaintenanceTask::MovePeer { present, .. } if recovery.jump.is_some() => {
             let leader = recovery.led.as_ref().map(|led| led.leader.0);
-            let mut members = observed.answers().flat_map(|node| &node.facts.members);
+            let mut members = inventory.answers().flat_map(|node| &node.facts.members);
             members.any(|member| member.host_id == leader && member.peer == *present)
         }
         _ => false,
@@ -64,41 +64,41 @@ pub(super) fn permits_maintenance(
 
 /// Whether this task gives a silent survivor without a group id the start that was meant for it.
 pub(super) fn is_rescue(
-    observed: &Observation,
+    inventory: &Inventory<'_>,
     recovery: &RecoveryState,
     node: &PodName,
     task: &DatabaseTask,
 ) -> bool {
-    let is_silent = observed.nodes.get(node).is_some_and(|it| it.node.known().is_none());
+    let is_silent = inventory.answer(node).is_some_and(|answer| answer.known().is_none());
     let led = recovery.led.as_ref().filter(|led| led.fates.values().all(|it| it.node != node.name));
     led.filter(|_| is_silent && recovery.without_group.contains(node)).is_some_and(|led| match task
     {
         DatabaseTask::Configure { key, value } => {
             key == LEADER_KEY && *value == Some(led.leader.to_string())
         }
-        DatabaseTask::RestartPod { .. } => starts_with_key(observed, led, node),
+        DatabaseTask::RestartPod { .. } => starts_with_key(inventory, led, node),
         _ => false,
     })
 }
 
 /// Whether this task on this node can do no harm now.
 pub(super) fn is_harmless(
-    spec: &Group0UpgradeSpec,
-    observed: &Observation,
+    request: &PlanRequest,
+    inventory: &Inventory<'_>,
     (recovery, led): (&RecoveryState, &LeaderPlan),
     node: &PodName,
     task: &DatabaseTask,
 ) -> bool {
     let former = recovery.group.0;
-    let Some(leader) = observed.answers().find(|it| it.host() == led.leader) else { return false };
+    let Some(leader) = inventory.answers().find(|it| it.host() == led.leader) else { return false };
     let is_new = |it: &ScyllaNode| {
         it.facts.group.is_some_and(|group| group != former) && it.facts.group == leader.facts.group
     };
-    let have_joined = observed.answers().all(is_new);
-    let are_clear = have_joined && observed.answers().all(|it| it.facts.recovery_leader.is_none());
-    let own = observed.nodes.get(node).and_then(|view| view.node.known());
+    let have_joined = inventory.answers().all(is_new);
+    let are_clear = have_joined && inventory.answers().all(|it| it.facts.recovery_leader.is_none());
+    let own = inventory.node(node);
     let leads = own.is_some_and(|own| own.host() == led.leader);
-    let is_in_pods = !observed.reach.hosting.is_on_machines;
+    let is_in_pods = inventory.pods().is_some();
     let has_key = |it: &ScyllaNode| it.facts.recovery_leader == Some(led.leader.0);
     let is_doomed = |host, is_replaced| {
         let fate = led.fates.get(host).filter(|fate| fate.is_replaced == is_replaced);
@@ -126,7 +126,7 @@ pub(super) fn is_harmless(
         }
         (DatabaseTask::Replace { host, pvcs }, None) => is_doomed(host, true).is_some_and(|fate| {
             let may_delete =
-                pvcs.is_empty() || spec.recovery.powers(&recovery.plan_hash).deletes_pvcs;
+                pvcs.is_empty() || request.recovery.powers(&recovery.plan_hash).deletes_pvcs;
             fate.node == node.name && (pvcs.is_empty() || fate.pvcs == *pvcs) && may_delete
         }),
         (DatabaseTask::RestartPod { uid }, None) => {
@@ -146,9 +146,9 @@ pub(super) fn is_harmless(
         ) => false,
         (DatabaseTask::Write { write, group }, Some(own)) => {
             let position = |it: &ScyllaNode| it.facts.commit_index;
-            let is_furthest = observed.answers().all(|it| position(it) <= position(leader));
+            let is_furthest = inventory.answers().all(|it| position(it) <= position(leader));
             let agree = || {
-                observed
+                inventory
                     .answers()
                     .filter(|it| is_new(it))
                     .all(|it| it.facts.schema_version == leader.facts.schema_version)
@@ -162,11 +162,11 @@ pub(super) fn is_harmless(
                         false
                     }
                     Write::ForgetMembership if !jumps && is_in_pods && !has_key(own) => false,
-                    Write::ForgetMembership if !starts_with_key(observed, led, node) => false,
+                    Write::ForgetMembership if !starts_with_key(inventory, led, node) => false,
                     Write::ForgetMembership if leads => {
                         is_furthest
                             && recovery.loss.is_some()
-                            && has_snapshots(spec, observed, recovery)
+                            && has_snapshots(request, inventory, recovery)
                     }
                     Write::ForgetMembership => is_new(leader) && agree(),
                     Write::ClearLeader | Write::DeleteLog => have_joined,
@@ -174,7 +174,7 @@ pub(super) fn is_harmless(
                 }
         }
         (DatabaseTask::RestartPod { .. }, Some(own)) => match own.facts.group {
-            None => (leads || is_new(leader)) && starts_with_key(observed, led, node),
+            None => (leads || is_new(leader)) && starts_with_key(inventory, led, node),
             Some(group) if group == former => is_in_pods && !has_key(own) && !jumps,
             Some(_) => is_in_pods && have_joined && own.facts.recovery_leader.is_some(),
         },

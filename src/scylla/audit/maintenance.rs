@@ -7,26 +7,27 @@ use crate::{
     plan::Plan,
     scylla::{
         facts::{gossip_key::GossipKey, node::Migration},
-        node::Observation,
+        inventory::Inventory,
         release::{Release, Rule},
-        request::{Goal, Risk},
+        request::{Goal, PlanRequest, Request, Risk},
     },
     stored::journal::{Action, Job, Journal, MaintenanceTask as Task, TurnStage},
 };
 
 /// Returns the rule that the plan breaks.
 pub(in crate::scylla) fn audit(
-    observed: &Observation,
+    request: &PlanRequest,
+    inventory: &Inventory<'_>,
     before: &Journal,
     plan: &Plan,
 ) -> Option<String> {
+    let request = request.command.as_ref()?;
     let (run, after, action) =
         (before.maintenance.as_ref()?, plan.journal.maintenance.as_ref()?, plan.actions.first()?);
     let has = |step| run.approved.as_ref().is_some_and(|it| it.steps.contains(step));
     let host_of = |node: &PodName| {
-        let answered =
-            observed.nodes.get(node).and_then(|it| it.node.known()).map(|it| it.facts.host_id);
-        answered.or_else(|| Some(observed.reach.hosting.homes.get(node)?.host?.0))
+        let answered = inventory.node(node).map(|it| it.facts.host_id);
+        answered.or_else(|| Some(inventory.server(node)?.host?.0))
     };
     let rolls = |node: &PodName| {
         let host = host_of(node);
@@ -34,20 +35,20 @@ pub(in crate::scylla) fn audit(
             run.approved.as_ref().zip(host).is_some_and(|(it, host)| it.hosts.contains(&host))
                 && match job.goal {
                     Goal::Restart if job.undoes.is_some() => {
-                        has("rollBack") && run.request.undoes == Some(job.origin())
+                        has("rollBack") && request.undoes == Some(job.origin())
                     }
-                    Goal::Restart => has("restart") && job.changes == run.request.changes,
+                    Goal::Restart => has("restart") && job.changes == request.changes,
                     Goal::WithoutForcedGossip => has("restartWithoutForcedGossip"),
                     Goal::WithRaftSchema => has("restartWithRaftSchema"),
-                    Goal::Release(target) => has("install") && run.request.target == Some(target),
+                    Goal::Release(target) => has("install") && request.target == Some(target),
                 }
         })
     };
-    let is_whole = observed.answers().count() == observed.nodes.len();
+    let is_whole = inventory.answers().count() == inventory.size();
     let is_sound = match action {
         Action::UpgradeTopology { .. } => has("moveTopology") && after.moving_at.is_some(),
         Action::RemoveForcedGossip { .. } | Action::EnableRaftSchema { .. } => {
-            run.approved.is_some() && run.request.is_upgrade
+            run.approved.is_some() && request.is_upgrade
         }
         Action::Maintain { node, task } => match task {
             Task::RaiseLogins { .. } => has("replicateAuth") && after.owes_repair && is_whole,
@@ -55,7 +56,7 @@ pub(in crate::scylla) fn audit(
             Task::VersionSchema => {
                 has("versionSchema")
                     && is_whole
-                    && observed.answers().all(|it| it.facts.topology == Migration::Raft)
+                    && inventory.answers().all(|it| it.facts.topology == Migration::Raft)
             }
             Task::CompareMetadata | Task::CompareViews => true,
             Task::Admit { .. }
@@ -73,51 +74,54 @@ pub(in crate::scylla) fn audit(
                     && nodes.keys().all(|node| {
                         rolls(node).is_some_and(|job| {
                             job.changes.install.as_ref() == install.as_ref().map(|it| &it.command)
-                                && may_stop(observed, plan, job, node)
+                                && may_stop(request, inventory, plan, job, node)
                         })
                     })
             }
         },
         _ => false,
     };
-    (!is_sound || run.request.is_dry_run || plan.actions.len() > 1)
+    (!is_sound || request.is_dry_run || plan.actions.len() > 1)
         .then(|| format!("to {action} without approval, or before the cluster is ready for it"))
 }
 
-fn may_stop(observed: &Observation, plan: &Plan, job: &Job, node: &PodName) -> bool {
+fn may_stop(
+    request: &Request,
+    inventory: &Inventory<'_>,
+    plan: &Plan,
+    job: &Job,
+    node: &PodName,
+) -> bool {
     let mut stopping = plan.journal.roll.iter().flat_map(|it| it.in_stage(TurnStage::Restarting));
     let Some(turn) = stopping.find(|it| it.node == node.name) else { return false };
-    let must_move = observed.answers().all(|it| {
+    let must_move = inventory.answers().all(|it| {
         matches!(
             it.facts.version.parse().ok().and_then(Release::rule),
             Some(Rule::Move { topology: true, .. } | Rule::Finished)
         )
     });
-    !observed.reach.hosting.is_brief
+    !inventory.is_brief()
         && match job.goal {
             Goal::Restart => {
                 job.changes.is_empty()
-                    || would_start(observed, node, |it| it.has_all(job.settings(turn.host)))
+                    || would_start(inventory, node, |it| it.has_all(job.settings(turn.host)))
             }
-            Goal::WithoutForcedGossip => would_start(observed, node, |it| !it.forces_gossip()),
+            Goal::WithoutForcedGossip => would_start(inventory, node, |it| !it.forces_gossip()),
             Goal::WithRaftSchema => {
-                observed.answers().count() == observed.nodes.len()
-                    && would_start(observed, node, |it| it.has_all(&GossipKey::Schema.settings()))
+                inventory.answers().count() == inventory.size()
+                    && would_start(inventory, node, |it| it.has_all(&GossipKey::Schema.settings()))
             }
             Goal::Release(target) => {
-                let is_on_gossip = observed
+                let is_on_gossip = inventory
                     .answers()
                     .all(|it| matches!(it.facts.topology, Migration::NotYet | Migration::Absent));
-                let serves = observed.answers().any(|answer| answer.facts.host_id == turn.host);
-                let does_without = plan.journal.maintenance.as_ref().is_some_and(|run| {
-                    let accepted = &run.request.accepted;
-                    accepted.contains(&Risk::NoSnapshot)
-                        || (!serves && accepted.contains(&Risk::NoRollback))
-                });
+                let serves = inventory.answers().any(|answer| answer.facts.host_id == turn.host);
+                let does_without = request.accepted.contains(&Risk::NoSnapshot)
+                    || (!serves && request.accepted.contains(&Risk::NoRollback));
                 (job.snapshots.contains(&turn.host) || does_without)
                     && (!must_move
                         || (is_on_gossip && target.starts_on_gossip())
-                        || observed.answers().all(|it| it.facts.topology == Migration::Raft))
+                        || inventory.answers().all(|it| it.facts.topology == Migration::Raft))
             }
         }
 }

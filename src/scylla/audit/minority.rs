@@ -2,12 +2,13 @@
 //! of a survivor, or restart one unless that ends its audit writes.
 
 use crate::{
-    crd::Group0UpgradeSpec,
     observation::{HostId, PodName},
     scylla::{
         facts::{cluster::Vitals, placement::Location},
-        node::{Observation, ScyllaNode},
+        inventory::Inventory,
+        node::ScyllaNode,
         procedure::writes::{IGNORE_KEY, REPLACE_KEY},
+        request::PlanRequest,
     },
     stored::journal::{DatabaseTask, LeaderPlan, RecoveryState},
 };
@@ -15,17 +16,17 @@ use uuid::Uuid;
 
 /// Whether this task on this node can do no harm now.
 pub(super) fn is_harmless(
-    spec: &Group0UpgradeSpec,
-    observed: &Observation,
+    request: &PlanRequest,
+    inventory: &Inventory<'_>,
     (recovery, led): (&RecoveryState, &LeaderPlan),
     node: &PodName,
     task: &DatabaseTask,
 ) -> bool {
-    if !observed.answers().any(|witness| has_majority(observed, recovery, witness)) {
+    if !inventory.answers().any(|witness| has_majority(inventory, recovery, witness)) {
         return false;
     }
 
-    let answers = observed.nodes.get(node).is_some_and(|view| view.node.known().is_some());
+    let answers = inventory.node(node).is_some();
     let mut replaced_here =
         led.fates.iter().filter(|(_, fate)| fate.is_replaced && fate.node == node.name);
     let are_lost = |hosts: &[HostId]| hosts.iter().all(|host| recovery.lost.contains(host));
@@ -45,11 +46,11 @@ pub(super) fn is_harmless(
             let is_approved = fate.is_some_and(|(_, fate)| {
                 pvcs.is_empty()
                     || (fate.pvcs == *pvcs
-                        && spec.recovery.powers(&recovery.plan_hash).deletes_pvcs)
+                        && request.recovery.powers(&recovery.plan_hash).deletes_pvcs)
             });
             is_approved && !answers
         }
-        DatabaseTask::RestartPod { .. } if answers => may_restart(observed, node),
+        DatabaseTask::RestartPod { .. } if answers => may_restart(inventory, node),
         DatabaseTask::RestartPod { uid } => {
             recovery.restarted.get(node) == Some(uid) && replaced_here.next().is_some()
         }
@@ -69,18 +70,19 @@ pub(super) fn is_harmless(
 }
 
 /// Whether this survivor has audit writes, and the other nodes have a majority of the voters and of each range's replicas.
-fn may_restart(observed: &Observation, node: &PodName) -> bool {
-    let Some(survivor) = observed.nodes.get(node).and_then(|view| view.node.known()) else {
+fn may_restart(inventory: &Inventory<'_>, node: &PodName) -> bool {
+    let Some(survivor) = inventory.node(node) else {
         return false;
     };
-    let Some(placement) = observed.answers().find_map(|it| it.details.as_ref()?.placement.as_ref())
+    let Some(placement) =
+        inventory.answers().find_map(|it| it.details.as_ref()?.placement.as_ref())
     else {
         return false;
     };
 
     let own = survivor.facts.host_id;
     let stays =
-        |host: &&Uuid| **host != own && observed.answers().any(|it| it.facts.host_id == **host);
+        |host: &&Uuid| **host != own && inventory.answers().any(|it| it.facts.host_id == **host);
     let voters = &survivor.facts.voters;
 
     let location = |(host, data_center, rack): (Uuid, Option<String>, Option<String>)| {
@@ -102,9 +104,9 @@ fn may_restart(observed: &Observation, node: &PodName) -> bool {
 }
 
 /// Whether this node is in the approved group, and most of the voters that it knows answer.
-fn has_majority(observed: &Observation, recovery: &RecoveryState, witness: &ScyllaNode) -> bool {
+fn has_majority(inventory: &Inventory<'_>, recovery: &RecoveryState, witness: &ScyllaNode) -> bool {
     let voters = &witness.facts.voters;
-    let answering = observed.answers().filter(|node| voters.contains(&node.facts.host_id));
+    let answering = inventory.answers().filter(|node| voters.contains(&node.facts.host_id));
 
     witness.facts.group == Some(recovery.group.0) && answering.count() * 2 > voters.len()
 }

@@ -2,25 +2,41 @@
 
 mod completion;
 mod leader;
-pub(super) mod maintenance;
+mod maintenance;
 mod minority;
-pub(super) mod recovery;
+mod recovery;
 pub(super) mod roll;
 mod rollout;
-pub(super) mod topology;
+mod topology;
 
-use super::node::Observation;
-use crate::observation::{Configuration, PodName};
+use super::{inventory::Inventory, request::PlanRequest};
+use crate::{
+    observation::{Configuration, PodName},
+    plan::Plan,
+    stored::journal::Journal,
+};
 use k8s_openapi::jiff::SignedDuration;
+
+/// Returns the rules that the plan breaks.
+pub(crate) fn audit(
+    request: &PlanRequest,
+    inventory: &Inventory<'_>,
+    before: &Journal,
+    plan: &Plan,
+) -> Vec<String> {
+    let mut violations = topology::audit(request, inventory, before, plan);
+    violations.extend(recovery::audit(request, inventory, plan));
+    violations.extend(maintenance::audit(request, inventory, before, plan));
+    violations
+}
 
 /// Whether this very observation shows a fitting configuration, or the platform can read none.
 fn would_start(
-    observed: &Observation,
+    inventory: &Inventory<'_>,
     node: &PodName,
     fits: impl Fn(&Configuration) -> bool,
 ) -> bool {
-    let hosting = &observed.reach.hosting;
-    let file = hosting.inspection(node).and_then(|it| it.configuration.as_ref());
-    !hosting.is_outdated(node, SignedDuration::ZERO)
-        && file.is_none_or(|it| it.as_deref().is_ok_and(fits))
+    let file = inventory.inspection(node).and_then(|seen| seen.configuration.as_ref());
+    !inventory.is_outdated(node, SignedDuration::ZERO)
+        && file.is_none_or(|file| file.as_deref().is_ok_and(fits))
 }

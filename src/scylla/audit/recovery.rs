@@ -3,7 +3,7 @@
 //! is, and what it means to *forget* it.
 
 use crate::{
-    crd::{Dialect, Group0UpgradeSpec, RecoveryMode},
+    crd::{Dialect, RecoveryMode},
     observation::{NodeFacts as _, Part, PodName},
     plan::Plan,
     scylla::{
@@ -11,8 +11,9 @@ use crate::{
             node::{Facts, Migration},
             placement::keyspace_of,
         },
-        node::{Observation, without_strangers},
+        inventory::Inventory,
         procedure::writes::is_in_recovery_mode,
+        request::PlanRequest,
     },
     stored::journal::{Action, DatabaseTask, Journal, RecoveryPhase, RecoveryState, Write},
 };
@@ -25,8 +26,8 @@ const ALIVE: Duration = Dialect::ScyllaDb.poll_every();
 
 /// The rules that the plan breaks.
 pub(in crate::scylla) fn audit(
-    spec: &Group0UpgradeSpec,
-    observed: &Observation,
+    request: &PlanRequest,
+    inventory: &Inventory<'_>,
     plan: &Plan,
 ) -> Vec<String> {
     let mut tasks = plan.actions.iter().filter_map(|action| match action {
@@ -40,23 +41,23 @@ pub(in crate::scylla) fn audit(
     let Some(recovery) = &plan.journal.active_recovery_state() else {
         return vec!["to recover the cluster without a recovery in the journal".into()];
     };
-    let observed = &*without_strangers(observed, &plan.journal.own_hosts);
-    let audit = Audit { spec, observed, journal: &plan.journal, recovery };
+    let inventory = &inventory.without_strangers(&plan.journal.own_hosts);
+    let audit = Audit { request, inventory, journal: &plan.journal, recovery };
     if recovery.phase() == RecoveryPhase::Completing {
         let is_harmless =
-            super::completion::is_harmless(spec, observed, &plan.journal, (node, task));
+            super::completion::is_harmless(request, inventory, &plan.journal, (node, task));
         let harm = (!is_harmless)
             .then(|| format!("to {}, although the cluster is not ready for it", plan.actions[0]));
         return audit.approved().into_iter().chain(harm).collect();
-    } else if super::leader::is_rescue(observed, recovery, node, task) {
+    } else if super::leader::is_rescue(inventory, recovery, node, task) {
         // The silent node may be the only witness.
         return audit.approved().into_iter().chain(audit.lost_are_silent()).collect();
     }
     let harmless = match &recovery.led {
         Some(led) if recovery.keeps_group() => {
-            super::minority::is_harmless(spec, observed, (recovery, led), node, task)
+            super::minority::is_harmless(request, inventory, (recovery, led), node, task)
         }
-        Some(led) => super::leader::is_harmless(spec, observed, (recovery, led), node, task),
+        Some(led) => super::leader::is_harmless(request, inventory, (recovery, led), node, task),
         None => audit.is_harmless(node, task),
     };
     let action = Action::RecoverDatabase { node: node.clone(), task: task.clone() };
@@ -77,8 +78,8 @@ pub(in crate::scylla) fn audit(
 }
 
 struct Audit<'a> {
-    spec: &'a Group0UpgradeSpec,
-    observed: &'a Observation,
+    request: &'a PlanRequest,
+    inventory: &'a Inventory<'a>,
     journal: &'a Journal,
     recovery: &'a RecoveryState,
 }
@@ -86,9 +87,9 @@ struct Audit<'a> {
 impl Audit<'_> {
     /// The facts of each node that answered and that is not lost.
     fn survivors(&self) -> impl Iterator<Item = (&PodName, &Facts)> {
-        let nodes = self.observed.nodes.iter();
+        let nodes = self.inventory.nodes();
         nodes
-            .filter_map(|(name, view)| Some((name, view.node.known()?)))
+            .filter_map(|(name, answer)| Some((name, answer.known()?)))
             .filter(|(_, node)| !self.recovery.lost.contains(&node.host()))
             .map(|(name, node)| (name, &node.facts))
     }
@@ -117,19 +118,19 @@ impl Audit<'_> {
             _ => false,
         };
 
-        let table = tables.find(is_repaired).filter(|_| !self.spec.recovery.skip_snapshot)?;
+        let table = tables.find(is_repaired).filter(|_| !self.request.recovery.skip_snapshot)?;
         Some(format!("to repair before {table} is loaded from the snapshot"))
     }
 
     fn approved(&self) -> Option<String> {
-        let is_approved = self.spec.recovery.powers(&self.recovery.plan_hash).carries_out
+        let is_approved = self.request.recovery.powers(&self.recovery.plan_hash).carries_out
             && !self
                 .recovery
                 .lost
                 .iter()
-                .any(|host| self.journal.has_returned(&self.spec.recovery, *host))
-            && self.spec.recovery.mode != RecoveryMode::Disabled
-            && self.spec.recovery.approved_plan_hash.as_ref() == Some(&self.recovery.plan_hash);
+                .any(|host| self.journal.has_returned(&self.request.recovery, *host))
+            && self.request.recovery.mode != RecoveryMode::Disabled
+            && self.request.recovery.approved_plan_hash.as_ref() == Some(&self.recovery.plan_hash);
         (!is_approved && !self.recovery.is_irreversible())
             .then(|| "to recover the cluster without approval".into())
     }
@@ -146,7 +147,7 @@ impl Audit<'_> {
         let is_moving = |progress: &Migration| matches!(progress, Migration::Moving(_));
         let is_stuck =
             |facts: &Facts| is_moving(&facts.schema) || is_moving(&facts.stored_topology);
-        let is_unused = self.observed.answers().any(|it| {
+        let is_unused = self.inventory.answers().any(|it| {
             it.facts.has_raft_only_for_schema()
                 && it.facts.schema != Migration::Raft
                 && it.details.as_ref().is_some_and(|it| it.history.is_none())
@@ -169,7 +170,7 @@ impl Audit<'_> {
     /// applies after a survivor has deleted its data of the former group 0, because the recovery
     /// must then be completed. With a leader it always applies: such a host would be admitted.
     fn lost_are_silent(&self) -> Option<String> {
-        let mut answering = self.observed.nodes.values().filter_map(|view| match &view.node {
+        let mut answering = self.inventory.nodes().filter_map(|(_, answer)| match answer {
             Part::Known { value, age } if age.unsigned_abs() <= ALIVE => Some(value.host()),
             _ => None,
         });
@@ -187,7 +188,7 @@ impl Audit<'_> {
             survivors().any(|it| it.group.is_some_and(|id| id != self.recovery.group.0));
         let is_member =
             survivors().any(|it| self.recovery.lost.iter().all(|host| it.admits(host.0)));
-        let is_vouched = self.observed.reach.hosting.homes.values().any(|it| it.is_assumed_down);
+        let is_vouched = self.inventory.each_server().any(|server| server.is_assumed_down);
         (is_member && !is_founded && !is_vouched && survivors().all(|it| it.lacks_gossip)).then(
             || "to recover the cluster although no survivor says which hosts it sees up".into(),
         )
@@ -225,7 +226,7 @@ impl Audit<'_> {
             return false;
         }
 
-        let mut details = self.observed.answers().filter_map(|node| node.details.as_ref());
+        let mut details = self.inventory.answers().filter_map(|node| node.details.as_ref());
         let Some(placement) = details.find_map(|it| it.placement.as_ref()) else { return false };
         let is_replaced = |replica: &Uuid| {
             self.recovery.lost.iter().any(|lost| lost.0 == *replica)
@@ -249,7 +250,7 @@ impl Audit<'_> {
         match task {
             DatabaseTask::Write { write: Write::OrderRecovery, .. } => {
                 let has_net = self.recovery.is_irreversible()
-                    || super::leader::has_snapshots(self.spec, self.observed, self.recovery);
+                    || super::leader::has_snapshots(self.request, self.inventory, self.recovery);
                 has_net
                     && (facts.group == Some(self.recovery.group.0) || self.never_had_group(facts))
             }

@@ -1,13 +1,12 @@
 //! Checks the writes of `spec.rollout`. Only the pod that ends the way back needs an approval.
 
 use crate::{
-    crd::Group0UpgradeSpec,
     observation::PodName,
     plan::Plan,
     scylla::{
-        node::Observation,
+        inventory::Inventory,
         release::Release,
-        request::{Risk, Target},
+        request::{PlanRequest, Risk, Target},
     },
     stored::journal::{Action, Journal, MaintenanceTask as Task, Preparation, RunState, TurnStage},
 };
@@ -22,12 +21,12 @@ fn replaces_own_snapshots(before: &Journal, work: &Preparation) -> bool {
 }
 
 pub(super) fn permits(
-    spec: &Group0UpgradeSpec,
-    observed: &Observation,
+    request: &PlanRequest,
+    inventory: &Inventory<'_>,
     before: &Journal,
     plan: &Plan,
 ) -> bool {
-    let is_approved = spec.approved_run_id.as_ref() == Some(&before.run_id);
+    let is_approved = request.approves(&before.run_id);
     let is_same_change = before.rolls_out()
         && before.rollout.as_ref().map(|it| &it.history.wanted)
             == plan.journal.rollout.as_ref().map(|it| &it.history.wanted);
@@ -35,10 +34,10 @@ pub(super) fn permits(
     let owes_repair = |it: &Journal| it.logins.as_ref().is_some_and(|it| it.owes_repair);
     match &plan.actions[..] {
         [Action::Maintain { task: Task::Admit { .. }, .. }] => true,
-        _ if spec.enabled_rollout(&plan.journal).is_none() => false,
+        _ if !request.restarts.rolls_out(plan.journal.rollout_default) => false,
         [Action::Maintain { task: Task::VersionSchema, .. }] => is_approved,
         [Action::Maintain { task: Task::CompareViews, .. }] => true,
-        _ if !is_same_change || spec.cancel => false,
+        _ if !is_same_change || request.is_cancelled => false,
         [Action::Maintain { task: Task::Prepare(work), .. }] => {
             work.settings.is_empty() && replaces_own_snapshots(before, work)
         }
@@ -46,38 +45,35 @@ pub(super) fn permits(
         [Action::Recreate { node, uid, .. }] => {
             let away = plan.journal.roll.iter().flat_map(|it| it.in_stage(TurnStage::Restarting));
             let away: Vec<_> = away.map(|turn| turn.pod.as_ref()).collect();
-            let serves = observed.nodes.get(node).is_some_and(|view| view.node.known().is_some());
+            let serves = inventory.node(node).is_some();
 
             let consent = format!("{}@{}", Risk::EarlierPatch.name(), before.run_id);
-            let may_go_back = spec.rollout.iter().any(|field| field.accept.contains(&consent));
+            let may_go_back = request.restarts.rollout.accept.contains(&consent);
 
             away.contains(&Some(uid))
                 && (away.len() == 1 || !serves || is_repeated(before, uid))
                 && !owes_repair(before)
-                && may_get_image(observed, node, is_approved, is_reported)
-                && !is_too_late(observed, node, may_go_back)
+                && may_get_image(inventory, node, is_approved, is_reported)
+                && !is_too_late(inventory, node, may_go_back)
         }
         _ => false,
     }
 }
 
 fn may_get_image(
-    observed: &Observation,
+    inventory: &Inventory<'_>,
     node: &PodName,
     is_approved: bool,
     is_reported: bool,
 ) -> bool {
-    let Some(image) = observed.reach.hosting.homes.get(node).map(|it| &it.image) else {
+    let Some(image) = inventory.instance(node).map(|it| &it.image) else {
         return false;
     };
-    let running = |name: &PodName| {
-        observed.nodes.get(name)?.node.known()?.facts.version.parse::<Release>().ok()
-    };
+    let running = |name: &PodName| inventory.node(name)?.facts.version.parse::<Release>().ok();
     let target = image.next_release.as_ref().and_then(|release| release.parse::<Target>().ok());
 
     // Whatever its image claims, the successor of the last older node may be like the others.
-    let mut others =
-        observed.nodes.keys().filter(|name| *name != node).filter_map(running).peekable();
+    let mut others = inventory.names().filter(|name| *name != node).filter_map(running).peekable();
     if let Some(own) = running(node)
         && others.peek().is_some()
         && others.all(|release| release > own)
@@ -96,8 +92,7 @@ fn may_get_image(
 
     // Only the image tells the release of a node that is down.
     let own = running(node).or_else(|| image.release.as_ref()?.parse().ok());
-    let is_last =
-        is_older(own) && !observed.nodes.keys().any(|it| it != node && is_older(running(it)));
+    let is_last = is_older(own) && !inventory.names().any(|it| it != node && is_older(running(it)));
     !image.changes || is_approved || !is_last
 }
 
@@ -108,8 +103,8 @@ fn is_repeated(before: &Journal, uid: &String) -> bool {
 
 /// Whether a serving pod would get an older release than all nodes run. Within their series, a
 /// person may permit that.
-fn is_too_late(observed: &Observation, node: &PodName, may_go_back: bool) -> bool {
-    let image = observed.reach.hosting.homes.get(node).map(|home| &home.image);
+fn is_too_late(inventory: &Inventory<'_>, node: &PodName, may_go_back: bool) -> bool {
+    let image = inventory.instance(node).map(|instance| &instance.image);
     let next = image.filter(|image| image.changes).and_then(|image| image.next_release.as_ref());
     let Some(target) = next.and_then(|release| release.parse::<Target>().ok()) else {
         return false;
@@ -118,8 +113,7 @@ fn is_too_late(observed: &Observation, node: &PodName, may_go_back: bool) -> boo
     let is_later = |release: Release| {
         release > target.release() && !(may_go_back && release.series() == target.series)
     };
-    let mut releases = observed.answers().filter_map(|answer| answer.facts.version.parse().ok());
+    let mut releases = inventory.answers().filter_map(|answer| answer.facts.version.parse().ok());
 
-    observed.nodes.get(node).is_some_and(|view| view.node.known().is_some())
-        && releases.all(is_later)
+    inventory.node(node).is_some() && releases.all(is_later)
 }

@@ -4,15 +4,16 @@
 //! `maintenance.rs` the commands on machines.
 
 use crate::{
-    crd::{Dialect, Group0UpgradeSpec},
-    observation::{HostId, Part, PodName},
+    observation::{HostId, PodName},
     plan::Plan,
     scylla::{
         facts::{
             gossip_key::GossipKey,
             node::{Facts, Migration},
         },
-        node::{NodeView, Observation, ScyllaNode},
+        inventory::Inventory,
+        node::ScyllaNode,
+        request::PlanRequest,
     },
     stored::journal::{Action, Journal, MaintenanceTask, TurnStage},
 };
@@ -24,8 +25,8 @@ const PROOF_MAX: SignedDuration = SignedDuration::from_secs(10);
 
 /// Returns the rules that the plan breaks.
 pub(in crate::scylla) fn audit(
-    spec: &Group0UpgradeSpec,
-    observed: &Observation,
+    request: &PlanRequest,
+    inventory: &Inventory<'_>,
     before: &Journal,
     plan: &Plan,
 ) -> Vec<String> {
@@ -34,17 +35,14 @@ pub(in crate::scylla) fn audit(
         .iter()
         .filter(|action| matches!(action, Action::UpgradeTopology { .. }))
         .count();
-    if spec.cluster_ref.dialect != Dialect::ScyllaDb {
-        return vec!["to act on ScyllaDB nodes, although spec names another dialect".into()];
-    }
-    let may_roll = spec.enabled_roll(before).is_some()
-        && !spec.cancel
-        && spec.approved_run_id.as_ref() == Some(&before.run_id)
+    let may_roll = request.restarts.roll(before.rollout_default).is_some()
+        && !request.is_cancelled
+        && request.approves(&before.run_id)
         && plan.actions.len() == 1;
     let is_allowed = |action: &&Action| {
         let is_of_roll = match action {
             Action::Recreate { node, uid, .. } => {
-                starts_without_gossip(observed, node)
+                starts_without_gossip(inventory, node)
                     && !owes_repair(before)
                     && plan
                         .journal
@@ -55,7 +53,7 @@ pub(in crate::scylla) fn audit(
                         .eq([Some(uid)])
             }
             Action::Maintain { task, .. } => {
-                let is_whole = observed.answers().count() == observed.nodes.len();
+                let is_whole = inventory.answers().count() == inventory.size();
                 before.logins.is_some()
                     && owes_repair(&plan.journal)
                     && is_whole
@@ -75,11 +73,11 @@ pub(in crate::scylla) fn audit(
                 | Action::EnableRaftSchema { .. }
         );
         (may_roll && is_of_roll && !before.rolls_out())
-            || super::leader::permits_maintenance(observed, &plan.journal, action)
-            || super::rollout::permits(spec, observed, before, plan)
+            || super::leader::permits_maintenance(inventory, &plan.journal, action)
+            || super::rollout::permits(request, inventory, before, plan)
             || (owes_repair(before)
                 && matches!(action, Action::Maintain { task: MaintenanceTask::RepairLogins, .. }))
-            || (before.maintenance.is_some() && is_of_command)
+            || (request.command.is_some() && is_of_command)
             || matches!(
                 action,
                 Action::Own { .. }
@@ -100,7 +98,7 @@ pub(in crate::scylla) fn audit(
              to Raft, or carry out an approved roll or recovery"
         )
     });
-    let rash = if requests == 0 { None } else { rash(spec, observed, before, requests) };
+    let rash = if requests == 0 { None } else { rash(request, inventory, before, requests) };
     forbidden.into_iter().chain(rash).collect()
 }
 
@@ -108,9 +106,9 @@ fn owes_repair(journal: &Journal) -> bool {
     journal.logins.as_ref().is_some_and(|it| it.owes_repair)
 }
 
-fn starts_without_gossip(observed: &Observation, node: &PodName) -> bool {
-    super::would_start(observed, node, |file| {
-        observed.answers().all(|it| !GossipKey::of([&it.facts]).is_in(file, &it.facts))
+fn starts_without_gossip(inventory: &Inventory<'_>, node: &PodName) -> bool {
+    super::would_start(inventory, node, |file| {
+        inventory.answers().all(|it| !GossipKey::of([&it.facts]).is_in(file, &it.facts))
     })
 }
 
@@ -121,15 +119,17 @@ fn is_ready(facts: &Facts) -> bool {
 
 /// Returns why the operator must not request the move of the topology to Raft now.
 fn rash(
-    spec: &Group0UpgradeSpec,
-    observed: &Observation,
+    request: &PlanRequest,
+    inventory: &Inventory<'_>,
     before: &Journal,
     requests: usize,
 ) -> Option<String> {
-    let is_approved = spec.approved_run_id.as_ref() == Some(&before.run_id);
-    let recovered = super::completion::regrouped(observed, before).filter(|it| it.0.moves_topology);
-    let observed = recovered.as_ref().map_or(observed, |it| &it.1);
-    if recovered.is_none() && (spec.cancel || (before.maintenance.is_none() && !is_approved)) {
+    let is_approved = request.approves(&before.run_id);
+    let recovered =
+        super::completion::regrouped(inventory, before).filter(|it| it.0.moves_topology);
+    let inventory = recovered.as_ref().map_or(inventory, |it| &it.1);
+    if recovered.is_none() && (request.is_cancelled || (request.command.is_none() && !is_approved))
+    {
         return Some(
             "to move the topology to Raft without approval, or after spec.cancel was set".into(),
         );
@@ -137,20 +137,20 @@ fn rash(
     if requests > 1 {
         return Some("to ask more than one node to move the topology to Raft".into());
     }
-    let answer = |view: &NodeView| view.node.known().cloned();
+
     let is_waiting = |it: &ScyllaNode| {
         let is_up = it.api.mode.as_deref() == Some("NORMAL");
         is_up && is_ready(&it.facts)
     };
-    let unready = observed.nodes.iter().find(|(name, view)| {
-        !answer(view).is_some_and(|it| is_waiting(&it)) || !starts_without_gossip(observed, name)
+    let unready = inventory.names().find(|name| {
+        !inventory.node(name).is_some_and(is_waiting) || !starts_without_gossip(inventory, name)
     });
-    if let Some((name, _)) = unready {
+    if let Some(name) = unready {
         return Some(format!("to move the topology to Raft while {name} is not ready for it"));
     }
-    let read = observed.all_answers().filter(|it| is_ready(&it.facts));
+    let read = inventory.all_answers().filter(|it| is_ready(&it.facts));
     let read: BTreeSet<_> = read.map(|it| it.facts.host_id).collect();
-    let mut listed = observed
+    let mut listed = inventory
         .all_answers()
         .flat_map(|it| it.facts.in_group().copied().chain(it.facts.member_ids()));
     if let Some(host) = listed.find(|host| !read.contains(host)) {
@@ -158,11 +158,10 @@ fn rash(
             "to move the topology to Raft while host {host} is not known to be ready"
         ));
     }
-    let is_recent =
-        |view: &&NodeView| matches!(&view.node, Part::Known { age, .. } if *age <= PROOF_MAX);
-    let recent: Vec<_> = observed.nodes.values().filter(is_recent).filter_map(answer).collect();
-    let all = observed.nodes.values().filter_map(answer);
-    let mut members = all.flat_map(|it| it.facts.members).filter_map(|member| member.host_id);
+    let recent: Vec<_> =
+        inventory.nodes().filter_map(|(_, answer)| answer.fresh(PROOF_MAX).ok()).collect();
+    let listed = inventory.answers().flat_map(|node| &node.facts.members);
+    let mut members = listed.filter_map(|member| member.host_id);
     let unresponsive = members.find(|host| {
         !recent
             .iter()

@@ -1,7 +1,7 @@
-//! Turns the observation into the answers that the rules judge.
+//! Turns the inventory into the facts that the rules judge.
 
 use crate::{
-    observation::{HostId, Inspection, Part, Pod, PodName, PodState, RemoteNode},
+    observation::{HostId, Inspection, Part, PodName, PodState},
     scylla::{
         cluster::{members::START_MAX, view::View},
         facts::{
@@ -12,7 +12,9 @@ use crate::{
             node::Facts,
             pod::PodFacts,
         },
-        node::{NodeView, PlanInput, ScyllaNode},
+        input::PlanInput,
+        inventory::RemoteNode,
+        node::ScyllaNode,
         release::Release,
     },
 };
@@ -27,58 +29,72 @@ const CONTAINER_START_MAX: SignedDuration = SignedDuration::from_mins(5);
 /// because their heartbeats, not their answers, prove them alive.
 const REMOTE_ANSWER_MAX: SignedDuration = SignedDuration::from_secs(30);
 
-/// Converts the observed nodes into the input of the rules. An outdated answer counts as none. Every
+/// Returns the answer of each node. An outdated answer counts as none. Every
 /// member is in the result, also one that has no pod and was not read.
 pub(in crate::scylla) fn nodes(input: &PlanInput<'_>) -> Vec<Node> {
-    let node =
-        |name: String, host: Option<HostId>, answer: Result<&ScyllaNode, String>, refuses| {
-            let why =
-                |why| if refuses { ReadFailure::Refused(why) } else { ReadFailure::Other(why) };
-            Node {
-                name,
-                host_id: answer.as_ref().map_or(host.map(|it| it.0), |it| Some(it.facts.host_id)),
-                api: answer.as_ref().map_or_else(|_| Api::default(), |it| it.api.clone()),
-                answer: answer.map(|it| it.facts.clone()).map_err(why),
-            }
-        };
-    let cluster = &input.observed.reach;
-    let of_pod = |(name, view): (&PodName, &NodeView)| {
-        let refuses = cluster.refusing.contains(name);
-        // The error of a closed port would point at TLS or at a firewall.
-        let is_in_transit = !refuses
-            && !cluster.hosting.is_on_machines
-            && view
-                .pod
-                .known()
-                .is_some_and(|it| matches!(it.state, PodState::Changing | PodState::Ending));
-        let answer = input
-            .fresh(&view.node)
-            .map_err(|why| if is_in_transit { "its pod stops or starts".into() } else { why });
-        node(
-            name.name.clone(),
-            input.journal.node(name).host.or_else(|| cluster.hosting.homes.get(name)?.host),
-            answer,
-            refuses,
-        )
-    };
-    let mut nodes: Vec<_> = input.observed.nodes.iter().map(of_pod).collect();
-    keep_strangers_out(&mut nodes, &input.journal.own_hosts);
-    let without_pod = |host: HostId| {
-        let remote = cluster.remote.get(&host);
-        let answer = remote.map_or(Err("it was not asked yet".into()), remote_answer);
-        let answer = answer.map_err(|why| format!("it runs in none of the pods: {why}"));
-        let name = remote.map_or_else(|| host.to_string(), |remote| remote.address.clone());
-        node(name, Some(host), answer, remote.is_some_and(|remote| remote.refuses))
-    };
-    let remote = unlisted(&nodes).into_iter().map(HostId).map(without_pod).collect();
+    let mut nodes: Vec<_> =
+        input.inventory.nodes().map(|(name, answer)| own_node(input, name, answer)).collect();
+    keep_strangers_out(&mut nodes, &input.state.known.own_hosts);
+
+    let remote =
+        unlisted(&nodes).into_iter().map(|host| remote_node(input, HostId(host))).collect();
     add_remote(&mut nodes, remote);
     nodes
 }
 
+fn own_node(input: &PlanInput<'_>, name: &PodName, answer: &Part<ScyllaNode>) -> Node {
+    let refuses = input.inventory.refuses(name);
+    let host = input.state.host_of(name).or_else(|| input.inventory.server(name)?.host);
+
+    // The error of a closed port would point at TLS or at a firewall.
+    let is_in_transit = input
+        .pod(name)
+        .is_some_and(|pod| matches!(pod.state, PodState::Changing | PodState::Ending));
+    let answer = match input.fresh(answer) {
+        Err(_) if is_in_transit && !refuses => Err("its pod stops or starts".into()),
+        answer => answer,
+    };
+
+    node(name.name.clone(), host, answer, refuses)
+}
+
+fn remote_node(input: &PlanInput<'_>, host: HostId) -> Node {
+    let explained = |why: &str| format!("it runs in none of the pods: {why}");
+
+    match input.inventory.pods().and_then(|pods| pods.remote.get(&host)) {
+        Some(remote) => {
+            let answer = remote_answer(remote).map_err(|why| explained(&why));
+            node(remote.address.clone(), Some(host), answer, remote.refuses)
+        }
+        None => node(host.to_string(), Some(host), Err(explained("it was not asked yet")), false),
+    }
+}
+
+/// `host` counts only without an answer.
+fn node(
+    name: String,
+    host: Option<HostId>,
+    answer: Result<&ScyllaNode, String>,
+    refuses: bool,
+) -> Node {
+    match answer {
+        Ok(ScyllaNode { facts, api, .. }) => {
+            Node { name, host_id: Some(facts.host_id), api: api.clone(), answer: Ok(facts.clone()) }
+        }
+        Err(why) => {
+            let failure = if refuses { ReadFailure::Refused(why) } else { ReadFailure::Other(why) };
+            Node {
+                name,
+                host_id: host.map(|host| host.0),
+                api: Api::default(),
+                answer: Err(failure),
+            }
+        }
+    }
+}
+
 /// Returns the answer of a member without a pod, unless it is outdated.
-pub(in crate::scylla) fn remote_answer(
-    remote: &RemoteNode<ScyllaNode>,
-) -> Result<&ScyllaNode, String> {
+pub(in crate::scylla) fn remote_answer(remote: &RemoteNode) -> Result<&ScyllaNode, String> {
     match &remote.node {
         Part::Known { value, age } if *age <= REMOTE_ANSWER_MAX => Ok(value),
         Part::Known { age, .. } => Err(format!("its last answer is too old ({} s)", age.as_secs())),
@@ -87,87 +103,117 @@ pub(in crate::scylla) fn remote_answer(
 }
 
 pub(crate) fn cluster_facts(input: &PlanInput<'_>) -> ClusterFacts {
-    let mut cluster_facts =
-        ClusterFacts { at: input.now, nodes: nodes(input), ..ClusterFacts::default() };
-    let answering = cluster_facts.nodes.iter().filter(|node| node.answer.is_ok());
+    let mut cluster = ClusterFacts {
+        at: input.now,
+        nodes: nodes(input),
+        pods: pods(input),
+        is_of_roll: input.request.command.is_some(),
+        ..ClusterFacts::default()
+    };
+
+    let answering = cluster.nodes.iter().filter(|node| node.answer.is_ok());
     let answering: BTreeSet<_> = answering.filter_map(|node| node.host_id).collect();
-    for node in input.observed.all_answers().filter(|it| answering.contains(&it.facts.host_id)) {
-        let Samples { vitals, earlier, activity, disks, signs } = node.samples.clone();
-        if let Some(signs) = signs {
-            add_signs(&mut cluster_facts, *signs);
-        }
-        if !disks.is_absent() && cluster_facts.disks.known().is_none() {
-            cluster_facts.disks = disks;
-        }
-        cluster_facts.vitals.extend(vitals.map(|it| (node.facts.host_id, it)));
-        cluster_facts.earlier.extend(earlier.map(|it| (node.facts.host_id, it)));
-        cluster_facts.activity = cluster_facts.activity.take().or(activity);
-        node.heartbeats.iter().for_each(|pair| cluster_facts.hear(pair));
-    }
-    cluster_facts.pods = pods(input);
-    cluster_facts.is_of_roll = input.journal.maintenance.is_some();
-    // A container that has just started stands for the REST API of a node that starts.
-    for (name, view) in &input.observed.nodes {
-        let host = input.journal.node(name).host;
-        let heard = cluster_facts.vitals.values().filter_map(|it| it.heard.get(&host?.0)).max();
-        let pod = view.pod.known().filter(|pod| {
-            matches!(pod.state, PodState::Running | PodState::Changing)
-                && is_starting(pod.since, heard.copied(), input.now)
-        });
-        let starts = |pod: &Pod| Probe::Runs {
-            mode: "STARTING".into(),
-            since: Some(pod.since),
-            serves_cql: None,
-            host: None,
-        };
-        if let Some(pod) = pod {
-            cluster_facts.probes.entry(name.name.clone()).or_insert_with(|| starts(pod));
+    for node in input.inventory.all_answers() {
+        if answering.contains(&node.facts.host_id) {
+            add_samples(&mut cluster, node);
         }
     }
-    cluster_facts
+
+    for name in input.inventory.names() {
+        if let Some(probe) = starting_container(input, &cluster, name) {
+            cluster.probes.entry(name.name.clone()).or_insert(probe);
+        }
+    }
+
+    cluster
+}
+
+fn add_samples(cluster: &mut ClusterFacts, node: &ScyllaNode) {
+    let host = node.facts.host_id;
+    let Samples { vitals, earlier, activity, disks, signs } = node.samples.clone();
+
+    if let Some(signs) = signs {
+        add_signs(cluster, *signs);
+    }
+    cluster.vitals.extend(vitals.map(|vitals| (host, vitals)));
+    cluster.earlier.extend(earlier.map(|earlier| (host, earlier)));
+    if let Some(heartbeats) = &node.heartbeats {
+        cluster.hear(heartbeats);
+    }
+
+    // These describe the whole cluster, so the first node that has them counts.
+    if !disks.is_absent() && cluster.disks.known().is_none() {
+        cluster.disks = disks;
+    }
+    if cluster.activity.is_none() {
+        cluster.activity = activity;
+    }
+}
+
+/// A container that has just started stands for the REST API of a node that starts.
+fn starting_container(
+    input: &PlanInput<'_>,
+    cluster: &ClusterFacts,
+    name: &PodName,
+) -> Option<Probe> {
+    let pod = input.pod(name)?;
+    if !matches!(pod.state, PodState::Running | PodState::Changing) {
+        return None;
+    }
+
+    let host = input.state.host_of(name);
+    let last_heard = cluster.vitals.values().filter_map(|peer| peer.heard.get(&host?.0)).max();
+    if !is_starting(pod.since, last_heard.copied(), input.now) {
+        return None;
+    }
+
+    Some(Probe::Runs {
+        mode: "STARTING".into(),
+        since: Some(pod.since),
+        serves_cql: None,
+        host: None,
+    })
 }
 
 /// Returns the facts of each pod, by its name.
 pub(in crate::scylla) fn pods(input: &PlanInput<'_>) -> BTreeMap<String, PodFacts> {
-    let hosting = &input.observed.reach.hosting;
-    let mut pods = BTreeMap::new();
-    if hosting.is_on_machines {
-        return pods;
-    }
+    let mut all = BTreeMap::new();
+    let Some(pods) = input.inventory.pods() else { return all };
 
-    for (name, home) in &hosting.homes {
-        let inspection = home.inspection.as_ref();
+    for (name, instance) in &pods.instances {
+        let inspection = instance.inspection.as_ref();
         let file = inspection.and_then(Inspection::file);
-        let set = input.set_of(name.rack).ok();
+        let layout = input.inventory.layout(name).cloned();
+        let set = input.set_of(name);
 
         let mut facts = PodFacts {
-            crash: inspection.and_then(|it| Some(it.start_failure.as_ref()?.text.clone())),
-            is_own_seed: home.is_own_seed,
+            crash: inspection.and_then(|seen| Some(seen.start_failure.as_ref()?.text.clone())),
+            is_own_seed: instance.is_own_seed,
             is_ordered: name.ordinal > 0
-                && !home.is_managed
+                && !instance.is_managed
                 && set.is_some_and(|set| !set.parallel),
-            machine: home.machine.clone(),
+            machine: instance.kubernetes_node.clone(),
             replacement_remedy: set.and_then(|set| set.replaces_nodes.clone()),
-            ..PodFacts::new(&home.image, file, home.reads_name, hosting.layout(name).cloned())
+            ..PodFacts::new(&instance.image, file, instance.reads_name, layout)
         };
-        facts.refused_write = facts.refused_write.or_else(|| hosting.refused_write.clone());
+        facts.refused_write = facts.refused_write.or_else(|| pods.refused_write.clone());
 
-        // A rollout judges the image itself, and first makes the move that this needs.
-        if input.enabled_rollout().is_some() && !input.spec.dry_run {
+        // A rollout judges the image itself, and first makes the upgrade to Raft that this needs.
+        if input.enabled_rollout().is_some() && !input.request.is_dry_run {
             facts.next_release = None;
         }
-        pods.insert(name.name.clone(), facts);
+        all.insert(name.name.clone(), facts);
     }
 
-    // A pod whose server is not found has no home.
-    for (name, layout) in hosting.layouts().into_iter().flat_map(|all| &all.pods) {
+    // A pod whose server is not found has no instance.
+    for (name, layout) in pods.layouts.iter().flat_map(|layouts| &layouts.pods) {
         if layout.next.is_err() {
             let facts = PodFacts { layout: Some(layout.clone()), ..PodFacts::default() };
-            pods.insert(name.name.clone(), facts);
+            all.insert(name.name.clone(), facts);
         }
     }
 
-    pods
+    all
 }
 
 /// Returns the facts of the server that runs in this very pod. The last answer under a pod's name
@@ -180,7 +226,7 @@ pub(in crate::scylla) fn of_present_pod<'a>(
     const ROUNDING: SignedDuration = SignedDuration::from_secs(2);
 
     let pod = input.pod(name)?;
-    let node = input.fresh(&input.observed.nodes.get(name)?.node).ok()?;
+    let node = input.fresh_node(name)?;
     let started = node.samples.vitals.as_ref()?.started?;
 
     (pod.state == PodState::Running && started + ROUNDING >= pod.since).then_some(&node.facts)
@@ -196,39 +242,33 @@ fn is_starting(since: Timestamp, last_heard: Option<Timestamp>, now: Timestamp) 
     now.duration_since(since) < if is_loading { START_MAX } else { CONTAINER_START_MAX }
 }
 
-fn add_signs(cluster_facts: &mut ClusterFacts, Signs { failures, probes, pulses, .. }: Signs) {
-    cluster_facts.probes.extend(probes);
-    cluster_facts.pulses.extend(pulses);
+fn add_signs(cluster: &mut ClusterFacts, Signs { failures, probes, pulses, .. }: Signs) {
+    cluster.probes.extend(probes);
+    cluster.pulses.extend(pulses);
+
     for (name, why) in failures {
-        match cluster_facts.nodes.iter_mut().find(|it| it.name == name) {
-            Some(node) => node.answer = Err(why),
-            None => cluster_facts.nodes.push(Node {
-                name,
-                host_id: None,
-                answer: Err(why),
-                api: Api::default(),
-            }),
+        if let Some(node) = cluster.nodes.iter_mut().find(|node| node.name == name) {
+            node.answer = Err(why);
+        } else {
+            cluster.nodes.push(Node { name, host_id: None, answer: Err(why), api: Api::default() });
         }
     }
 }
 
 /// Returns the view with the replicas, as far as these are current.
-pub(crate) fn view<'a>(
-    input: &'a PlanInput<'_>,
-    cluster_facts: &'a ClusterFacts,
-) -> Option<View<'a>> {
-    let details =
-        input.observed.nodes.values().filter_map(|it| input.fresh(&it.node).ok()?.details.as_ref());
-    let placement = details
-        .filter_map(|it| it.placement.as_deref().filter(|known| known.history == it.history))
-        .next_back();
-    let why = input
-        .observed
-        .answers()
-        .find_map(|it| it.samples.signs.as_ref()?.placement_failure.as_deref());
+pub(crate) fn view<'a>(input: &'a PlanInput<'_>, cluster: &'a ClusterFacts) -> Option<View<'a>> {
+    let current_placement = |node: &'a ScyllaNode| {
+        let details = node.details.as_ref()?;
+        details.placement.as_deref().filter(|placement| placement.history == details.history)
+    };
+    let placement = input.answering().rev().find_map(|(_, node)| current_placement(node));
+
+    let mut signs = input.inventory.answers().filter_map(|node| node.samples.signs.as_ref());
+    let failure = signs.find_map(|signs| signs.placement_failure.as_deref());
+
     Some(View {
-        placement: placement.ok_or(why.unwrap_or("they are being read")),
-        ..View::of(cluster_facts)?
+        placement: placement.ok_or(failure.unwrap_or("they are being read")),
+        ..View::of(cluster)?
     })
 }
 
@@ -237,16 +277,15 @@ pub(in crate::scylla) fn with_returned_gossip_key<'a>(
     input: &'a PlanInput<'a>,
 ) -> impl Iterator<Item = &'a PodName> {
     let key = gossip_key(input);
-    let is_endangered = move |(name, view): &(&PodName, &NodeView)| {
-        let file = input.observed.reach.hosting.inspection(name).and_then(Inspection::file);
-        file.zip(input.fresh(&view.node).ok())
-            .is_some_and(|(file, it)| key.is_lifted(&it.facts) && key.is_in(file, &it.facts))
-    };
-    input.observed.nodes.iter().filter(is_endangered).map(|it| it.0)
+
+    input.answering().filter_map(move |(name, node)| {
+        let file = input.inventory.inspection(name)?.file()?;
+        (key.is_lifted(&node.facts) && key.is_in(file, &node.facts)).then_some(name)
+    })
 }
 
 pub(in crate::scylla) fn gossip_key(input: &PlanInput<'_>) -> GossipKey {
-    GossipKey::of(input.observed.answers().map(|it| &it.facts))
+    GossipKey::of(input.inventory.answers().map(|node| &node.facts))
 }
 
 #[test]

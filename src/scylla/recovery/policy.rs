@@ -1,7 +1,7 @@
 //! The facts of a platform that the plan of a recovery needs. `run/supervisor` has the differences in
 //! carrying it out.
 
-use crate::{observation::Hosting, scylla::request::Target};
+use crate::scylla::{inventory::Inventory, request::Target};
 
 #[derive(Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "it is a row of a table")]
@@ -74,7 +74,10 @@ impl Policy {
         },
     };
 
-    pub const fn of(hosting: &Hosting) -> &'static Self {
-        if hosting.is_on_machines { &Self::MACHINES } else { &Self::PODS }
+    pub const fn of(inventory: &Inventory<'_>) -> &'static Self {
+        match inventory {
+            Inventory::Servers(_) => &Self::MACHINES,
+            Inventory::Pods(_) => &Self::PODS,
+        }
     }
 }

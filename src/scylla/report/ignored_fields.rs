@@ -4,14 +4,10 @@
 use crate::{
     crd::{ClusterRef, Deadlines, Group0UpgradeSpec, Pacing, Recovery},
     scylla::upgrade::roll::options::RETURN_WITHIN,
-    stored::journal::Journal,
 };
 
 /// Returns the paths of the fields that differ from their defaults, but have no effect.
-pub(in crate::scylla) fn without_effect(
-    spec: &Group0UpgradeSpec,
-    journal: &Journal,
-) -> Vec<&'static str> {
+pub(crate) fn without_effect(spec: &Group0UpgradeSpec, has_rollouts: bool) -> Vec<&'static str> {
     let Group0UpgradeSpec {
         cluster_ref:
             ClusterRef {
@@ -55,16 +51,15 @@ pub(in crate::scylla) fn without_effect(
         rollout: _,
     } = spec;
     let usual = Group0UpgradeSpec::new_for(ClusterRef::new(Vec::new()));
-    let paces = spec.enabled_rollout(journal).is_some();
     let fields = [
         ("clusterRef.adminPort", *admin_port != usual.cluster_ref.admin_port),
-        ("pacing.minSecondsBetweenNodes", *min_seconds_between_nodes > 0 && !paces),
-        ("pacing.bakeSeconds", *bake_seconds > 0 && !paces),
+        ("pacing.minSecondsBetweenNodes", *min_seconds_between_nodes > 0 && !has_rollouts),
+        ("pacing.bakeSeconds", *bake_seconds > 0 && !has_rollouts),
         (
             "deadlines.podReady",
             *pod_ready != usual.deadlines.pod_ready
                 && *pod_ready < RETURN_WITHIN.unsigned_abs()
-                && !paces,
+                && !has_rollouts,
         ),
         ("overrides", !overrides.is_empty()),
         ("backup", backup.enabled && *backup != usual.backup),

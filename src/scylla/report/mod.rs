@@ -1,7 +1,7 @@
 //! Describes a ScyllaDB cluster for people: its nodes, a [`stall`], the other [`writers`] of its
 //! settings, and the [`ignored_fields`] of its spec.
 
-pub(super) mod ignored_fields;
+pub(crate) mod ignored_fields;
 pub(super) mod stall;
 pub(super) mod writers;
 
@@ -14,7 +14,9 @@ use super::{
         node::Migration,
     },
     findings::finding::ExplainedFinding,
-    node::{NodeView, Observation, PlanInput, ScyllaNode},
+    input::PlanInput,
+    inventory::{Inventory, Pods},
+    node::{NodeView, Observation, ScyllaNode},
     observation::answers,
     protection::{self, Clients, Setup},
     recovery::steps::StepKind,
@@ -36,16 +38,18 @@ use crate::{
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
 
 /// The characters of a plan's hash that name it in the history.
 const PLAN_NAME_CHARS: usize = 8;
 
-pub(super) fn report(plan: &Plan, observed: &Observation) -> ClusterReport {
+pub(crate) fn report(plan: &Plan, pods: &Pods) -> ClusterReport {
+    let observed = &pods.observed;
+
     let releases: BTreeSet<Release> =
         observed.answers().filter_map(|it| it.facts.version.parse().ok()).collect();
     let ends: BTreeSet<_> = releases.first().into_iter().chain(releases.last()).collect();
-    let revisions: BTreeSet<_> =
-        observed.reach.hosting.homes.values().map(|it| &it.revision).collect();
+    let revisions: BTreeSet<_> = pods.instances.values().map(|it| &it.revision).collect();
     let done = if plan.journal.rolls_out() {
         let open = plan
             .journal
@@ -69,7 +73,9 @@ pub(super) fn report(plan: &Plan, observed: &Observation) -> ClusterReport {
             .map(|(name, view)| (name.clone(), node(view, in_roll(plan, name))))
             .collect(),
         done,
-        has_quorum: has_quorum(plan, observed),
+        removed: BTreeSet::new(),
+        remote: pods.remote.iter().map(|(host, node)| (*host, node.address.clone())).collect(),
+        has_quorum: has_quorum(&Inventory::of_pods(pods), &plan.journal.own_hosts),
         has_group: observed.every(|node| node.facts.group.is_some()),
         is_schema_on_raft: observed.every(|node| node.facts.schema == Migration::Raft),
         is_flagged: false,
@@ -77,23 +83,20 @@ pub(super) fn report(plan: &Plan, observed: &Observation) -> ClusterReport {
         refuses_schema_changes: None,
         eta: plan.journal.roll.as_ref().and_then(crate::stored::journal::Roll::estimated_end),
         synchronize_window_millis: None,
-        page: page(plan, observed).map(str::to_owned),
+        page: page(plan).map(str::to_owned),
         recovery: recovery(plan),
         preparation: Some(preparation(plan, observed)),
     }
 }
 
-fn page(plan: &Plan, observed: &Observation) -> Option<&'static str> {
-    let deployment =
-        if observed.reach.hosting.is_on_machines { Deployment::Machines } else { Deployment::Pods };
-    plan.report.blockers.iter().find_map(|blocker| blocker.how_to_on(deployment))
+fn page(plan: &Plan) -> Option<&'static str> {
+    plan.report.blockers.iter().find_map(|blocker| blocker.how_to_on(Deployment::Pods))
 }
 
 /// A voter that the operator cannot read counts if a node sees it up.
-pub(super) fn has_quorum(plan: &Plan, observed: &Observation) -> Option<bool> {
-    let all = || observed.all_answers().map(|node| &node.facts);
-    let cluster = main_cluster(all(), &plan.journal.own_hosts);
-    let own = observed.all_answers().filter(|it| belongs(&it.facts, &cluster));
+pub(super) fn has_quorum(inventory: &Inventory<'_>, own_hosts: &BTreeSet<Uuid>) -> Option<bool> {
+    let cluster = main_cluster(inventory.all_answers().map(|node| &node.facts), own_hosts);
+    let own = inventory.all_answers().filter(|it| belongs(&it.facts, &cluster));
     let mut cluster_facts = ClusterFacts::default();
     for ScyllaNode { facts, api, samples, .. } in own {
         cluster_facts.vitals.extend(samples.vitals.clone().map(|it| (facts.host_id, it)));
@@ -234,13 +237,12 @@ pub(super) fn pods(input: &PlanInput<'_>) -> BTreeMap<PodName, RolloutPod> {
         return pods;
     }
 
-    for (name, home) in &input.observed.reach.hosting.homes {
+    for (name, instance) in input.inventory.instances() {
         let release = answers::running_release(input, name).map(|release| release.to_string());
 
         // The check leaves our own gate out.
-        let is_held = home.is_admitted == Some(false);
-        let is_ready =
-            input.observed.reach.hosting.readiness(name).map(|probes| probes.is_ok() && !is_held);
+        let is_held = instance.is_admitted == Some(false);
+        let is_ready = input.inventory.readiness(name).map(|probes| probes.is_ok() && !is_held);
         pods.insert(name.clone(), RolloutPod { release, is_ready });
     }
 
@@ -253,13 +255,14 @@ pub(super) fn protection(
     cluster_facts: &ClusterFacts,
     findings: &[ExplainedFinding],
 ) -> Vec<Protection> {
-    let Some(layouts) = input.observed.reach.hosting.layouts() else {
+    let (Some(pods), Some(layouts)) = (input.inventory.pods(), input.inventory.layouts()) else {
         return Vec::new();
     };
-    let Some(field) = input.spec.wanted_rollout(input.journal) else {
-        let is_declined = input.spec.rollout_choice() == Some(false);
+    let field = &input.request.restarts.rollout;
+    if !input.wants_rollouts() {
+        let is_declined = field.enabled == Some(false);
         return if is_declined { Vec::new() } else { vec![protection::without_rollouts()] };
-    };
+    }
 
     let clients = match &layouts.metrics {
         _ if field.watch_seconds == Some(0) => Clients::Ignored,
@@ -268,7 +271,7 @@ pub(super) fn protection(
         None => Clients::Untried,
     };
     let setup =
-        Setup { webhook: layouts.webhook.clone(), clients, unprepared: unprepared(input.observed) };
+        Setup { webhook: layouts.webhook.clone(), clients, unprepared: unprepared(&pods.observed) };
 
     protection::of(cluster_facts, findings, &setup)
 }

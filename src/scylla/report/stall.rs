@@ -4,17 +4,15 @@
 use crate::{
     crd::Phase,
     observation::NodeFacts,
-    plan::{Plan, Stall, blocker::Blocker, finding::Code},
-    scylla::node::PlanInput,
+    plan::{Plan, Stall, blocker::Blocker, finding::Code, progress::Deadline},
+    scylla::input::PlanInput,
     stored::journal::StallClass,
 };
-use k8s_openapi::jiff::Timestamp;
 
 pub(in crate::scylla) fn report(
     input: &PlanInput<'_>,
     plan: &mut Plan,
-    since: Timestamp,
-    stalled_at: Timestamp,
+    Deadline { since, stalled_at }: Deadline,
 ) {
     if input.now < stalled_at {
         plan.reconcile_at = plan.reconcile_at.min(stalled_at);
@@ -43,7 +41,7 @@ fn class(input: &PlanInput<'_>, plan: &Plan) -> StallClass {
         StallClass::NodeUnreachable
     } else if plan.journal.point_of_no_return_at.is_none() {
         StallClass::MoveBlocked
-    } else if input.observed.answers().all(NodeFacts::has_moved_what_it_can) {
+    } else if input.inventory.answers().all(NodeFacts::has_moved_what_it_can) {
         StallClass::ClusterUnhealthy
     } else {
         StallClass::MoveStuck

@@ -2,70 +2,90 @@
 
 use crate::{
     crd::{OtherWriter, Phase},
-    observation::{Hosting, Writer},
+    observation::Writer,
     plan::{
-        Plan, Report,
+        Report,
         blocker::{Approval, Blocker},
-        writers::Need,
+        writers::{self, Need},
     },
     scylla::{
-        facts::gossip_key::GossipKey, node::PlanInput, observation::answers,
-        recovery::steps::StepKind, release::Behavior,
+        facts::gossip_key::GossipKey,
+        input::{Draft, PlanInput},
+        inventory::Pods,
+        observation::answers,
+        recovery::steps::StepKind,
+        release::Behavior,
     },
+    stored::journal::RecoveryState,
     text::outline,
 };
 
-pub(in crate::scylla) fn report(input: &PlanInput<'_>, Plan { report, journal, .. }: &mut Plan) {
-    let (input, hosting) = (&input.with(journal), &input.observed.reach.hosting);
-    remind_of_sync(hosting, report);
+pub(in crate::scylla) fn report(input: &PlanInput<'_>, Draft { report, state, .. }: &mut Draft) {
+    let Some(pods) = input.inventory.pods() else { return };
+    let input = &input.with(state);
+    remind_of_sync(pods, report);
 
-    let recovery = report.database_recovery.as_mut().filter(|it| it.step != StepKind::Done.name());
+    let recovered_at = state.recovery.as_ref().and_then(RecoveryState::ended_at);
+    let ended_at = recovered_at.max(state.completed_at);
+    let advise =
+        |need: Need<'_>| writers::of(&pods.observed.environment.shared, need, ended_at, input.now);
     let key = answers::gossip_key(input);
-    let has_key =
-        hosting.homes.keys().filter_map(|it| hosting.inspection(it)?.file()).any(|file| {
-            input
-                .observed
-                .answers()
-                .next()
-                .map_or_else(|| file.forces_gossip(), |it| key.is_in(file, &it.facts))
-        });
-    let is_led = journal.active_database_recovery().map_or_else(
-        || {
-            recovery.is_some()
-                && (input.spec.recovery.to_release.is_some()
-                    || report.status.keeps_group
-                    || input.observed.answers().any(|it| it.facts.has(Behavior::RecoveryLeader)))
-        },
-        |it| it.led.is_some(),
-    );
-    let rolls = input.enabled_roll().is_some()
-        && !input.journal.rolls_out()
-        && !matches!(report.phase, Phase::Complete | Phase::Cancelled | Phase::Recovering);
-    let is_changed =
-        input.observed.nodes.keys().any(|node| journal.times_made(&key.action(node.clone())) > 0);
-    if is_led {
-        report.other_writers = input.other_writers(Need::Suspension);
+
+    if recovery_changes_settings(input, report) {
+        report.other_writers = advise(Need::Suspension);
         let lines = report.other_writers.iter().flat_map(|it| {
             [outline::item(it.text())].into_iter().chain(it.command.iter().map(outline::command))
         });
+        let recovery =
+            report.database_recovery.as_mut().filter(|it| it.step != StepKind::Done.name());
         if let Some(plan) = recovery.filter(|_| !report.other_writers.is_empty()) {
             plan.lines.splice(0..0, ["Before you approve".to_owned()].into_iter().chain(lines));
         }
-    } else if rolls && (is_changed || (has_key && may_change(key, &report.blockers))) {
-        report.other_writers = input.other_writers(Need::Change(&key.change("scylla.yaml")));
+    } else if roll_changes_key(input, key, report) {
+        report.other_writers = advise(Need::Change(&key.change("scylla.yaml")));
         report.outlook.splice(0..0, report.other_writers.iter().map(OtherWriter::text));
     } else {
-        let first = journal
-            .roll
-            .as_ref()
-            .map(|_| format!(", once its source lacks {}", key.setting()))
-            .unwrap_or_default();
-        report.other_writers = input.other_writers(Need::Resumption(&first));
+        let condition = match state.run.roll {
+            Some(_) => format!(", once its source lacks {}", key.setting()),
+            None => String::new(),
+        };
+        report.other_writers = advise(Need::Resumption(&condition));
     }
 }
 
+/// Whether a recovery that runs, or that is planned, writes keys into `scylla.yaml`.
+fn recovery_changes_settings(input: &PlanInput<'_>, report: &Report) -> bool {
+    if let Some(recovery) = input.state.active_recovery() {
+        return recovery.led.is_some();
+    }
+
+    let is_planned =
+        report.database_recovery.as_ref().is_some_and(|plan| plan.step != StepKind::Done.name());
+    let has_leader = input.request.recovery.to_release.is_some()
+        || input.inventory.answers().any(|node| node.facts.has(Behavior::RecoveryLeader));
+    is_planned && (has_leader || report.status.keeps_group)
+}
+
+/// Whether the upgrade to Raft has changed the key that keeps gossip, or is about to.
+fn roll_changes_key(input: &PlanInput<'_>, key: GossipKey, report: &Report) -> bool {
+    let PlanInput { inventory, state, .. } = input;
+    let has_ended = matches!(report.phase, Phase::Complete | Phase::Cancelled | Phase::Recovering);
+    if input.enabled_roll().is_none() || state.rolls_out() || has_ended {
+        return false;
+    }
+
+    let mut files = inventory.names().filter_map(|name| inventory.inspection(name)?.file());
+    let has_key = files.any(|file| match inventory.answers().next() {
+        Some(node) => key.is_in(file, &node.facts),
+        None => file.forces_gossip(),
+    });
+    let is_changed = inventory.names().any(|name| state.times_made(&key.action(name.clone())) > 0);
+
+    is_changed || (has_key && may_change(key, &report.blockers))
+}
+
 /// A tool that waits for the object's health holds the next commit back, and so a revert.
-fn remind_of_sync(hosting: &Hosting, report: &mut Report) {
+fn remind_of_sync(pods: &Pods, report: &mut Report) {
     let may_be_reverted = matches!(
         report.blockers.first(),
         Some(
@@ -74,7 +94,7 @@ fn remind_of_sync(hosting: &Hosting, report: &mut Report) {
                 | Blocker::AwaitingApproval { of: Approval::Release { .. } }
         )
     );
-    let deployer = hosting.deployer.as_ref();
+    let deployer = pods.deployer.as_ref();
 
     if let Some(advice) = deployer.and_then(Writer::end_of_wait).filter(|_| may_be_reverted) {
         let remark = &mut report.status.remark;

@@ -34,10 +34,10 @@ impl Execution<'_> {
     }
 
     pub(super) async fn prepare_restart(&self, work: &Preparation) -> Result<(), Failure> {
-        let Some(run) = self.journal.run() else {
+        let Some(request) = self.journal.command() else {
             return Err(Failure::Refused("the journal has no roll".into()));
         };
-        let limit = run.request.return_within.unsigned_abs();
+        let limit = request.return_within.unsigned_abs();
         let access = self.host.access;
         let route = self.host.route;
 

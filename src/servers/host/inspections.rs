@@ -4,6 +4,7 @@ use super::{Host, SESSIONS_MAX, hooks::Hooks};
 use crate::{
     client::{route::Route, scylla::ask::Access},
     observation::{Inspection, PodName},
+    scylla::inventory::Servers,
     stored::journal::Action,
 };
 use futures::{StreamExt as _, stream};
@@ -35,6 +36,12 @@ pub(crate) struct Inspections {
 }
 
 impl Inspections {
+    pub fn add_to(&self, servers: &mut Servers, now: Timestamp) {
+        for (name, server) in &mut servers.all {
+            server.inspection = self.of(name, now);
+        }
+    }
+
     /// Begins an observation with these inspections.
     pub fn renew(&mut self, new: impl IntoIterator<Item = (PodName, Inspection)>, now: Timestamp) {
         self.fresh.clear();

@@ -2,6 +2,7 @@
 
 use super::{
     record::{FORMAT, Identity, Kind, Record},
+    recovery::RecoveryJournal,
     store::Sent,
 };
 use crate::{
@@ -13,7 +14,6 @@ use crate::{
         },
         wire,
     },
-    crd::Group0Upgrade,
     scylla::facts::node::Facts,
     servers::host::SESSIONS_MAX,
     stored::open_run::OpenRun,
@@ -210,7 +210,7 @@ impl Copies {
     }
 
     /// Returns the journal of the last recovery, which may have ended. It needs sudo.
-    pub async fn last_recovery(&self) -> Option<Group0Upgrade> {
+    pub async fn last_recovery(&self) -> Option<RecoveryJournal> {
         let mut record = self.read(false, true).await.record;
         serde_json::from_value(record.runs.remove(&Kind::Recovery)?.journal).ok()
     }

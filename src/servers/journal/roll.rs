@@ -6,13 +6,11 @@ use super::{
     trust::{self, Command, Trusted},
 };
 use crate::{
-    crd::{Group0Upgrade, Group0UpgradeStatus},
     error::Error,
     scylla::{
         request::{Goal, Intent, Origin, Request},
         upgrade::roll::summary,
     },
-    servers::standin,
     stored::{
         journal::{Comparison, Job, Journal, Maintenance, Roll, TurnStage},
         open_run::{OpenRun, RunCommand},
@@ -216,8 +214,8 @@ impl RollJournal {
         Self { intent: None, ..self }
     }
 
-    /// Returns the object with which the engine continues it.
-    pub fn resume(&self, request: Request, now: Timestamp) -> Group0Upgrade {
+    /// Returns the state with which this request continues it.
+    pub fn resume(&self, request: &Request, now: Timestamp) -> Journal {
         let (mut job, mut roll) =
             self.job.as_ref().map(|it| (it.job.clone(), it.roll.clone())).unzip();
         if let Some(it) = &mut roll {
@@ -237,31 +235,22 @@ impl RollJournal {
         let mut run = self.run.clone();
         // A former release has stored no tags.
         run.snapshot_tags.extend(job.iter().filter(|it| !it.snapshots.is_empty()).map(Job::tag));
-        let maintenance = Some(Box::new(Maintenance { job, request, ..run }));
+        let maintenance = Some(Box::new(Maintenance { job, ..run }));
         // The person may have corrected a difference.
         let comparison = self
             .comparison
             .clone()
             .map(|it| if let Comparison::Differs(_) = it { Comparison::Due } else { it });
-        let journal = Journal {
-            roll,
-            comparison,
-            maintenance,
-            ..Journal::begin(unique::id().to_string(), now)
-        };
-        let status =
-            Group0UpgradeStatus { journal: Some(journal.into()), ..Group0UpgradeStatus::default() };
-        Group0Upgrade { status: Some(status), ..standin::new_object() }
+        Journal { roll, comparison, maintenance, ..Journal::begin(unique::id().to_string(), now) }
     }
 
     /// Returns the next content of the file, if it must be written. Nothing is before an approval, and a
     /// finished run keeps its values for a rollback, but no command.
-    pub fn after(&self, status: &Group0UpgradeStatus, members: &Members) -> Option<Self> {
-        let journal = status.journal.as_deref()?;
+    pub fn after(&self, request: &Request, journal: &Journal, members: &Members) -> Option<Self> {
         let run = journal
             .maintenance
             .as_deref()
-            .filter(|it| (it.is_open || self.run.is_open) && !it.request.is_dry_run)?;
+            .filter(|it| (it.is_open || self.run.is_open) && !request.is_dry_run)?;
         let mut job =
             run.job.clone().zip(journal.roll.clone()).map(|(job, roll)| StoredJob { job, roll });
         let (mut intent, mut aside) = (self.intent.clone(), self.aside.clone());
@@ -272,14 +261,14 @@ impl RollJournal {
             if self.run.is_open
                 && self.run.approved.is_none()
                 && has_changes
-                && !self.concerns(&run.request)
+                && !self.concerns(request)
             {
                 aside.push(Self { aside: Vec::new(), ..self.clone() });
             }
             job.take_if(|own| {
                 aside.iter().flat_map(|it| &it.job).any(|it| it.job.began_at == own.job.began_at)
             });
-            intent = Some(run.request.intent());
+            intent = Some(request.intent());
         } else if run.is_open
             && self
                 .job
@@ -289,7 +278,7 @@ impl RollJournal {
         {
             // Another release in --to may be a typing error.
             return None;
-        } else if !run.is_open && !self.concerns(&run.request) {
+        } else if !run.is_open && !self.concerns(request) {
             // A command that has found nothing to do does not end the run of another.
             return None;
         }

@@ -11,15 +11,12 @@ use super::{
     journal::{RunJournal, copies::Copies, storage::LiveStorage},
 };
 use crate::{
-    client::route::Route,
-    observation::{Copied, Home, Part, PodName, command_settings::CommandSettings},
-    plan::act::Failure,
-    scylla::ScyllaNode,
+    client::route::Route, observation::PodName, plan::act::Failure, scylla::inventory::Servers,
 };
 use k8s_openapi::jiff::Timestamp;
 use polled::PolledReader;
 use sampled::SampledReader;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use uuid::Uuid;
 
 pub(crate) enum Reader {
@@ -27,21 +24,6 @@ pub(crate) enum Reader {
     Polled(PolledReader),
     /// For `roll` and `upgrade`.
     Sampled(SampledReader),
-}
-
-/// The contribution of a reader to one observation. The platform adds the inspections.
-#[derive(Default)]
-pub(crate) struct Reading {
-    pub nodes: BTreeMap<PodName, Part<ScyllaNode>>,
-    pub servers: BTreeMap<PodName, Home>,
-    /// The nodes whose CQL port is closed.
-    pub refusing: BTreeSet<PodName>,
-    pub commands: Option<CommandSettings>,
-    pub copied: Option<Copied>,
-    /// Whether it lacks the facts that permit a stop.
-    pub is_brief: bool,
-    /// Whether it comes from a file, so that no server can be inspected.
-    pub is_saved: bool,
 }
 
 impl Reader {
@@ -88,7 +70,7 @@ impl Reader {
         &mut self,
         connections: &Connections,
         journal: &RunJournal<LiveStorage>,
-    ) -> Reading {
+    ) -> Servers {
         match self {
             Self::Polled(reader) => reader.reading(connections, journal).await,
             Self::Sampled(reader) => reader.reading(connections),

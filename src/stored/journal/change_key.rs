@@ -5,6 +5,15 @@
 
 use super::{action::Action, database::DatabaseTask, maintenance::MaintenanceTask};
 use crate::observation::PodName;
+use std::collections::BTreeMap;
+
+/// A change that was reverted so often is not repeated, because that would only fight another writer.
+pub(crate) const CHANGES_MAX: u32 = 3;
+
+/// Returns how often this action has succeeded.
+pub(crate) fn count(changes: &BTreeMap<String, u32>, action: &Action) -> u32 {
+    of(action).and_then(|key| changes.get(&key).copied()).unwrap_or(0)
+}
 
 /// Returns `None` for an action that is not counted.
 pub(crate) fn of(action: &Action) -> Option<String> {

@@ -3,18 +3,15 @@
 use super::{ClientPresence, Job, Turn};
 use crate::{
     observation::PodName,
-    scylla::request::{Request, Scope, Settings},
+    scylla::request::{Scope, Settings},
 };
-use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
     hash::{Hash, Hasher},
 };
-
-/// The default of `--wait` once the work has begun.
-const WAIT: SignedDuration = SignedDuration::from_mins(10);
 
 /// The stored form of one run of `roll` or `upgrade`. The file lacks the skipped fields, which last
 /// as long as the process.
@@ -55,8 +52,6 @@ pub struct Maintenance {
     /// The purpose of the journal's roll. The file keeps both together.
     #[serde(skip)]
     pub(crate) job: Option<Job>,
-    #[serde(skip)]
-    pub(crate) request: Request,
     #[serde(skip)]
     pub(crate) approved: Option<Scope>,
     /// Whether this run has made sure that the schema is saved.
@@ -204,15 +199,6 @@ impl MaintenanceTask {
 }
 
 impl Maintenance {
-    /// Returns how long an obstacle may last before the run ends.
-    pub(crate) const fn patience(&self) -> SignedDuration {
-        match self.request.wait {
-            Some(wait) => wait,
-            None if self.is_open && !self.request.is_dry_run => WAIT,
-            None => SignedDuration::ZERO,
-        }
-    }
-
     /// A failed preparation halts at its node, unless a stop of that may still arrive. Any other
     /// failure ends the run.
     pub(super) fn record_failure(

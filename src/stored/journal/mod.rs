@@ -295,11 +295,6 @@ impl Journal {
         }
     }
 
-    /// Returns how often this change has succeeded. If it is needed again, somebody has reverted it.
-    pub(crate) fn times_made(&self, action: &Action) -> u32 {
-        change_key::of(action).and_then(|key| self.changes.get(&key).copied()).unwrap_or(0)
-    }
-
     /// Lets [`Self::count_change`] count this action from now on.
     pub(crate) fn open_count(&mut self, action: &Action) {
         if let Some(key) = change_key::of(action) {
@@ -316,8 +311,7 @@ impl Journal {
 
     /// Whether this change was reverted so often that a further one would only fight another writer.
     pub(crate) fn is_contested(&self, action: &Action) -> bool {
-        const CHANGES_MAX: u32 = 3;
-        self.times_made(action) >= CHANGES_MAX
+        change_key::count(&self.changes, action) >= change_key::CHANGES_MAX
     }
 
     /// Whether the present run gives pods a new template or file.

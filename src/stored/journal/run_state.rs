@@ -51,6 +51,8 @@ pub(crate) struct RunState {
     pub snapshot_tags: BTreeSet<String>,
     /// Whether machines have stored packages for a rollback.
     pub has_kept_packages: bool,
+    /// A task of a command with its error, which ends the run.
+    pub failure: Option<(MaintenanceTask, String)>,
 }
 
 /// The work on the replicas of `system_auth`.
@@ -144,6 +146,7 @@ impl RunState {
         self.has_saved_schema = stored.has_saved_schema;
         self.snapshot_tags.clone_from(&stored.snapshot_tags);
         self.has_kept_packages = stored.has_kept_packages;
+        self.failure.clone_from(&stored.failure);
     }
 
     fn load_rollout(&mut self, stored: &Rollout) {
@@ -166,6 +169,7 @@ impl RunState {
             started_at: _,
             approved_plan: _,
             is_open: _,
+            failure: _,
             preflight_passed_at,
             point_of_no_return_at,
             mut job,

@@ -4,14 +4,14 @@
 use crate::request::seen;
 use group0_operator::testing::{
     crd::{ConfirmedDead, Group0UpgradeSpec, Phase},
-    observation::{Fence, GroupId, Home, HostId, Part, PodName, Pvc},
+    observation::{Fence, GroupId, HostId, Instance, Part, PodName, Pvc},
     plan::{Plan, blocker::Blocker},
-    reconcile::{audit::audit, plan::plan},
-    scylla::{Observation, recovery::survivors::Details},
+    reconcile::audit::audit,
+    scylla::{inventory::Pods, recovery::survivors::Details},
     stored::journal::{Action, DatabaseRecovery, DatabaseTask, Journal, MaintenanceTask, Write},
 };
 use group0_testkit::{
-    observed::{known, scylla_spec},
+    observed::{known, plan, scylla_spec},
     screen,
 };
 use k8s_openapi::jiff::Timestamp;
@@ -39,13 +39,13 @@ fn journal() -> Journal {
 }
 
 /// Returns the recorded state with the details that the operator reads during a recovery.
-fn lost(state: &str) -> Observation {
+fn lost(state: &str) -> Pods {
     seen(state, |database| database.details = Some(Details::default()))
 }
 
 /// Returns the group 0 of the first node that answers.
-fn group(observed: &Observation) -> GroupId {
-    let mut nodes = observed.nodes.values().filter_map(|view| view.node.known());
+fn group(observed: &Pods) -> GroupId {
+    let mut nodes = observed.observed.nodes.values().filter_map(|view| view.node.known());
     let facts = nodes.next().map(|node| &node.facts);
     GroupId(facts.and_then(|facts| facts.group).expect("it has a group 0"))
 }
@@ -149,10 +149,10 @@ fn a_person_orders_and_approves_the_recovery() {
 /// Returns the first reconcile of this spec, in pods that each have a PVC.
 fn with_claims(spec: &Group0UpgradeSpec) -> Plan {
     let mut observed = lost("r0-majority-lost");
-    for pod in observed.nodes.keys() {
+    for pod in observed.observed.nodes.keys() {
         let pvcs = vec![Pvc { name: format!("data-{pod}"), uid: pod.name.clone() }];
-        let home = Home { pvcs, fence: Some(Fence::Policy), ..Home::default() };
-        observed.reach.hosting.homes.insert(pod.clone(), home);
+        let instance = Instance { pvcs, fence: Some(Fence::Policy), ..Instance::default() };
+        observed.instances.insert(pod.clone(), instance);
     }
 
     plan(spec, &observed, &journal(), now())
@@ -192,7 +192,7 @@ fn the_audit_refuses_a_recovery_beside_a_majority() {
     let mut planned = approved("r0-majority-lost");
     let healthy = lost("a-legacy-healthy");
     planned.journal.database_recovery.as_mut().unwrap().group = group(&healthy);
-    let refuses = |planned: &Plan, seen: &Observation, word: &str| {
+    let refuses = |planned: &Plan, seen: &Pods, word: &str| {
         let violations = audit(&spec(), seen, &journal(), planned, now());
         assert!(violations.iter().any(|it| it.contains(word)), "{word}: {violations:?}");
     };
@@ -227,15 +227,15 @@ fn a_user_sees_each_step_of_the_recovery() {
 
 /// Returns the recovered cluster with its one survivor in `db-2`. With `has_stranger`, a node with an
 /// empty disk has founded a cluster of the same size in `db-0`.
-fn recovered_in_the_last_pod(has_stranger: bool) -> Observation {
+fn recovered_in_the_last_pod(has_stranger: bool) -> Pods {
     let mut observed = in_the_last_pod("r5-recovered");
-    let mut stranger = observed.nodes[&pod(2)].node.known().unwrap().clone();
+    let mut stranger = observed.observed.nodes[&pod(2)].node.known().unwrap().clone();
     let (facts, id) = (&mut stranger.facts, Uuid::max());
     (facts.host_id, facts.group, facts.voters) = (id, Some(id), [id].into());
     facts.removed.clear();
     facts.members.iter_mut().for_each(|member| member.host_id = Some(id));
     if has_stranger {
-        observed.nodes.get_mut(&pod(0)).unwrap().node = known(stranger);
+        observed.observed.nodes.get_mut(&pod(0)).unwrap().node = known(stranger);
     }
     observed
 }
@@ -244,17 +244,17 @@ fn pod(ordinal: u32) -> PodName {
     PodName::new(0, "db", ordinal)
 }
 
-fn in_the_last_pod(state: &str) -> Observation {
+fn in_the_last_pod(state: &str) -> Pods {
     let mut observed = lost(state);
-    let mut views: Vec<_> = observed.nodes.into_values().collect();
+    let mut views: Vec<_> = observed.observed.nodes.into_values().collect();
     views.sort_by_key(|view| view.node.known().is_some());
-    observed.nodes = (0..).map(pod).zip(views).collect();
+    observed.observed.nodes = (0..).map(pod).zip(views).collect();
     observed
 }
 
 #[test]
 fn the_journal_tells_the_only_survivor_from_an_empty_cluster() {
-    let stranger = |observed: &Observation, journal: &Journal| {
+    let stranger = |observed: &Pods, journal: &Journal| {
         let planned = plan(&scylla_spec(), observed, journal, now());
         let findings = planned.report.health.unwrap().findings;
         let found = findings.into_iter().find(|it| it.code == "Stranger");
@@ -271,13 +271,13 @@ fn the_journal_tells_the_only_survivor_from_an_empty_cluster() {
     assert!(new.own_hosts.is_empty());
 
     // The stranger stays one while the survivor restarts.
-    both.nodes.get_mut(&pod(2)).unwrap().node = Part::Unknown("it restarts".into());
+    both.observed.nodes.get_mut(&pod(2)).unwrap().node = Part::Unknown("it restarts".into());
     let (text, after) = stranger(&both, &after);
     assert!(text.starts_with("db-0: "), "{text}");
 
     // With another host in the survivor's pod, the former cluster is gone.
-    let moved = both.nodes.insert(pod(0), both.nodes[&pod(2)].clone()).unwrap();
-    both.nodes.insert(pod(2), moved);
+    let moved = both.observed.nodes.insert(pod(0), both.observed.nodes[&pod(2)].clone()).unwrap();
+    both.observed.nodes.insert(pod(2), moved);
     assert_eq!(stranger(&both, &after).0, "");
 }
 

@@ -13,8 +13,8 @@ use group0_operator::testing::{
     },
     group0_node::{Group, NodeView, Observation, ObservedNode},
     observation::{
-        Evidence, GroupId, HostId, KubernetesNode, Micros, Object, Owner, Part, Pod, PodName,
-        PodState, Procedure, Reach, Set, UpgradeState, UpgradeStep, Wait, WaitKind,
+        Environment, Evidence, GroupId, HostId, KubernetesNode, Micros, Object, Owner, Part, Pod,
+        PodName, PodState, Procedure, Set, UpgradeState, UpgradeStep, Wait, WaitKind,
     },
     stored::journal::{Action, Halt, Intent, Journal, KnownNode, Progress},
 };
@@ -255,7 +255,7 @@ impl Choices {
         let nodes = nodes.collect();
         let budgets = self.or(vec!["db".into()], &[Vec::new(), vec!["db".into(), "other".into()]]);
         Observation {
-            reach: Reach::default(),
+            environment: Environment::default(),
             object: Object {
                 uid: "own-uid".into(),
                 generation: 1 + i64::from(self.below(2)),

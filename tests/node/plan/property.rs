@@ -10,11 +10,11 @@ use group0_operator::testing::{
     reconcile::{
         audit::audit,
         decision::{self, Start},
-        plan::plan,
         status,
     },
     stored::journal::{Action, Intent, Journal},
 };
+use group0_testkit::observed::plan;
 use k8s_openapi::{
     apiextensions_apiserver::pkg::apis::apiextensions::v1::{
         JSONSchemaProps, JSONSchemaPropsOrArray as Items,

@@ -9,18 +9,20 @@ use group0_operator::testing::{
     reconcile::{
         audit::audit,
         decision::{Start, decide, start},
-        plan::plan,
     },
     scylla::{
-        NodeView, Observation, ScyllaNode,
+        NodeView, ScyllaNode,
         facts::{
             heartbeats::{Heartbeat, HeartbeatPair, Heartbeats},
             node::{Facts, QUESTIONS, Row},
         },
+        inventory::Pods,
     },
     stored::journal::{Action, Journal, RecoveryStep},
 };
-use group0_testkit::observed::{known, new_pod, new_set, observation, scylla_node, scylla_spec};
+use group0_testkit::observed::{
+    known, new_pod, new_set, observation, plan, scylla_node, scylla_spec,
+};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 
@@ -54,7 +56,7 @@ fn pod() -> Pod {
 
 /// Returns the observation of a ScyllaDB cluster from the recording named `state`. If a host was
 /// down during the recording, its pod exists, but its node does not answer.
-pub fn seen(state: &str, change: impl Fn(&mut ScyllaNode)) -> Observation {
+pub fn seen(state: &str, change: impl Fn(&mut ScyllaNode)) -> Pods {
     let all: BTreeMap<String, BTreeMap<String, BTreeMap<String, Vec<Row>>>> =
         serde_json::from_str(RECORDED).unwrap();
     let mut nodes = BTreeMap::new();
@@ -74,7 +76,7 @@ pub fn seen(state: &str, change: impl Fn(&mut ScyllaNode)) -> Observation {
         );
         nodes.insert(PodName::new(0, "db", ordinal), NodeView { pod: known(pod()), node });
     }
-    observation(new_set("db", 3), nodes)
+    Pods::new(observation(new_set("db", 3), nodes), &scylla_spec().cluster_ref)
 }
 
 fn codes(plan: &Plan) -> Vec<&str> {
@@ -154,7 +156,7 @@ fn nothing_is_asked_while_something_else_goes_on() {
     });
     assert_eq!(outcome(&silent), (vec!["NoProofOfLife"], [].as_slice()));
     let mut rolling = seen("a-legacy-healthy", |_| ());
-    rolling.nodes.first_entry().unwrap().get_mut().pod =
+    rolling.observed.nodes.first_entry().unwrap().get_mut().pod =
         known(Pod { template_hash: "old".into(), ..pod() });
     assert_eq!(codes(&plan(&spec(true), &rolling, &journal(), now())), ["RollUnderWay"]);
 }
@@ -199,7 +201,7 @@ fn the_audit_refuses_an_old_proof_of_life() {
     let mut healthy = seen("a-legacy-healthy", |_| ());
     let request = plan(&spec(true), &healthy, &journal(), now());
     assert_eq!(audit(&spec(true), &healthy, &journal(), &request, now()), Vec::<String>::new());
-    for view in healthy.nodes.values_mut() {
+    for view in healthy.observed.nodes.values_mut() {
         if let Part::Known { age, .. } = &mut view.node {
             *age = SignedDuration::from_secs(11);
         }
@@ -229,7 +231,7 @@ fn a_node_that_dies_in_the_middle_is_left_to_a_person() {
     let mut lost = seen("f2-upgrade-node-lost", |_| ());
     let gone =
         Pod { kubernetes_node: KubernetesNode::VolumeOutOfService, volume_gone: true, ..pod() };
-    lost.nodes.last_entry().unwrap().get_mut().pod = known(gone);
+    lost.observed.nodes.last_entry().unwrap().get_mut().pod = known(gone);
     let mut spec = spec(true);
     spec.recovery.mode = group0_operator::testing::crd::RecoveryMode::Automatic;
     let mut journal = journal();
@@ -250,7 +252,7 @@ fn a_node_that_dies_in_the_middle_is_left_to_a_person() {
 fn an_object_that_is_made_again_goes_on() {
     let mut seen = seen("a-legacy-healthy", |_| ());
     let former = Some(Owner { uid: "former".into(), exists: false });
-    seen.sets = vec![known(Set { owner: former, ..new_set("db", 3) })];
+    seen.observed.sets = vec![known(Set { owner: former, ..new_set("db", 3) })];
     let object = Group0Upgrade::new("db", spec(false));
     let Start::NewEpoch(journal, _) = start(None, &object, &seen, RUN, now()) else {
         panic!("it has no epoch yet")
@@ -316,12 +318,12 @@ fn an_operator_stops_when_another_has_claimed_a_newer_epoch() {
 /// A rollout can take the only replica of a login away. No node then says that its peer merely restarts.
 #[test]
 fn a_pod_in_transit_gets_no_advice_on_ports_although_no_node_answers() {
-    use group0_operator::testing::observation::{Home, PodState};
+    use group0_operator::testing::observation::{Instance, PodState};
     let mut observed = seen("a-legacy-healthy", |_| ());
-    for (name, view) in &mut observed.nodes {
+    for (name, view) in &mut observed.observed.nodes {
         view.node = Part::Unknown("port 9042 is closed".into());
         view.pod = known(Pod { state: PodState::Ending, ..pod() });
-        observed.reach.hosting.homes.insert(name.clone(), Home::default());
+        observed.instances.insert(name.clone(), Instance::default());
     }
     let now = Timestamp::UNIX_EPOCH;
     let journal = Journal { epoch: 1, ..Journal::begin("run-1".into(), now) };

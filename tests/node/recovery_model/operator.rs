@@ -8,9 +8,10 @@ use crate::recovery_model::{
 };
 use group0_operator::testing::{
     plan::Plan,
-    reconcile::{audit::audit, plan::plan},
+    reconcile::audit::audit,
     stored::journal::{Action, Intent, Journal},
 };
+use group0_testkit::observed::plan;
 use std::{
     collections::HashMap,
     hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher},

@@ -203,7 +203,7 @@ impl Platform for Script<'_> {
 
     async fn observe(&mut self) -> Observed {
         match self.next(Asks::Observe).await {
-            Answer::Seen(seen) => seen::observation(seen).into(),
+            Answer::Seen(seen) => Observed::Group0(seen::observation(seen)),
             other => wrong(other),
         }
     }

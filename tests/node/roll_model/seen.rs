@@ -8,7 +8,7 @@ use group0_operator::testing::{
     crd::{ClusterRef, Group0UpgradeSpec},
     group0_node::{NodeView, Observation, ObservedNode, Peer},
     observation::{
-        GroupId, HostId, Object, Owner, Part, Pod, PodName, PodState, Procedure, Reach, Set,
+        Environment, GroupId, HostId, Object, Owner, Part, Pod, PodName, PodState, Procedure, Set,
         UpgradeState,
     },
 };
@@ -52,7 +52,7 @@ pub fn observation(seen: &Seen) -> Observation {
         ..new_set("db", 3)
     };
     Observation {
-        reach: Reach::default(),
+        environment: Environment::default(),
         object: Object {
             uid: seen.object.0.to_string(),
             generation: seen.object.1.into(),

@@ -14,7 +14,7 @@ use group0_core::{
 use group0_operator::testing::{
     crd::{Group0Upgrade, Group0UpgradeStatus},
     group0_node::{NodeView, Observation, ObservedNode},
-    observation::{Object, Part, PodName, Reach},
+    observation::{Environment, Object, Part, PodName},
     plan::act::{Event, Failure, Order, Stored},
     reconcile::{act::Platform, database},
     stored::journal::Action,
@@ -241,7 +241,8 @@ impl Platform for SimPlatform {
             Some((name, NodeView { pod, node }))
         };
         let nodes = pods.into_iter().filter_map(view).collect();
-        let observation = Observation { reach: Reach::default(), object, sets, budgets, nodes };
+        let observation =
+            Observation { environment: Environment::default(), object, sets, budgets, nodes };
 
         let mut observed = database::Observed::Group0(observation);
         if let Some(upgrade) = &self.object {
@@ -324,7 +325,7 @@ fn nothing(mailbox: &Mailbox, why: &str) -> Observation {
         (name.clone(), NodeView { pod: Part::Unknown(why.to_owned()), node: mailbox.node(pid) })
     };
     Observation {
-        reach: Reach::default(),
+        environment: Environment::default(),
         object: Object::default(),
         sets: Vec::new(),
         budgets: Part::Unknown(why.to_owned()),

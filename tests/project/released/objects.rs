@@ -11,10 +11,11 @@ use group0_operator::testing::{
     crd::{Group0Upgrade, Group0UpgradeStatus},
     group0_node::{NodeView, Observation},
     local::validate,
-    observation::{Object, Owner, Part, PodName, Reach, Set},
+    observation::{Environment, Object, Owner, Part, PodName, Set},
     plan::act::{Event, Failure, Order, Stored},
     reconcile::{
         act::Platform,
+        database::Observed,
         operator::{Operator, Reconciled},
         status,
     },
@@ -131,13 +132,13 @@ impl Platform for Blind {
         Ok(self.version.to_string())
     }
 
-    async fn observe(&mut self) -> group0_operator::testing::reconcile::database::Observed {
+    async fn observe(&mut self) -> Observed {
         let unseen = || "nothing can be seen".to_owned();
         let set = self.owner.clone().map_or_else(|| Part::Unknown(unseen()), owned_by);
         let view =
             |pod| (pod, NodeView { pod: Part::Unknown(unseen()), node: Part::Unknown(unseen()) });
-        Observation {
-            reach: Reach::default(),
+        Observed::Group0(Observation {
+            environment: Environment::default(),
             object: Object {
                 uid: self.object.metadata.uid.clone().unwrap_or_default(),
                 ..Object::default()
@@ -145,8 +146,7 @@ impl Platform for Blind {
             sets: vec![set],
             budgets: Part::Unknown(unseen()),
             nodes: members(&self.object).into_iter().map(view).collect(),
-        }
-        .into()
+        })
     }
 
     async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {

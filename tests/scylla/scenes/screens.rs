@@ -5,7 +5,7 @@ use crate::scenes::{expect_each, rows, scene::Scene};
 use group0_operator::testing::{
     client::{route::Route, scylla::ask::Access},
     observation::{Part, PodName},
-    scylla::{NodeView, Observation, ScyllaNode},
+    scylla::{NodeView, ScyllaNode, inventory::Pods},
     stored::journal::Journal,
 };
 use group0_testkit::{
@@ -22,7 +22,7 @@ fn number(address: IpAddr) -> u8 {
     address.to_string().rsplit('.').next().unwrap().parse().unwrap()
 }
 
-async fn observe(name: &str, first: u8) -> Observation {
+async fn observe(name: &str, first: u8) -> Pods {
     let replay = Scene::load(name).serve();
     let access = Access {
         login: None,
@@ -51,7 +51,10 @@ async fn observe(name: &str, first: u8) -> Observation {
         let pod = known(new_pod(1, false, Timestamp::UNIX_EPOCH));
         nodes.insert(PodName::new(0, "db", number.into()), NodeView { pod, node });
     }
-    observation(new_set("db", nodes.len().try_into().unwrap()), nodes)
+    Pods::new(
+        observation(new_set("db", nodes.len().try_into().unwrap()), nodes),
+        &scylla_spec().cluster_ref,
+    )
 }
 
 #[tokio::test]

@@ -3,10 +3,9 @@
 use crate::sim::recorder;
 use group0_operator::testing::{
     crd::{Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
-    observation::{Owner, Part, Pod, PodName, Reach, Set},
+    observation::{Owner, Part, Pod, PodName, Set},
     plan::act::{Failure, Stored},
-    reconcile::database::Observed,
-    scylla::{NodeView, Observation, ScyllaNode},
+    scylla::{NodeView, Observation, ScyllaNode, inventory::Pods},
     stored::journal::{Action, DatabaseRecovery, MaintenanceTask},
 };
 use group0_testkit::observed::{known, new_pod, new_set, observation, scylla_spec};
@@ -106,13 +105,21 @@ impl Kubernetes {
         Ok(self.version.to_string())
     }
 
-    /// Returns the observation of these pods and their nodes, by their ordinals, under this template.
-    pub fn observe(
+    /// Returns the inventory of these pods and their nodes, by their ordinals, under this template.
+    pub fn inventory(
         &self,
         pods: impl Iterator<Item = (usize, Pod, Part<ScyllaNode>)>,
-        reach: Reach<ScyllaNode>,
         template_hash: &str,
-    ) -> Observed {
+    ) -> Pods {
+        Pods::new(self.observation(pods, template_hash), &self.object.spec.cluster_ref)
+    }
+
+    pub fn observation(
+        &self,
+        pods: impl Iterator<Item = (usize, Pod, Part<ScyllaNode>)>,
+
+        template_hash: &str,
+    ) -> Observation {
         let named = |(of, pod, node)| (pod_name(of), NodeView { pod: known(pod), node });
         let set = Set {
             owner: self.is_owned.then(|| Owner { uid: "own-uid".into(), exists: true }),
@@ -120,9 +127,9 @@ impl Kubernetes {
             template_hash: template_hash.into(),
             ..new_set("db", 1)
         };
-        let mut observed = Observation { reach, ..observation(set, pods.map(named).collect()) };
+        let mut observed = observation(set, pods.map(named).collect());
         observed.object.generation = self.generation;
-        Observed::Scylla(observed)
+        observed
     }
 
     /// Carries out an action on the StatefulSet. Returns any other action as harm.

@@ -1,16 +1,8 @@
 //! Makes the parts of an observation that several simulated platforms need.
 
-use group0_operator::testing::observation::{
-    Home, Hosting, Image, InEffect, Inspection, PodName, StartFailure, Traffic,
-};
+use group0_operator::testing::observation::{Image, InEffect, Inspection, StartFailure, Traffic};
 use k8s_openapi::jiff::Timestamp;
 use std::collections::BTreeMap;
-
-pub fn hosting(homes: impl IntoIterator<Item = (PodName, Home)>) -> Hosting {
-    let mut hosting = Hosting::default();
-    hosting.homes.extend(homes);
-    hosting
-}
 
 /// Returns the inspection of a machine that cannot be reached.
 pub fn failed_inspection(error: &str) -> Inspection {

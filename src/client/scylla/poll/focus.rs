@@ -3,7 +3,7 @@
 use super::pace;
 use crate::{
     client::{route::Route, scylla::directory::Directory},
-    crd::{Group0Upgrade, Phase},
+    crd::{Group0Upgrade, Phase, Recovery},
     observation::NodeFacts as _,
     plan::blocker::BlockerKind,
     scylla::{
@@ -52,21 +52,48 @@ pub struct Focus {
     probes: Arc<Mutex<BTreeMap<String, Probe>>>,
 }
 
+/// The present work on a cluster.
+pub(crate) struct Work<'a> {
+    pub recovery: &'a Recovery,
+    pub journal: Option<&'a Journal>,
+    /// Whether nodes may be restarted for the upgrade to Raft.
+    pub may_roll: bool,
+    /// Whether the present run is approved, and unfinished.
+    pub is_approved: bool,
+    pub awaits_audit_writes: bool,
+}
+
+impl<'a> Work<'a> {
+    pub fn of_object(object: &'a Group0Upgrade) -> Self {
+        let status = object.status.as_ref();
+        let reason = status.and_then(|status| BlockerKind::of(&status.blocked_by));
+
+        Self {
+            recovery: &object.spec.recovery,
+            journal: status.and_then(|status| status.journal.as_deref()),
+            may_roll: object.enabled_roll().is_some(),
+            is_approved: status.is_some_and(|status| {
+                status.phase != Phase::Complete
+                    && object.spec.approved_run_id.as_ref() == Some(&status.run_id)
+            }),
+            awaits_audit_writes: reason == Some(BlockerKind::RecoveryAwaitsAuditWrites),
+        }
+    }
+}
+
 impl Focus {
     /// Chooses the leader of the recovery, or else the node that is furthest.
-    pub fn update<'a>(&self, object: &Group0Upgrade, nodes: impl Iterator<Item = &'a ScyllaNode>) {
-        let journal = object.status.as_ref().and_then(|status| status.journal.as_deref());
+    pub fn update<'a>(&self, work: &Work<'_>, nodes: impl Iterator<Item = &'a ScyllaNode>) {
+        let journal = work.journal;
         let active = journal.and_then(|journal| journal.active_database_recovery());
-        let spec = &object.spec.recovery;
+        let spec = work.recovery;
         let has_returned = |host: &_| journal.is_some_and(|it| it.has_returned(spec, *host));
         let lost: Vec<_> = spec.declared_dead().filter(|host| !has_returned(host)).collect();
         *self.lost.lock().unwrap_or_else(PoisonError::into_inner) =
             lost.iter().map(|host| host.0).collect();
         let leader = active.and_then(|it| it.led.as_ref()).map(|led| led.leader);
         let task = active.and_then(|it| Some(&it.last.as_ref()?.task));
-        let reason = object.status.as_ref().and_then(|status| BlockerKind::of(&status.blocked_by));
-        let is_slow = task.is_some_and(DatabaseTask::moves_data)
-            || reason == Some(BlockerKind::RecoveryAwaitsAuditWrites);
+        let is_slow = task.is_some_and(DatabaseTask::moves_data) || work.awaits_audit_writes;
         self.is_slow.store(is_slow, Ordering::Relaxed);
         let rank = |node: &&ScyllaNode| {
             (
@@ -80,14 +107,12 @@ impl Focus {
         let own = journal.map(|it| it.own_hosts.clone()).unwrap_or_default();
         let cluster = main_cluster(nodes.iter().map(|it| &it.facts), &own);
         nodes.retain(|it| belongs(&it.facts, &cluster));
-        let rolls = object.enabled_roll().is_some()
+        let rolls = work.may_roll
             && nodes.iter().any(|it| {
                 it.facts.disables_raft || (it.facts.forces_gossip && it.facts.is_on_gossip())
             });
-        let is_approved = object.status.as_ref().is_some_and(|it| {
-            it.phase != Phase::Complete && object.spec.approved_run_id.as_ref() == Some(&it.run_id)
-        });
-        let count = if is_approved || active.is_some() || !lost.is_empty() { LISTENERS } else { 0 };
+        let count =
+            if work.is_approved || active.is_some() || !lost.is_empty() { LISTENERS } else { 0 };
         *self.listeners.lock().unwrap_or_else(PoisonError::into_inner) = nodes
             .iter()
             .filter(|it| it.api.mode.is_some())

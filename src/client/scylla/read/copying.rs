@@ -2,9 +2,9 @@
 
 use crate::{
     client::{rest::Connection, route::Route, scylla::ask::Access},
-    crd::Group0Upgrade,
-    observation::{Copied, PodName},
-    stored::journal::DatabaseTask,
+    observation::PodName,
+    scylla::inventory::Copied,
+    stored::journal::{DatabaseTask, Journal},
 };
 use futures::future::join_all;
 use hyper::Method;
@@ -29,11 +29,11 @@ impl Copying {
     /// Returns the node that is least far. `nodes` must include the lost ones, whose place a replacement may take.
     pub async fn observe<'a>(
         &mut self,
-        object: &Group0Upgrade,
+        journal: Option<&Journal>,
         (access, port): (&Access, u16),
         nodes: impl Iterator<Item = (&'a PodName, &'a Route)>,
     ) -> Option<Copied> {
-        let task = copying_task(object);
+        let task = copying_task(journal);
         if self.task.as_ref().map(|it| &it.0) != task {
             *self = Self { task: task.map(|it| (it.clone(), Instant::now())), last: None };
         }
@@ -51,8 +51,8 @@ impl Copying {
     }
 }
 
-fn copying_task(object: &Group0Upgrade) -> Option<&DatabaseTask> {
-    let recovery = object.status.as_ref()?.journal.as_ref()?.active_database_recovery()?;
+fn copying_task(journal: Option<&Journal>) -> Option<&DatabaseTask> {
+    let recovery = journal?.active_database_recovery()?;
     Some(&recovery.last.as_ref()?.task).filter(|it| {
         matches!(
             it,

@@ -20,9 +20,9 @@ use crate::{
             writers,
         },
     },
-    observation::{Layouts, Object, PodName, Pvc},
+    observation::{Environment, Layouts, Object, PodName, Pvc},
     plan::act::Failure,
-    scylla::{Observation, procedure::writes::REPLACE_KEY, settings::edited},
+    scylla::{Observation, inventory::Pods, procedure::writes::REPLACE_KEY, settings::edited},
     stored::journal::Action,
 };
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
@@ -38,7 +38,7 @@ impl KubernetesPlatform {
         upgrade: &Group0Upgrade,
         object: Object,
         cached: &mut Cached,
-    ) -> Observation {
+    ) -> Pods {
         let Self { client, reader, scylla, preconditions, lease, webhook, .. } = self;
         let nodes = scylla.observe(cached, upgrade, client, &reader.namespace).await;
         let lacks_member = lacks_a_member(&nodes);
@@ -58,7 +58,7 @@ impl KubernetesPlatform {
 
         // Only a rollout reports the guard, and a recovery must not wait for its proof.
         let is_recovering = lacks_member && upgrade.spec.recovery.declared_dead().next().is_some();
-        if upgrade.wanted_rollout().is_some() && !is_recovering {
+        if upgrade.wants_rollouts() && !is_recovering {
             webhook.renew(client, &reader.namespace).await;
         }
         let layouts = Layouts {
@@ -67,17 +67,27 @@ impl KubernetesPlatform {
             ..Layouts::default()
         };
 
-        let mut hosting =
-            instances::hosting(client, reader, cached, &surroundings, upgrade, layouts).await;
-        hosting.refused_write =
+        let environment = Environment {
+            lease: Some(lease.clone()),
+            unusable_secret: scylla.unusable_secret.clone(),
+            ..Environment::default()
+        };
+        let observed = Observation {
+            object,
+            sets: cached.sets.clone(),
+            budgets: cached.budgets.clone(),
+            nodes,
+            environment,
+        };
+        let mut pods = Pods::new(observed, &upgrade.spec.cluster_ref);
+        instances::add(client, reader, cached, &surroundings, upgrade, layouts, &mut pods).await;
+        pods.refused_write =
             preconditions.refused_write(client, reader, upgrade, lacks_member).await;
-        hosting.copied = scylla.copied(cached, upgrade).await;
-        hosting.lease = Some(lease.clone());
-        hosting.unusable_secret.clone_from(&scylla.unusable_secret);
+        pods.copied = scylla.copied(cached, upgrade).await;
         let places = places::read(reader, cached, upgrade, preconditions.services());
-        hosting.places = Some(places.into());
+        pods.observed.environment.places = Some(places.into());
 
-        hosting.deployer = writers::marked(&upgrade.metadata);
+        pods.deployer = writers::marked(&upgrade.metadata);
 
         if is_recovering {
             let cluster = &upgrade.spec.cluster_ref;
@@ -85,22 +95,18 @@ impl KubernetesPlatform {
                 if let Ok(set) = reader.set(name)
                     && let Some(rack) = rack_name::read(client, &set, cluster).await
                 {
-                    hosting.racks.insert(name.clone(), rack);
+                    pods.rack_names.insert(name.clone(), rack);
                 }
             }
         }
 
-        scylla.measurements.hand_over(reader, &mut hosting);
-        crashes::add(client, reader, &upgrade.spec.cluster_ref, &nodes, &mut hosting).await;
-        crashes::add_errors(client, reader, upgrade, &nodes, &mut hosting).await;
+        scylla.measurements.hand_over(reader, &mut pods);
+        crashes::add(client, reader, &upgrade.spec.cluster_ref, &mut pods).await;
+        crashes::add_errors(client, reader, upgrade, &mut pods).await;
 
-        Observation {
-            object,
-            sets: cached.sets.clone(),
-            budgets: cached.budgets.clone(),
-            nodes,
-            reach: scylla.reach(cached, hosting),
-        }
+        scylla.add_reach(cached, &mut pods);
+
+        pods
     }
 
     /// Evicts a pod with enough time for the drain of its node, whatever its own grace period.

@@ -18,7 +18,7 @@ use crate::{
         },
         webhook::Proof,
     },
-    observation::{Object, Observation, Part, PodName, Reach},
+    observation::{Environment, Object, Observation, Part, PodName},
     plan::{
         act::{Event, Failure, Order, Stored},
         details::Needs,
@@ -153,7 +153,7 @@ impl KubernetesPlatform {
     /// Takes the measurements of a rollout for the next observation.
     pub(crate) async fn measure(&mut self, needs: &Needs) {
         if let Some(cached) = &self.cached
-            && self.object.as_ref().is_some_and(|object| object.wanted_rollout().is_some())
+            && self.object.as_ref().is_some_and(|object| object.wants_rollouts())
         {
             Box::pin(self.scylla.measure(cached, needs)).await;
         }
@@ -355,7 +355,7 @@ impl Platform for KubernetesPlatform {
                 sets: Vec::new(),
                 budgets: Part::Unknown("the object has not been read".into()),
                 nodes: BTreeMap::new(),
-                reach: Reach::default(),
+                environment: Environment::default(),
             });
         };
 
@@ -373,18 +373,18 @@ impl Platform for KubernetesPlatform {
             Dialect::Group0 => {
                 let secrets = Api::namespaced(self.client.clone(), &self.reader.namespace);
                 let nodes = self.group0.observe(&cached, spec, &secrets, &self.nodes_changed).await;
-                let mut hosting = group0_node::hosting(&self.reader, &spec.cluster_ref);
-                hosting.lease = Some(self.lease.clone());
-                hosting.unusable_secret = self.group0.unusable_secret();
+                let mut environment = group0_node::environment(&self.reader, &spec.cluster_ref);
+                environment.lease = Some(self.lease.clone());
+                environment.unusable_secret = self.group0.unusable_secret();
                 let places = places::read(&self.reader, &cached, &upgrade, &Network::default());
-                hosting.places = Some(places.into());
+                environment.places = Some(places.into());
 
                 Observed::Group0(Observation {
                     object,
                     sets: cached.sets.clone(),
                     budgets: cached.budgets.clone(),
                     nodes,
-                    reach: Reach { hosting, ..Reach::default() },
+                    environment,
                 })
             }
             Dialect::ScyllaDb => {

@@ -4,10 +4,10 @@ use super::{context::Context, due, interrupted, pacing, report::Report, supervis
 use crate::{
     crd::{DueCommand, DueKind, Phase},
     observation::{PodName, PodState},
-    plan::{Plan, blocker::Blocker},
+    plan::blocker::Blocker,
     scylla::{
         findings::finding::Remedy,
-        node::PlanInput,
+        input::{Draft, PlanInput},
         observation,
         procedure::{
             request::{NodeRequest, Request},
@@ -36,7 +36,7 @@ const STRANDED: &str = "a survivor cannot start by itself. Run the command in st
 
 /// Returns the wait for a survivor that has just been restarted, until it answers. A node that shuts
 /// down can answer in part, and `is_unread` then.
-pub(super) fn restarting(context: Context<'_>, is_unread: bool) -> Option<Plan> {
+pub(super) fn restarting(context: Context<'_>, is_unread: bool) -> Option<Draft> {
     let input = context.input;
     let last = context.state.last.as_ref()?;
     if !matches!(last.task, DatabaseTask::RestartPod { .. })
@@ -45,7 +45,8 @@ pub(super) fn restarting(context: Context<'_>, is_unread: bool) -> Option<Plan> 
         return None;
     }
 
-    let is_ending = input.pod(&last.node).is_none_or(|pod| pod.state == PodState::Ending);
+    let is_ending = input.inventory.incarnation(&last.node).is_none()
+        || input.pod(&last.node).is_some_and(|pod| pod.state == PodState::Ending);
     let is_closing = input.now.duration_since(last.at) < CLOSING
         && input.node(&last.node).is_some_and(|node| !node.facts.unread.is_empty());
 
@@ -54,12 +55,13 @@ pub(super) fn restarting(context: Context<'_>, is_unread: bool) -> Option<Plan> 
 }
 
 /// Returns the wait for the survivors that this process has not read yet, as after its own start.
-pub(super) fn first_reading(context: Context<'_>) -> Option<Plan> {
+pub(super) fn first_reading(context: Context<'_>) -> Option<Draft> {
     let is_unasked = |node: &&PodName| {
-        context.hosting().is_unasked(node) && context.surviving_host(node).is_some()
+        context.inventory().pods().is_some_and(|pods| pods.unasked.contains(node))
+            && context.surviving_host(node).is_some()
     };
     let nodes: Vec<_> =
-        context.input.observed.nodes.keys().filter(is_unasked).map(|node| &node.name).collect();
+        context.input.inventory.names().filter(is_unasked).map(|node| &node.name).collect();
     if nodes.is_empty() {
         return None;
     }
@@ -69,7 +71,7 @@ pub(super) fn first_reading(context: Context<'_>) -> Option<Plan> {
 }
 
 /// Says why a restarted survivor is silent, with the command that lets it start, if one is known.
-pub(super) fn await_start(context: Context<'_>, last: &LastTask) -> Plan {
+pub(super) fn await_start(context: Context<'_>, last: &LastTask) -> Draft {
     let input = context.input;
     let node = &last.node;
     let pod = input.pod(node);
@@ -108,8 +110,7 @@ pub(super) fn await_start(context: Context<'_>, last: &LastTask) -> Plan {
 
 /// A request that waits for group 0 keeps a server from closing its connections.
 fn slow_stop(input: &PlanInput<'_>, node: &PodName) -> String {
-    let log =
-        input.observed.reach.hosting.inspection(node).and_then(|seen| seen.last_error.as_ref());
+    let log = input.inventory.inspection(node).and_then(|seen| seen.last_error.as_ref());
     let log = log.map(|line| format!(" Its log ends: {line}.")).unwrap_or_default();
     let kill = observation::commands(input).as_owner(&node.name, "pkill -KILL -x scylla");
 
@@ -119,7 +120,7 @@ fn slow_stop(input: &PlanInput<'_>, node: &PodName) -> String {
 }
 
 /// Replaces the reasons of a plan that waits, if a survivor refuses to start.
-pub(super) fn explained(context: Context<'_>, mut waiting: Plan) -> Plan {
+pub(super) fn explained(context: Context<'_>, mut waiting: Draft) -> Draft {
     let Context { input, state } = context;
 
     let was_restarted = |node: &PodName| {
@@ -131,10 +132,10 @@ pub(super) fn explained(context: Context<'_>, mut waiting: Plan) -> Plan {
     let is_absent = |node: &&PodName| {
         was_restarted(node) && context.surviving_host(node).is_some() && input.node(node).is_none()
     };
-    let Some(node) = input.observed.nodes.keys().find(is_absent) else { return waiting };
+    let Some(node) = input.inventory.names().find(is_absent) else { return waiting };
 
     let supervisor = supervisor::of(input, node);
-    if !supervisor.retries_starts() && context.hosting().is_outdated(node, INSPECT_EVERY) {
+    if !supervisor.retries_starts() && context.inventory().is_outdated(node, INSPECT_EVERY) {
         waiting.report.needs.machines.insert(node.clone());
     }
 
@@ -148,7 +149,7 @@ pub(super) fn explained(context: Context<'_>, mut waiting: Plan) -> Plan {
         REFUSALS.iter().any(|words| error.contains(words)) && !error.contains(interrupted::NO_GROUP)
     };
     let error =
-        context.hosting().inspection(node).and_then(interrupted::start_error).filter(is_refusal);
+        context.inventory().inspection(node).and_then(interrupted::start_error).filter(is_refusal);
     let Some(error) = error.and_then(|error| error.lines().next()) else { return waiting };
 
     let why = format!(
@@ -168,19 +169,18 @@ pub(super) fn explained(context: Context<'_>, mut waiting: Plan) -> Plan {
 }
 
 /// Returns the plan that waits for a command, if a survivor would never start by itself.
-pub(super) fn restarts_first(context: Context<'_>) -> Option<Plan> {
+pub(super) fn restarts_first(context: Context<'_>) -> Option<Draft> {
     let is_held_back = |pod: &PodName| {
         let mut earlier = context
             .input
-            .observed
-            .nodes
-            .keys()
+            .inventory
+            .names()
             .filter(|other| other.rack == pod.rack && other.ordinal < pod.ordinal);
         earlier.any(|other| context.is_silent(other))
     };
 
-    for (pod, home) in &context.hosting().homes {
-        if let Some(command) = &home.creation
+    for (pod, instance) in context.inventory().instances() {
+        if let Some(command) = &instance.creation
             && context.is_missed(pod)
             && is_held_back(pod)
         {
@@ -196,7 +196,7 @@ pub(super) fn restarts_first(context: Context<'_>) -> Option<Plan> {
     None
 }
 
-fn awaiting_command(context: Context<'_>, why: &'static str, due: Option<DueCommand>) -> Plan {
+fn awaiting_command(context: Context<'_>, why: &'static str, due: Option<DueCommand>) -> Draft {
     let mut plan =
         context.input.wait(Phase::Recovering, vec![Blocker::RecoveryNeedsCommand { why }]);
 

@@ -14,7 +14,6 @@ use crate::{
     crd::{DueCommand, Phase, RecoveryMode},
     observation::{GroupId, HostId},
     plan::{
-        Plan,
         blocker::{Approval, Blocker},
         finding::RefusalCode,
     },
@@ -22,7 +21,7 @@ use crate::{
         cluster::way::is_left_to_person,
         consent::Consent,
         facts::{cluster::ClusterFacts, node::Migration},
-        node::PlanInput,
+        input::{Draft, PlanInput},
         observation,
         recovery::{
             RecoveryPlan, Situation, exposure, forecast,
@@ -31,8 +30,9 @@ use crate::{
             text, version_upgrade,
         },
         release::{Behavior, version_upgrade::Target},
+        state::State,
     },
-    stored::journal::{Fate, Journal, Mark, Milestone, RecoveryState},
+    stored::journal::{Fate, Mark, Milestone, RecoveryState},
     text::outline::Section,
 };
 use std::collections::{BTreeMap, BTreeSet};
@@ -108,11 +108,11 @@ pub(super) fn consent(
     cluster_facts: &ClusterFacts,
     lost: &BTreeSet<HostId>,
 ) -> Consent {
-    let spec = &input.spec.recovery;
+    let spec = &input.request.recovery;
     let Some(approved) = &spec.approved_plan_hash else { return Consent::WholePlan };
 
     let powers = Consent::ByField.powers(spec);
-    let is_inert = !powers.carries_out || (input.spec.dry_run && !powers.acts_in_dry_run);
+    let is_inert = !powers.carries_out || (input.request.is_dry_run && !powers.acts_in_dry_run);
     if Consent::of(approved) == Consent::WholePlan || is_inert {
         return Consent::WholePlan;
     }
@@ -151,7 +151,7 @@ pub(super) fn follow(
         .collect();
     let mut report = proposal.report(&remarks);
     let leave = |blocker, report| {
-        Outcome::without_recovery(input.journal.clone(), vec![blocker], Some(report))
+        Outcome::without_recovery(input.state.clone(), vec![blocker], Some(report))
     };
 
     let mut planned = match proposal.standing() {
@@ -240,7 +240,7 @@ impl<'a> Proposal<'a> {
             return Standing::Finished(state);
         }
 
-        let spec = &self.input.spec.recovery;
+        let spec = &self.input.request.recovery;
         let is_past_no_return =
             self.active.is_some_and(|state| state.is_irreversible() || has_founded(self.plan));
         if spec.mode == RecoveryMode::Disabled && !is_past_no_return {
@@ -281,19 +281,19 @@ impl<'a> Proposal<'a> {
     /// Names the fields of the spec that seem to forbid a part of the plan, but do not.
     fn overruled_fields(&self) -> Vec<Section> {
         let Self { input, situation, plan, .. } = *self;
-        let powers = situation.consent.powers(&input.spec.recovery);
+        let powers = situation.consent.powers(&input.request.recovery);
         let mut remarks = Vec::new();
 
         // The plugin's own operator always has both fields.
-        if input.spec.dry_run
+        if input.request.is_dry_run
             && powers.acts_in_dry_run
-            && input.spec.recovery.despite_dry_run.is_none()
+            && input.request.recovery.despite_dry_run.is_none()
         {
             remarks.push(Section::text(IN_DRY_RUN));
         }
 
         let mut fates = plan.led.iter().flat_map(|led| led.fates.values());
-        if !input.spec.recovery.replace_lost_nodes
+        if !input.request.recovery.replace_lost_nodes
             && situation.policy.keeps_places
             && fates.any(|fate| fate.is_replaced)
         {
@@ -312,7 +312,7 @@ impl<'a> Proposal<'a> {
         }
 
         let is_newer = self.situation.answers().any(|facts| facts.has(Behavior::Untested));
-        if is_newer && !self.input.spec.recovery.allow_newer_release {
+        if is_newer && !self.input.request.recovery.allow_newer_release {
             return Some(NEWER_RELEASE);
         }
 
@@ -320,7 +320,7 @@ impl<'a> Proposal<'a> {
         if !founds_group {
             return None;
         }
-        self.input.observed.reach.hosting.homes.values().find_map(|home| home.fixed_settings)
+        self.input.inventory.each_instance().find_map(|instance| instance.fixed_settings)
     }
 
     fn obstacle(&self) -> Option<&'static str> {
@@ -336,7 +336,7 @@ impl<'a> Proposal<'a> {
         }
 
         let is_remote =
-            |node: &Survivor<'_>| self.input.observed.nodes.keys().all(|pod| pod.name != node.name);
+            |node: &Survivor<'_>| self.input.inventory.names().all(|pod| pod.name != node.name);
         survivors.iter().any(is_remote).then_some(REMOTE_SURVIVOR)
     }
 
@@ -360,7 +360,7 @@ impl<'a> Proposal<'a> {
         }
 
         let is_rehearsed = plan.keeps_group()
-            || self.input.observed.answers().all(|node| node.rehearsal.is_some());
+            || self.input.inventory.answers().all(|node| node.rehearsal.is_some());
         let is_at_rest =
             plan.steps.iter().all(|step| step.kind != StepKind::ConfirmLeader || step.is_done());
         let is_read = plan.data.is_some() && is_rehearsed && is_at_rest;
@@ -403,8 +403,8 @@ impl<'a> Proposal<'a> {
         report
     }
 
-    fn question(&self, remarks: &[Section], changes: Option<Section>) -> Plan {
-        let approved = self.input.spec.recovery.approved_plan_hash.clone();
+    fn question(&self, remarks: &[Section], changes: Option<Section>) -> Draft {
+        let approved = self.input.request.recovery.approved_plan_hash.clone();
         let of = Approval::DatabaseRecovery { hash: self.hash.clone(), approved };
 
         let mut asking = self.input.wait(Phase::Recovering, vec![Blocker::AwaitingApproval { of }]);
@@ -416,11 +416,11 @@ impl<'a> Proposal<'a> {
     }
 
     /// Returns the plan of this reconcile, and the command for which it waits.
-    fn carry_out(&self, group: GroupId) -> (Plan, Option<DueCommand>) {
+    fn carry_out(&self, group: GroupId) -> (Draft, Option<DueCommand>) {
         let Some(begun) = self.begun() else {
             // The reverts of another writer count anew.
-            let journal = Journal { changes: BTreeMap::new(), ..self.input.journal.clone() };
-            return steps::of_plan(&self.input.with(&journal), self.plan, self.new_state(group));
+            let state = State { changes: BTreeMap::new(), ..self.input.state.clone() };
+            return steps::of_plan(&self.input.with(&state), self.plan, self.new_state(group));
         };
 
         let mut state = begun.clone();
@@ -453,9 +453,14 @@ impl<'a> Proposal<'a> {
         }
 
         // A person dismisses the tables of a former recovery by withdrawing its declarations.
-        if let Some(former) = input.journal.recovery_state() {
+        if let Some(former) = input.state.recovery.clone() {
             state.earlier_hosts = former.settled_hosts();
-            if input.spec.recovery.declared_dead().any(|host| state.earlier_hosts.contains(&host)) {
+            if input
+                .request
+                .recovery
+                .declared_dead()
+                .any(|host| state.earlier_hosts.contains(&host))
+            {
                 state.earlier_tables = former.to_restore();
             }
         }

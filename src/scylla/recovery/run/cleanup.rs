@@ -19,7 +19,7 @@ pub(super) fn next(context: Context<'_>) -> Option<Action> {
 
 fn servers(context: Context<'_>) -> impl Iterator<Item = (&PodName, &ScyllaNode)> {
     let input = context.input;
-    let nodes = input.observed.nodes.keys().filter_map(|name| Some((name, input.node(name)?)));
+    let nodes = input.inventory.names().filter_map(|name| Some((name, input.node(name)?)));
     nodes.filter(|(_, node)| !node.facts.is_group0_node())
 }
 

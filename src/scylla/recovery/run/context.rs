@@ -1,11 +1,13 @@
 //! All that a step of an approved recovery sees.
 
 use crate::{
-    observation::{HostId, Hosting, NodeFacts as _, PodName},
+    observation::{HostId, NodeFacts as _, PodName},
     scylla::{
         consent::Powers,
         facts::{cluster::TopologyRequest, placement::Placement, states::Work},
-        node::{PlanInput, ScyllaNode},
+        input::PlanInput,
+        inventory::Inventory,
+        node::ScyllaNode,
         recovery::{policy::Policy, version_upgrade},
         release::version_upgrade::Target,
     },
@@ -19,22 +21,22 @@ pub(super) struct Context<'a> {
 }
 
 impl<'a> Context<'a> {
-    pub const fn hosting(self) -> &'a Hosting {
-        &self.input.observed.reach.hosting
+    pub const fn inventory(self) -> &'a Inventory<'a> {
+        self.input.inventory
     }
 
     pub const fn policy(self) -> &'static Policy {
-        Policy::of(self.hosting())
+        Policy::of(self.inventory())
     }
 
     pub fn powers(self) -> Powers {
-        self.input.spec.recovery.powers(&self.state.plan_hash)
+        self.input.request.recovery.powers(&self.state.plan_hash)
     }
 
     /// Returns the lost hosts of this recovery that have been alive since they were declared lost.
     pub fn returned_hosts(self) -> Vec<HostId> {
         let Self { input, state } = self;
-        let has_returned = |host: &HostId| input.journal.has_returned(&input.spec.recovery, *host);
+        let has_returned = |host: &HostId| input.state.known.returned.contains(host);
         state.lost.iter().copied().filter(has_returned).collect()
     }
 
@@ -44,12 +46,12 @@ impl<'a> Context<'a> {
 
     pub fn leader(self) -> Option<&'a ScyllaNode> {
         let leader = self.state.led.as_ref()?.leader;
-        self.input.observed.answers().find(|node| node.host() == leader)
+        self.input.inventory.answers().find(|node| node.host() == leader)
     }
 
     /// Returns the host of this node, unless it is lost or unknown.
     pub fn surviving_host(self, node: &PodName) -> Option<HostId> {
-        self.input.journal.node(node).host.filter(|host| !self.state.lost.contains(host))
+        self.input.state.host_of(node).filter(|host| !self.state.lost.contains(host))
     }
 
     /// Whether this node has served during the recovery, is still needed, and does not answer.
@@ -59,11 +61,7 @@ impl<'a> Context<'a> {
     }
 
     pub fn is_silent(self, node: &PodName) -> bool {
-        self.input
-            .observed
-            .nodes
-            .get(node)
-            .is_some_and(|view| self.input.fresh(&view.node).is_err())
+        self.inventory().answer(node).is_some_and(|answer| self.input.fresh(answer).is_err())
     }
 
     /// Whether this node answers, and gets another release in its next restart.
@@ -74,7 +72,7 @@ impl<'a> Context<'a> {
 
 /// Returns the replicas of the data, as any node has told them.
 pub(super) fn placement<'a>(input: &'a PlanInput<'_>) -> Option<&'a Placement> {
-    input.observed.answers().find_map(|node| node.details.as_ref()?.placement.as_deref())
+    input.inventory.answers().find_map(|node| node.details.as_ref()?.placement.as_deref())
 }
 
 pub(super) fn lacks_release(input: &PlanInput<'_>, target: Option<Target>, node: &PodName) -> bool {
@@ -86,7 +84,7 @@ pub(super) fn lacks_release(input: &PlanInput<'_>, target: Option<Target>, node:
 
 /// Returns the newest request for a replacement that any node knows.
 pub(super) fn newest_replacement<'a>(input: &'a PlanInput<'_>) -> Option<&'a TopologyRequest> {
-    let activities = input.observed.answers().flat_map(|node| &node.samples.activity);
+    let activities = input.inventory.answers().flat_map(|node| &node.samples.activity);
     let requests = activities.flat_map(|activity| &activity.requests);
 
     let replacements = requests.filter(|request| Work::read(&request.kind) == Work::Replace);

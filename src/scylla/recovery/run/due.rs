@@ -6,10 +6,10 @@ use super::{
 };
 use crate::{
     crd::{DueCommand, DueKind, PERSON},
-    observation::{Fence, Home, PodName, Pvc},
-    plan::{Plan, blocker::Blocker, step_failure::StepFailure},
+    observation::{Fence, Instance, PodName, Pvc},
+    plan::{blocker::Blocker, step_failure::StepFailure},
     scylla::{
-        node::PlanInput,
+        input::{Draft, PlanInput},
         observation::commands,
         procedure::{
             pods,
@@ -21,46 +21,46 @@ use crate::{
 };
 use std::collections::BTreeSet;
 
-pub(super) fn home<'a>(input: &'a PlanInput<'_>, pod: &str) -> Option<&'a Home> {
-    input
-        .observed
-        .reach
-        .hosting
-        .homes
-        .iter()
-        .find(|(name, _)| name.name == pod)
-        .map(|(_, home)| home)
+pub(super) fn instance<'a>(input: &'a PlanInput<'_>, pod: &str) -> Option<&'a Instance> {
+    input.inventory.instances().find(|(name, _)| name.name == pod).map(|(_, instance)| instance)
 }
 
 /// Fails until the claims of this pod are read.
-pub(super) fn known_home<'a>(input: &'a PlanInput<'_>, pod: &PodName) -> Result<&'a Home, Wait> {
-    home(input, &pod.name).ok_or_else(|| running(format!("read the PVCs of {pod}")))
+pub(super) fn known_instance<'a>(
+    input: &'a PlanInput<'_>,
+    pod: &PodName,
+) -> Result<&'a Instance, Wait> {
+    instance(input, &pod.name).ok_or_else(|| running(format!("read the PVCs of {pod}")))
 }
 
 /// Also fails while this lost pod cannot end, because its machine does not answer.
-pub(super) fn fenced_home<'a>(input: &'a PlanInput<'_>, pod: &PodName) -> Result<&'a Home, Wait> {
+pub(super) fn fenced_instance<'a>(
+    input: &'a PlanInput<'_>,
+    pod: &PodName,
+) -> Result<&'a Instance, Wait> {
     match fence(input, &pod.name) {
         Some(command) if command.kind == DueKind::DeleteNode => {
             Err(by_a_person(waits::ON_A_DEAD_MACHINE, Some(command)))
         }
-        _ => known_home(input, pod),
+        _ => known_instance(input, pod),
     }
 }
 
 pub(super) fn namespace(input: &PlanInput<'_>) -> String {
-    shell_word(&input.observed.object.namespace)
+    shell_word(input.inventory.namespace())
 }
 
 /// Returns what is left to do to keep the lost node of this pod out.
 fn fence(input: &PlanInput<'_>, pod: &str) -> Option<DueCommand> {
-    let home = home(input, pod)?;
-    let (kind, command) = match home.fence.as_ref()? {
+    let instance = instance(input, pod)?;
+    let (kind, command) = match instance.fence.as_ref()? {
         Fence::Machine(name) => {
             (DueKind::DeleteNode, format!("kubectl delete node {}", shell_word(name)))
         }
-        Fence::Policy => {
-            (DueKind::IsolatePod, pods::isolation_by("kubectl", &namespace(input), pod, &home.pvcs))
-        }
+        Fence::Policy => (
+            DueKind::IsolatePod,
+            pods::isolation_by("kubectl", &namespace(input), pod, &instance.pvcs),
+        ),
     };
 
     Some(DueCommand { kind, pod: pod.into(), command })
@@ -80,8 +80,8 @@ pub(super) fn fences<'a>(
 /// With no other ready node, scylla-operator 1.21 takes the pod of a job for a seed, and the container fails at
 /// each start. Without its label, that pod is no candidate, and its job goes on.
 pub(super) fn hiding(input: &PlanInput<'_>) -> Option<DueCommand> {
-    let pods = &input.observed.reach.hosting.job_pods;
-    let pod = pods.first().filter(|_| input.observed.answers().count() < 2)?.clone();
+    let pods = &input.inventory.pods()?.job_pods;
+    let pod = pods.first().filter(|_| input.inventory.answers().count() < 2)?.clone();
     let command = format!("kubectl label -n {} pod/{pod} scylla/cluster-", namespace(input));
     Some(DueCommand { kind: DueKind::HideJob, pod, command })
 }
@@ -120,7 +120,7 @@ pub(super) fn after(input: &PlanInput<'_>, step_failure: &StepFailure) -> Option
             let name = shell_word(&commands(input).0.upgrade?);
             Some(DueCommand {
                 kind: DueKind::DeclareLost,
-                pod: input.journal.pod_of(*host).map_or(node, |pod| &pod.name).clone(),
+                pod: input.state.name_of(*host).map_or(node, |pod| &pod.name).clone(),
                 command: format!(
                     "kubectl patch -n {} g0u/{name} --field-manager {PERSON} --type json -p {}",
                     namespace(input),
@@ -129,18 +129,19 @@ pub(super) fn after(input: &PlanInput<'_>, step_failure: &StepFailure) -> Option
             })
         }
         StepFailure::ReplacementFailed { .. } => {
-            let state = input.journal.active_recovery_state()?;
+            let state = input.state.active_recovery()?;
             let (_, last) = state.replacing()?;
 
             // A barrier can hold the rollback, and must not catch the next attempt, too.
             if newest_replacement(input).is_some_and(|request| request.ended.is_none()) {
                 return None;
             }
-            let home = home(input, &last.node.name).filter(|home| !home.pvcs.is_empty())?;
+            let instance =
+                instance(input, &last.node.name).filter(|instance| !instance.pvcs.is_empty())?;
 
             Some(DueCommand {
                 kind: DueKind::RetryReplacement,
-                ..deletion_with_pod(input, &last.node.name, &home.pvcs)
+                ..deletion_with_pod(input, &last.node.name, &instance.pvcs)
             })
         }
         StepFailure::NoRoom { .. } | StepFailure::SettingIgnored { .. } => None,
@@ -148,8 +149,8 @@ pub(super) fn after(input: &PlanInput<'_>, step_failure: &StepFailure) -> Option
 }
 
 /// No person has to act while `kubectl group0 recover` runs the command that is due.
-pub(in crate::scylla) fn leave_to_plugin(input: &PlanInput<'_>, plan: &mut Plan) {
-    if input.observed.reach.hosting.is_attended
+pub(in crate::scylla) fn leave_to_plugin(input: &PlanInput<'_>, plan: &mut Draft) {
+    if input.inventory.pods().is_some_and(|pods| pods.is_attended)
         && let Some(due) =
             plan.report.database_recovery.as_ref().and_then(|report| report.due.first())
         && due.kind.is_run_by_plugin()

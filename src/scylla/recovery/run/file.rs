@@ -4,7 +4,7 @@ use super::due;
 use crate::{
     observation::{FileSource, Layout, PodName},
     plan::finding::RefusalCode,
-    scylla::{node::PlanInput, procedure::pods::FILE_VOLUME, recovery::refusal::Refusal},
+    scylla::{input::PlanInput, procedure::pods::FILE_VOLUME, recovery::refusal::Refusal},
 };
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -14,7 +14,7 @@ const PATH: &str = "/etc/scylla/scylla.yaml";
 /// Each refusal ends with one command at most. A person runs these in their order. `survivor` has
 /// the file that all pods get.
 pub(super) fn refusals(input: &PlanInput<'_>, survivor: &PodName, cause: &str) -> Vec<Refusal> {
-    let layouts = input.observed.reach.hosting.layouts().into_iter().flat_map(|all| &all.pods);
+    let layouts = input.inventory.layouts().into_iter().flat_map(|all| &all.pods);
     let fixed = layouts.filter(|(_, layout)| layout.file.is_fixed());
     let racks: BTreeMap<_, _> = fixed.map(|(name, layout)| (name.rack, layout)).collect();
 

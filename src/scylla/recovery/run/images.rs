@@ -5,7 +5,7 @@ use crate::{
     plan::finding::RefusalCode,
     scylla::{
         cluster::way,
-        node::PlanInput,
+        input::PlanInput,
         recovery::version_upgrade,
         release::{Release, version_upgrade::Target},
         upgrade,
@@ -15,8 +15,8 @@ use crate::{
 /// Whether the pod's successor gets a later patch level. A node in recovery mode starts that without
 /// a majority.
 pub(super) fn gets_patch(input: &PlanInput<'_>, name: &PodName) -> bool {
-    let home = input.observed.reach.hosting.homes.get(name).filter(|home| home.image.changes);
-    let next = home.and_then(|home| home.image.next_target());
+    let instance = input.inventory.instance(name).filter(|instance| instance.image.changes);
+    let next = instance.and_then(|instance| instance.image.next_target());
     let running = input.node(name).and_then(|node| node.facts.version.parse::<Release>().ok());
 
     next.zip(running).is_some_and(|(next, running)| {
@@ -30,18 +30,18 @@ pub(super) fn of_pod(
     target: Option<Target>,
     name: &PodName,
 ) -> Option<(RefusalCode, String)> {
-    let home = input.observed.reach.hosting.homes.get(name)?;
+    let instance = input.inventory.instance(name)?;
     let running: Release = input.node(name)?.facts.version.parse().ok()?;
-    let next = home.image.next_target().filter(|_| home.image.changes);
+    let next = instance.image.next_target().filter(|_| instance.image.changes);
 
     let Some(target) = target else {
-        let next = next.filter(|next| !next.is(running) && !home.is_managed)?;
+        let next = next.filter(|next| !next.is(running) && !instance.is_managed)?;
         return Some((RefusalCode::TemplatePending, unasked(input, next, running)));
     };
 
     // A series in the tag does not say which patch level the pod gets.
     let has_target = |image: Target| image == target || target.is(image.release());
-    if home.is_managed && !target.is(running) {
+    if instance.is_managed && !target.is(running) {
         let message = "scylla-operator gives a pod no other release while a node is down. Remove \
                        spec.recovery.toRelease: `recovery-plan` then prints the remaining way.";
         return Some((RefusalCode::TemplatePending, message.into()));
@@ -57,7 +57,7 @@ pub(super) fn of_pod(
         return None;
     }
 
-    if let Some(set) = input.set_of(name.rack).ok().filter(|set| !set.on_delete) {
+    if let Some(set) = input.set_of(name).filter(|set| !set.on_delete) {
         let message = format!(
             "Kubernetes would give this pod the new release too early. Set the updateStrategy \
              OnDelete, also in Git: kubectl patch -n {} statefulset/{} -p \
@@ -77,17 +77,16 @@ pub(super) fn of_owner(
     target: Target,
     name: &PodName,
 ) -> Option<(RefusalCode, String)> {
-    let hosting = &input.observed.reach.hosting;
-    let home = hosting.homes.get(name)?;
+    let instance = input.inventory.instance(name)?;
     let running: Release = input.node(name)?.facts.version.parse().ok()?;
-    if home.is_managed || target.is(running) {
+    if instance.is_managed || target.is(running) {
         return None;
     }
 
-    let fix = upgrade::other_owner(hosting.layout(name)?, running, target.release())?;
+    let fix = upgrade::other_owner(input.inventory.layout(name)?, running, target.release())?;
 
     // The cure names the new image, because only that one knows its user.
-    let has_image = home.image.next_target().is_some_and(|next| next.series == target.series);
+    let has_image = instance.image.next_target().is_some_and(|next| next.series == target.series);
     let message = if has_image {
         format!("With {target}, {fix}")
     } else {
@@ -100,7 +99,7 @@ pub(super) fn of_owner(
 }
 
 fn unasked(input: &PlanInput<'_>, next: Target, running: Release) -> String {
-    let nodes: Vec<_> = input.observed.answers().map(|node| &node.facts).collect();
+    let nodes: Vec<_> = input.inventory.answers().map(|node| &node.facts).collect();
     let undo = format!("commit the image of {running} again");
     let cause = format!(
         "The pod runs {running}, but its template has {next}, which starts only with a majority."

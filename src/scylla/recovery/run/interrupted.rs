@@ -5,7 +5,7 @@ use super::{context::Context, waits};
 use crate::{
     observation::{Inspection, NodeFacts as _, PodName, Service},
     plan::{blocker::Blocker, finding::RefusalCode},
-    scylla::{node::PlanInput, observation, recovery::steps::RecoveryStep},
+    scylla::{input::PlanInput, observation, recovery::steps::RecoveryStep},
     stored::journal::RecoveryState,
 };
 
@@ -28,7 +28,7 @@ const TOO_EARLY: &str = "The survivor has got the new release while it had its f
 
 /// Records which processes must still restart.
 pub(super) fn note(input: &PlanInput<'_>, recovery: &mut RecoveryState) {
-    for node in input.observed.answers() {
+    for node in input.inventory.answers() {
         // Without the time of its start, a node keeps the mark that it has.
         if let Some(started) = node.samples.vitals.as_ref().and_then(|vitals| vitals.started) {
             recovery.note_process(node.host(), started, node.facts.has_interrupted_join());
@@ -54,7 +54,7 @@ pub(super) fn refusal(input: &PlanInput<'_>, step: &RecoveryStep, node: &str) ->
 /// Returns the cure for a survivor whose start fails each time.
 pub(super) fn failed_start(context: Context<'_>, node: &PodName) -> Option<Blocker> {
     let recovery = context.state;
-    let error = start_error(context.hosting().inspection(node)?)?;
+    let error = start_error(context.inventory().inspection(node)?)?;
 
     let why = if error.contains(STILL_UPGRADING) {
         format!("{ENDED_IN_JOIN} Keep its data and its group id. {}", in_maintenance_mode(FINISH))
@@ -80,7 +80,7 @@ pub(super) fn failed_start(context: Context<'_>, node: &PodName) -> Option<Block
 
 /// Whether the last start of this survivor has found neither a group id nor `recovery_leader`.
 pub(super) fn has_lacked_key(context: Context<'_>, node: &PodName) -> bool {
-    let error = context.hosting().inspection(node).and_then(|seen| seen.last_error.as_ref());
+    let error = context.inventory().inspection(node).and_then(|seen| seen.last_error.as_ref());
     error.is_some_and(|error| error.contains(NO_GROUP))
 }
 

@@ -4,11 +4,11 @@
 use super::{context::Context, due, file, rescue::ASKS_WITHIN, seeds};
 use crate::{
     crd::{DueCommand, DueKind},
-    observation::{FileSource, Home, PodName, PodState},
+    observation::{FileSource, Instance, PodName, PodState},
     plan::finding::RefusalCode,
     scylla::{
         cluster::impediments::Impediment,
-        node::PlanInput,
+        input::PlanInput,
         procedure::pods::parallel_start,
         recovery::{RecoveryPlan, Situation, refusal::Refusal},
         release::Release,
@@ -19,16 +19,17 @@ use crate::{
 /// Returns the reasons outside of the database for which no new pod could replace its host.
 pub(super) fn obstacles(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec<Refusal> {
     let names = situation.names_of_the_lost();
-    let pods: Vec<_> = names.iter().filter_map(|pod| Some((pod, due::home(input, pod)?))).collect();
+    let pods: Vec<_> =
+        names.iter().filter_map(|pod| Some((pod, due::instance(input, pod)?))).collect();
     if pods.is_empty() || !situation.policy.has_templates {
         return Vec::new();
     }
-    if pods.iter().any(|(_, home)| home.is_managed) {
+    if pods.iter().any(|(_, instance)| instance.is_managed) {
         return pods.iter().map(|(pod, _)| of_scylla_operator(input, pod)).collect();
     }
 
     let mut refusals = seeds::refusals(input, situation, true);
-    refusals.extend(pods.iter().filter_map(|(pod, home)| of_release(situation, pod, home)));
+    refusals.extend(pods.iter().filter_map(|(pod, instance)| of_release(situation, pod, instance)));
     refusals.extend(of_order(input, situation));
 
     // A person who only wants the plan writes the file by other means.
@@ -36,12 +37,12 @@ pub(super) fn obstacles(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec
         return refusals;
     }
 
-    if let Some(survivor) = input.observed.nodes.keys().find(|pod| input.node(pod).is_some()) {
+    if let Some(survivor) = input.inventory.names().find(|pod| input.node(pod).is_some()) {
         let cause =
             format!("The new node must learn the lost host, but {}.", FileSource::NO_CONFIG_MAP);
         refusals.extend(file::refusals(input, survivor, &cause));
     }
-    if let Some(reason) = &input.observed.reach.hosting.refused_write {
+    if let Some(reason) = input.inventory.pods().and_then(|pods| pods.refused_write.as_ref()) {
         let impediment = Impediment::RefusedWrite(reason.clone());
         let message = format!("{} {}", impediment.cause(), impediment.remedy());
         refusals.push(Refusal::new(RefusalCode::WriteRefused, Vec::new(), message));
@@ -63,16 +64,15 @@ fn of_scylla_operator(input: &PlanInput<'_>, pod: &str) -> Refusal {
 
 /// Refuses while Kubernetes would not create a new pod, because an earlier survivor is not Ready.
 fn of_order(input: &PlanInput<'_>, situation: &Situation<'_>) -> Option<Refusal> {
-    let hosting = &input.observed.reach.hosting;
-    let (lost, pods) = (situation.names_of_the_lost(), || input.observed.nodes.keys());
+    let (lost, pods) = (situation.names_of_the_lost(), || input.inventory.names());
 
     let awaits_creation = |pod: &&PodName| {
-        let is_ordered = input.set_of(pod.rack).is_ok_and(|set| !set.parallel);
+        let is_ordered = input.set_of(pod).is_some_and(|set| !set.parallel);
         let is_due = !situation.has_begun_with_leader() || input.pod(pod).is_none();
         is_ordered && is_due && lost.contains(&pod.name)
     };
     let holds_back = |other: &PodName, pod: &PodName| {
-        let is_unready = hosting.readiness(other).is_some_and(Result::is_err);
+        let is_unready = input.inventory.readiness(other).is_some_and(Result::is_err);
         other.rack == pod.rack
             && other.ordinal < pod.ordinal
             && is_unready
@@ -89,14 +89,14 @@ fn of_order(input: &PlanInput<'_>, situation: &Situation<'_>) -> Option<Refusal>
          StatefulSet has podManagementPolicy OrderedReady. Make that pod Ready. Or suspend Flux or \
          Argo CD, put Parallel into Git, and recreate the StatefulSet, which keeps its pods and \
          PVCs: {}",
-        parallel_start(&kubectl, &input.set_of(pod.rack).ok()?.name)
+        parallel_start(&kubectl, &input.set_of(pod)?.name)
     );
     Some(Refusal::new(RefusalCode::OrderedPods, vec![pod.name.clone()], message))
 }
 
 /// Refuses a release that no rollout has checked on any pod.
-fn of_release(situation: &Situation<'_>, pod: &str, home: &Home) -> Option<Refusal> {
-    let next = home.image.next_target()?;
+fn of_release(situation: &Situation<'_>, pod: &str, instance: &Instance) -> Option<Refusal> {
+    let next = instance.image.next_target()?;
     let running: Vec<Release> =
         situation.answers().filter_map(|facts| facts.version.parse().ok()).collect();
     if running.iter().any(|release| release.series() == next.series) {
@@ -113,7 +113,7 @@ fn of_release(situation: &Situation<'_>, pod: &str, home: &Home) -> Option<Refus
 
 /// Says what the approval means for a rollout that has not ended.
 pub(super) fn warning(input: &PlanInput<'_>, plan: &RecoveryPlan) -> Option<Section> {
-    (plan.keeps_group() && input.journal.rolls_out() && input.journal.roll.is_some()).then(|| {
+    (plan.keeps_group() && input.state.rolls_out() && input.state.run.roll.is_some()).then(|| {
         Section::text(
             "A rollout is under way, and waits for this plan. A new pod gets the present template \
              and scylla.yaml, so revert a bad commit first. Once no member with the former release \
@@ -125,7 +125,7 @@ pub(super) fn warning(input: &PlanInput<'_>, plan: &RecoveryPlan) -> Option<Sect
 /// Whether this fence would only isolate the empty disk of the one lost pod. With several lost
 /// hosts, it also keeps an empty node from joining after the exclusion.
 pub(super) fn is_needless(input: &PlanInput<'_>, plan: &RecoveryPlan, fence: &DueCommand) -> bool {
-    let (Some(places), Some(led)) = (input.observed.reach.hosting.places(), &plan.led) else {
+    let (Some(places), Some(led)) = (input.inventory.places(), &plan.led) else {
         return false;
     };
     if !plan.keeps_group() || led.fates.len() > 1 || fence.kind != DueKind::IsolatePod {
@@ -139,14 +139,14 @@ pub(super) fn is_needless(input: &PlanInput<'_>, plan: &RecoveryPlan, fence: &Du
 pub(super) fn failed_start(context: Context<'_>) -> Option<String> {
     let Context { input, state } = context;
     let (_, last) = state.replacing().filter(|_| state.keeps_group())?;
-    let home = context.hosting().homes.get(&last.node)?;
+    let instance = context.inventory().instance(&last.node)?;
 
-    let began_at = home.emptied_at?.max(last.at);
+    let began_at = instance.emptied_at?.max(last.at);
     if input.now.duration_since(began_at) < ASKS_WITHIN {
         return None;
     }
 
-    let inspection = home.inspection.as_ref();
+    let inspection = instance.inspection.as_ref();
     let crash =
         inspection.and_then(|seen| seen.start_failure.as_ref()).filter(|crash| crash.at > began_at);
     let symptom = match (&input.pod(&last.node)?.state, crash) {

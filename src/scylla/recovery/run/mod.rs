@@ -38,12 +38,13 @@ pub(in crate::scylla) use outcome::Outcome;
 use super::{Situation, policy::Policy, refusal::Refusal};
 use crate::{
     observation::{HostId, NodeFacts},
-    plan::{Plan, blocker::Blocker, finding::RefusalCode},
+    plan::{blocker::Blocker, finding::RefusalCode},
     scylla::{
         consent::Consent,
         findings,
-        node::{PlanInput, without_strangers},
+        input::{Draft, PlanInput},
         observation::{addresses, answers},
+        state::State,
     },
     stored::journal::{Contradiction, Journal, RecoveryState},
     text::listed,
@@ -55,10 +56,10 @@ use std::collections::BTreeSet;
 /// Decides whether a recovery is needed, and what to do for it now.
 pub(in crate::scylla) fn decide(whole: &PlanInput<'_>) -> Outcome {
     let input = &PlanInput {
-        observed: &without_strangers(whole.observed, &whole.journal.own_hosts),
+        inventory: &whole.inventory.without_strangers(&whole.state.known.own_hosts),
         ..*whole
     };
-    let stored = input.journal.recovery_state();
+    let stored = input.state.recovery.clone();
     let declared = declared_hosts(input);
 
     // The survey still shows which silent pods run a stranger.
@@ -72,42 +73,39 @@ pub(in crate::scylla) fn decide(whole: &PlanInput<'_>) -> Outcome {
     }
 
     let lost = lost_hosts(stored.as_ref(), with_living_hosts(input, declared));
-    let mut journal = Journal { database_recovery: None, ..input.journal.clone() };
-    if let Some(state) = stored.filter(|state| !is_void(state, &lost)) {
-        journal.store_recovery(refreshed(input, state));
-    }
-
-    let active = journal.active_recovery_state();
+    let recovery =
+        stored.filter(|state| !is_void(state, &lost)).map(|state| refreshed(input, state));
+    let mut next = State { recovery, ..input.state.clone() };
+    let active = next.active_recovery().cloned();
     if let Some(state) = &active
         && let Some(contradiction) = &state.contradiction
     {
-        let input = &input.with(&journal);
+        let input = &input.with(&next);
         return refused(input, Some(state), vec![contradicted(input, contradiction)]);
     }
     if lost.is_empty() {
-        return Outcome::without_recovery(journal, Vec::new(), None);
+        return Outcome::without_recovery(next, Vec::new(), None);
     }
 
     let cluster_facts = answers::cluster_facts(whole);
     let consent = match &active {
         Some(state) => Consent::of(&state.plan_hash),
-        None => approval::consent(&input.with(&journal), &cluster_facts, &lost),
+        None => approval::consent(&input.with(&next), &cluster_facts, &lost),
     };
-    let mut situation =
-        situation::of(&input.with(&journal), &cluster_facts, &lost, active, consent);
+    let mut situation = situation::of(&input.with(&next), &cluster_facts, &lost, active, consent);
     if let Some(state) = safeguard::with_dropped(input, &situation) {
-        journal.store_recovery(state.clone());
+        next.recovery = Some(state.clone());
         situation.begun = Some(state);
     }
 
-    proceed(&input.with(&journal), &situation)
+    proceed(&input.with(&next), &situation)
 }
 
 /// A recovery keeps a host that has returned, because the journal must outlast its finished steps. It
 /// takes no further step until a person declares that host again.
 fn declared_hosts(input: &PlanInput<'_>) -> BTreeSet<HostId> {
-    let mut hosts: BTreeSet<_> = input.journal.declared_lost(&input.spec.recovery).collect();
-    if let Some(state) = &input.journal.active_recovery_state() {
+    let mut hosts = input.state.known.declared_lost.clone();
+    if let Some(state) = input.state.active_recovery() {
         hosts.extend(Context { input, state }.returned_hosts());
     }
 
@@ -117,12 +115,12 @@ fn declared_hosts(input: &PlanInput<'_>) -> BTreeSet<HostId> {
 /// A plan for the other hosts would rely on one that the spec still calls lost, and that a person may be
 /// about to switch off. So while it answers, it stays in the list, and the recovery is refused.
 fn with_living_hosts(input: &PlanInput<'_>, mut declared: BTreeSet<HostId>) -> BTreeSet<HostId> {
-    if declared.is_empty() || input.journal.active_database_recovery().is_some() {
+    if declared.is_empty() || input.state.active_recovery().is_some() {
         return declared;
     }
 
-    let answering: BTreeSet<_> = input.observed.answers().map(NodeFacts::host).collect();
-    declared.extend(input.spec.recovery.declared_dead().filter(|host| answering.contains(host)));
+    let answering: BTreeSet<_> = input.inventory.answers().map(NodeFacts::host).collect();
+    declared.extend(input.request.recovery.declared_dead().filter(|host| answering.contains(host)));
     declared
 }
 
@@ -157,7 +155,7 @@ fn is_void(state: &RecoveryState, lost: &BTreeSet<HostId>) -> bool {
 fn refreshed(input: &PlanInput<'_>, mut state: RecoveryState) -> RecoveryState {
     state
         .contradiction
-        .take_if(|contradiction| contradiction.generation != input.observed.object.generation);
+        .take_if(|contradiction| contradiction.generation != input.request.generation);
 
     if state.led.is_some() && !state.keeps_group() && state.ended_at().is_none() {
         rescue::note(input, &mut state);
@@ -181,7 +179,7 @@ fn proceed(input: &PlanInput<'_>, situation: &Situation<'_>) -> Outcome {
         return summary::without_majority(Context { input, state }, situation);
     }
 
-    match Stage::of(situation, input.journal.database_recovery.is_some()) {
+    match Stage::of(situation, input.state.recovery.is_some()) {
         Stage::Plan => follow_plan(input, situation),
         Stage::AwaitRaft => await_raft(input),
         Stage::Complete => summary::complete(input, situation),
@@ -208,7 +206,7 @@ fn follow_plan(input: &PlanInput<'_>, situation: &Situation<'_>) -> Outcome {
 }
 
 /// Names the audit writes for which a step that seems to run really waits.
-fn with_barrier(situation: &Situation<'_>, mut waiting: Plan) -> Plan {
+fn with_barrier(situation: &Situation<'_>, mut waiting: Draft) -> Draft {
     if let Some(reason @ Blocker::RecoveryStepRunning { .. }) = waiting.report.blockers.first_mut()
         && situation.begun.as_ref().is_some_and(RecoveryState::moves_data)
         && let Some(why) = findings::of_audit_barrier(situation.cluster_facts)
@@ -240,7 +238,7 @@ fn contradicted(input: &PlanInput<'_>, contradiction: &Contradiction) -> Refusal
          keep them running, and ask ScyllaDB's support. Only if you give up their data, switch \
          them off, and {}.",
         contradiction.answer,
-        Policy::of(&input.observed.reach.hosting).wording.resume
+        Policy::of(input.inventory).wording.resume
     );
 
     Refusal::new(RefusalCode::LostNodeAlive, vec![], message)
@@ -276,15 +274,16 @@ fn refused(
         objections.iter().any(|objection| objection.code == RefusalCode::NotDeclaredLost);
     let mut blockers: Vec<_> = objections.into_iter().map(blocker).collect();
     if lacks_declaration {
-        let spec = &input.spec.recovery;
-        let returned = spec.declared_dead().filter(|host| input.journal.has_returned(spec, *host));
-        blockers.extend(approval::after_return(&returned.collect::<Vec<_>>()));
+        let declared = input.request.recovery.declared_dead();
+        let returned: Vec<_> =
+            declared.filter(|host| input.state.known.returned.contains(host)).collect();
+        blockers.extend(approval::after_return(&returned));
     }
 
     match active {
         Some(_) => Outcome::waiting(input, blockers),
-        None if is_needless => Outcome::without_recovery(input.journal.clone(), Vec::new(), None),
-        None => Outcome::without_recovery(input.journal.clone(), blockers, None),
+        None if is_needless => Outcome::without_recovery(input.state.clone(), Vec::new(), None),
+        None => Outcome::without_recovery(input.state.clone(), blockers, None),
     }
 }
 

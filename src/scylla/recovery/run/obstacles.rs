@@ -2,11 +2,11 @@
 
 use super::{context, due, file, images, seeds};
 use crate::{
-    observation::{Part, PodName},
+    observation::PodName,
     plan::finding::RefusalCode,
     scylla::{
         cluster::impediments::{self, Impediment},
-        node::PlanInput,
+        input::PlanInput,
         observation::answers,
         recovery::{
             Situation,
@@ -25,7 +25,7 @@ const ORDER_FOLLOWS: &str = "The StatefulSet also needs the podManagementPolicy 
 /// template may have changed after the pod was created.
 pub(super) fn of(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec<Refusal> {
     let restarts = Restarts::new(input, situation);
-    let names = || input.observed.nodes.keys();
+    let names = || input.inventory.names();
 
     let pods: Vec<_> = names().map(|name| restarts.pod(name)).collect();
     let mut refusals =
@@ -50,7 +50,8 @@ pub(super) fn of(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec<Refusa
         names().find(|name| restarts.survives(name)),
     ));
 
-    if let Some(why) = input.observed.answers().find_map(|node| node.rehearsal.as_ref()?.denial()) {
+    if let Some(why) = input.inventory.answers().find_map(|node| node.rehearsal.as_ref()?.denial())
+    {
         let message = format!("The plan could not be carried out: {why}.");
         refusals.push(Refusal::new(RefusalCode::MissingRights, vec![], message));
     }
@@ -75,25 +76,21 @@ impl<'a> Restarts<'a> {
         let offered = version_upgrade::needed(situation);
 
         // scylla-operator permits no jump.
-        let may_jump = offered.is_some()
-            && input.observed.reach.hosting.homes.values().all(|home| !home.is_managed);
+        let may_jump = offered.is_some() && !input.inventory.is_managed();
         let needs_leader =
-            impediments::needs_leader(input.observed.answers().map(|node| &node.facts));
+            impediments::needs_leader(input.inventory.answers().map(|node| &node.facts));
 
         Self { input, situation, jump, offered, is_led: jump.is_some() || may_jump || needs_leader }
     }
 
     fn survives(&self, name: &PodName) -> bool {
-        let node =
-            self.input.observed.nodes.get(name).and_then(|view| self.input.fresh(&view.node).ok());
+        let node = self.input.fresh_node(name);
         node.is_some_and(|node| !self.situation.lost.contains(&node.facts.host_id))
     }
 
     /// Whether the pod is known, and its StatefulSet has seen its last change.
     fn is_settled(&self, name: &PodName) -> bool {
-        let has_pod =
-            self.input.observed.nodes.get(name).is_some_and(|view| view.pod.known().is_some());
-        has_pod && self.input.set_of(name.rack).is_ok_and(|set| set.settled)
+        self.input.pod(name).is_some() && self.input.set_of(name).is_some_and(|set| set.settled)
     }
 
     /// Whether the template of this survivor can be judged now.
@@ -115,21 +112,18 @@ impl<'a> Restarts<'a> {
 
     fn pod(&self, name: &PodName) -> RestartedPod {
         let input = self.input;
-        let home = input.observed.reach.hosting.homes.get(name);
-        let known = input
-            .set_of(name.rack)
-            .ok()
-            .zip(input.observed.nodes.get(name).and_then(|view| view.pod.known()));
+        let instance = input.inventory.instance(name);
+        let known = input.set_of(name).zip(input.pod(name));
 
         // The consent to a jump covers the whole template, which may need another user.
         let is_excused = self.wrong_image(name).is_some()
             || self.gets_patch(name)
             || context::lacks_release(input, self.jump, name)
-            || home.is_some_and(|home| home.differs_only_in_seeds);
+            || instance.is_some_and(|instance| instance.differs_only_in_seeds);
         // With a leader, a person may restart the container in a pod of scylla-operator.
-        let stays = self.is_led && home.is_some_and(|home| home.is_managed);
+        let stays = self.is_led && instance.is_some_and(|instance| instance.is_managed);
 
-        let set = input.spec.cluster_ref.stateful_sets.get(name.rack).cloned().unwrap_or_default();
+        let set = input.request.stateful_sets.get(name.rack).cloned().unwrap_or_default();
         RestartedPod {
             name: name.name.clone(),
             place: (set, name.ordinal.into()),
@@ -144,7 +138,7 @@ impl<'a> Restarts<'a> {
     fn of_images(&self) -> Vec<Refusal> {
         let mut refusals = BTreeMap::new();
 
-        for name in self.input.observed.nodes.keys() {
+        for name in self.input.inventory.names() {
             let of_owner = match self.jump.or(self.offered) {
                 Some(target) if self.has_template(name) => {
                     images::of_owner(self.input, target, name)
@@ -164,11 +158,12 @@ impl<'a> Restarts<'a> {
     }
 
     fn unsettled(&self) -> Option<Refusal> {
+        self.input.inventory.pods()?;
+
         let names = self
             .input
-            .observed
-            .nodes
-            .keys()
+            .inventory
+            .names()
             .filter(|name| self.survives(name) && !self.is_settled(name));
         let pods: Vec<_> = names.map(|name| name.name.clone()).collect();
 
@@ -186,7 +181,7 @@ fn of_impediments(
     is_led: bool,
     survivor: Option<&PodName>,
 ) -> Vec<Refusal> {
-    let sets = input.observed.sets.iter().filter_map(Part::known);
+    let sets = input.known_sets();
     let mut refusals = refusal::replaced(
         sets.filter_map(|set| Some((set.name.clone(), set.replaces_nodes.clone()?))),
     );
@@ -198,7 +193,7 @@ fn of_impediments(
             Impediment::UnknownServer(_) => RefusalCode::UnknownState,
             Impediment::StopHook(_) => {
                 // A lost pod's hook reaches no node.
-                let mut names = input.observed.nodes.keys();
+                let mut names = input.inventory.names();
                 if !names.any(|name| pods.contains(&name.name) && input.node(name).is_some()) {
                     continue;
                 }

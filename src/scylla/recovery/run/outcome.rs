@@ -3,17 +3,19 @@
 use super::report::Report;
 use crate::{
     crd::Phase,
-    plan::{Plan, blocker::Blocker},
-    scylla::node::PlanInput,
-    stored::journal::Journal,
+    plan::blocker::Blocker,
+    scylla::{
+        input::{Draft, PlanInput},
+        state::State,
+    },
 };
 
 pub(in crate::scylla) enum Outcome {
     /// The recovery decides what happens.
-    Recover(Plan),
-    /// No recovery is carried out, and the upgrade continues with `journal`. If one is needed,
+    Recover(Draft),
+    /// No recovery is carried out, and the upgrade continues with `state`. If one is needed,
     /// `blockers` says what prevents it, or why it must be done by hand.
-    Continue { journal: Box<Journal>, blockers: Vec<Blocker>, report: Option<Report> },
+    Continue { state: Box<State>, blockers: Vec<Blocker>, report: Option<Report> },
 }
 
 impl Outcome {
@@ -22,10 +24,10 @@ impl Outcome {
     }
 
     pub(super) fn without_recovery(
-        journal: Journal,
+        state: State,
         blockers: Vec<Blocker>,
         report: Option<Report>,
     ) -> Self {
-        Self::Continue { journal: Box::new(journal), blockers, report }
+        Self::Continue { state: Box::new(state), blockers, report }
     }
 }

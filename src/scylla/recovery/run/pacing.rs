@@ -5,7 +5,7 @@ use super::{context::Context, progress, waits::running};
 use crate::{
     observation::PodName,
     plan::{RECONCILE_EVERY, blocker::Blocker},
-    scylla::{node::PlanInput, upgrade::Wait},
+    scylla::{input::PlanInput, upgrade::Wait},
     stored::journal::{Action, Advance, DatabaseTask},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -50,14 +50,14 @@ pub(super) fn paced(
     let Context { input, state } = context;
     let action = action(node, task);
     let failure =
-        input.journal.failed_action.as_ref().filter(|failed| failed.action == action.request());
+        input.state.known.failed_action.as_ref().filter(|failed| failed.action == action.request());
 
     let repeat_after = match task {
         DatabaseTask::RemoveHost { .. } if !is_idle(input, node) => REPEAT_REMOVAL_AFTER,
         DatabaseTask::Exclude { .. } if failure.is_some() => ASK_AGAIN_AFTER,
         // Another writer has reverted it.
         DatabaseTask::Configure { .. }
-            if failure.is_none() && input.journal.times_made(&action) > 0 =>
+            if failure.is_none() && input.state.times_made(&action) > 0 =>
         {
             SignedDuration::ZERO
         }
@@ -80,6 +80,6 @@ pub(super) fn paced(
 /// Whether the node reports that no host is leaving and no repair runs. A request to remove a host
 /// was then refused, or has never reached the node.
 fn is_idle(input: &PlanInput<'_>, name: &PodName) -> bool {
-    let node = input.observed.nodes.get(name).and_then(|view| input.fresh(&view.node).ok());
+    let node = input.fresh_node(name);
     node.is_some_and(|node| node.under_way.is_empty())
 }

@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 pub(super) fn by_table(context: Context<'_>, node: &PodName, tablets: bool) -> DatabaseTask {
     let whole = DatabaseTask::Repair { tablets };
 
-    let answer = context.input.observed.nodes.get(node).and_then(|view| view.node.known());
+    let answer = context.input.inventory.node(node);
     let has_rest = answer.is_some_and(|answer| answer.api.mode.is_some());
     let has_begun = matches!(
         &context.state.last,

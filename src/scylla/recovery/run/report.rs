@@ -1,10 +1,8 @@
 //! Builds the report of a recovery for people.
 
 use crate::{
-    crd::DueCommand,
-    plan::{DatabaseRecoveryReport, Plan},
-    stored::journal::RecoveryState,
-    text::outline::Section,
+    crd::DueCommand, plan::DatabaseRecoveryReport, scylla::input::Draft,
+    stored::journal::RecoveryState, text::outline::Section,
 };
 use k8s_openapi::jiff::Timestamp;
 
@@ -34,7 +32,7 @@ impl Report {
         }
     }
 
-    pub fn attach(self, plan: &mut Plan) {
+    pub fn attach(self, plan: &mut Draft) {
         let Self { step, sections, hash, since, due, to_restore, keeps_group } = self;
 
         plan.report.database_recovery = Some(DatabaseRecoveryReport {
@@ -49,7 +47,7 @@ impl Report {
         plan.report.status.keeps_group = keeps_group;
     }
 
-    pub(super) fn detach(plan: &mut Plan) {
+    pub(super) fn detach(plan: &mut Draft) {
         plan.report.database_recovery = None;
         plan.report.terminal.recovery.clear();
     }

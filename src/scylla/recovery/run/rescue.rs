@@ -5,9 +5,9 @@ use super::{absent, context::Context, interrupted, pacing, report::Report, super
 use crate::{
     crd::RecoveryMode,
     observation::{HostId, PodName},
-    plan::{Plan, blocker::Blocker},
+    plan::blocker::Blocker,
     scylla::{
-        node::PlanInput,
+        input::{Draft, PlanInput},
         procedure::writes::{LEADER_KEY, REPLACE_KEY},
         upgrade,
     },
@@ -28,8 +28,8 @@ pub(super) const ASKS_WITHIN: SignedDuration = SignedDuration::from_secs(45);
 
 /// Records which survivors have no group id, as long as they can say so.
 pub(super) fn note(input: &PlanInput<'_>, state: &mut RecoveryState) {
-    for (name, view) in &input.observed.nodes {
-        let Some(node) = view.node.known().filter(|node| node.facts.unread.is_empty()) else {
+    for (name, answer) in input.inventory.nodes() {
+        let Some(node) = answer.known().filter(|node| node.facts.unread.is_empty()) else {
             continue;
         };
 
@@ -42,7 +42,7 @@ pub(super) fn note(input: &PlanInput<'_>, state: &mut RecoveryState) {
 }
 
 /// Returns the plan that helps such a survivor, or else `waiting`.
-pub(super) fn plan(context: Context<'_>, declared: &BTreeSet<Uuid>, mut waiting: Plan) -> Plan {
+pub(super) fn plan(context: Context<'_>, declared: &BTreeSet<Uuid>, mut waiting: Draft) -> Draft {
     let Context { input, state } = context;
 
     let is_absent =
@@ -54,7 +54,7 @@ pub(super) fn plan(context: Context<'_>, declared: &BTreeSet<Uuid>, mut waiting:
         return waiting;
     }
 
-    if context.hosting().is_outdated(node, absent::INSPECT_EVERY) {
+    if context.inventory().is_outdated(node, absent::INSPECT_EVERY) {
         waiting.report.needs.machines.insert(node.clone());
     }
     if let Some(refusal) = interrupted::failed_start(context, node) {
@@ -85,7 +85,7 @@ pub(super) fn plan(context: Context<'_>, declared: &BTreeSet<Uuid>, mut waiting:
 /// Whether the approval still holds, and no lost host answers.
 fn may_act(context: Context<'_>, declared: &BTreeSet<Uuid>) -> bool {
     let Context { input, state } = context;
-    let spec = &input.spec.recovery;
+    let spec = &input.request.recovery;
     let is_approved = context.powers().carries_out
         && context.returned_hosts().is_empty()
         && spec.mode != RecoveryMode::Disabled
@@ -93,10 +93,10 @@ fn may_act(context: Context<'_>, declared: &BTreeSet<Uuid>) -> bool {
 
     (state.is_irreversible() || is_approved)
         && state.lost.iter().map(|host| &host.0).eq(declared)
-        && input.observed.answers().all(|node| !declared.contains(&node.facts.host_id))
+        && input.inventory.answers().all(|node| !declared.contains(&node.facts.host_id))
 }
 
-fn begin(context: Context<'_>, begun: LastTask) -> Plan {
+fn begin(context: Context<'_>, begun: LastTask) -> Draft {
     let input = context.input;
     let LastTask { node, task, .. } = &begun;
 
@@ -111,7 +111,7 @@ fn begin(context: Context<'_>, begun: LastTask) -> Plan {
     if matches!(task, DatabaseTask::RestartPod { .. }) {
         state.pass(Milestone::NoReturn);
         if acts {
-            *plan.journal.changes.entry(change_key::of_start(node)).or_default() += 1;
+            *plan.state.changes.entry(change_key::of_start(node)).or_default() += 1;
         }
     }
 
@@ -120,7 +120,7 @@ fn begin(context: Context<'_>, begun: LastTask) -> Plan {
         state.last = Some(begun);
     }
 
-    plan.journal.store_recovery(state);
+    plan.state.recovery = Some(state);
     plan
 }
 
@@ -128,7 +128,7 @@ fn remedy(context: Context<'_>, leader: HostId, node: &PodName) -> Option<Databa
     let Context { input, state } = context;
     let supervisor = supervisor::of(input, node);
 
-    let seen = context.hosting().inspection(node).filter(|seen| seen.age.is_zero())?;
+    let seen = context.inventory().inspection(node).filter(|seen| seen.age.is_zero())?;
     let naming =
         DatabaseTask::Configure { key: LEADER_KEY.into(), value: Some(leader.to_string()) };
     if !seen.file()?.has(LEADER_KEY, Some(&leader.to_string())) {
@@ -137,8 +137,7 @@ fn remedy(context: Context<'_>, leader: HostId, node: &PodName) -> Option<Databa
 
     // A run may be killed between the record of a restart and its request.
     let last = state.last.as_ref()?;
-    let starts =
-        input.journal.changes.get(&change_key::of_start(node)).copied().unwrap_or_default();
+    let starts = input.state.changes.get(&change_key::of_start(node)).copied().unwrap_or_default();
     let is_overdue = matches!(last.task, DatabaseTask::RestartPod { .. })
         && last.node == *node
         && starts < STARTS_MAX
@@ -153,9 +152,9 @@ fn remedy(context: Context<'_>, leader: HostId, node: &PodName) -> Option<Databa
         .leader()
         .and_then(|leader| leader.facts.group)
         .is_some_and(|group| group != state.group.0);
-    let may_start = has_founded || input.journal.node(node).host == Some(leader);
+    let may_start = has_founded || input.state.host_of(node) == Some(leader);
 
-    let uid = input.pod(node)?.uid.clone();
+    let uid = input.inventory.incarnation(node)?;
     (may_start && supervisor.needs_start(context, node, last))
         .then_some(DatabaseTask::RestartPod { uid })
 }
@@ -166,17 +165,17 @@ pub(super) fn unbegun_replacement(context: Context<'_>) -> Option<String> {
     let Context { input, state } = context;
     let (host, last) =
         state.replacing().filter(|(host, _)| state.has(&Mark::RevertedKey(*host)))?;
-    let home = context.hosting().homes.get(&last.node)?;
-    let file = home
+    let instance = context.inventory().instance(&last.node)?;
+    let file = instance
         .inspection
         .as_ref()?
         .file()
         .filter(|file| file.has(REPLACE_KEY, Some(&host.to_string())))?;
 
-    let activity = input.observed.answers().find_map(|node| node.samples.activity.as_ref())?;
+    let activity = input.inventory.answers().find_map(|node| node.samples.activity.as_ref())?;
     let is_idle = activity.replaced.is_empty()
         && activity.requests.iter().all(|request| request.ended.is_some() || request.is_abandoned);
-    if !is_idle || input.now.duration_since(home.emptied_at?) < ASKS_WITHIN {
+    if !is_idle || input.now.duration_since(instance.emptied_at?) < ASKS_WITHIN {
         return None;
     }
 

@@ -10,7 +10,7 @@ use crate::{
     observation::PodName,
     scylla::{
         facts::placement::keyspace_of,
-        node::PlanInput,
+        input::PlanInput,
         observation,
         procedure::request::Request,
         recovery::{Situation, dropped, safety_snapshot, survivors},
@@ -69,7 +69,7 @@ pub(super) fn awaiting_load(
     task: &DatabaseTask,
 ) -> Option<Wait> {
     let input = context.input;
-    if !matches!(task, DatabaseTask::Load { .. }) || context.hosting().is_on_machines {
+    if !matches!(task, DatabaseTask::Load { .. }) || input.inventory.pods().is_none() {
         return None;
     }
 

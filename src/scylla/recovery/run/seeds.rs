@@ -2,11 +2,11 @@
 
 use super::due;
 use crate::{
-    observation::{Home, PodName, PodState, Seeding},
+    observation::{Instance, PodName, PodState, Seeding},
     plan::finding::RefusalCode,
     scylla::{
         facts::node::Facts,
-        node::PlanInput,
+        input::PlanInput,
         procedure::pods::NAME_LABEL,
         recovery::{Situation, refusal::Refusal},
     },
@@ -25,10 +25,9 @@ pub(super) fn refusals(
     is_led: bool,
 ) -> Vec<Refusal> {
     let answering: BTreeSet<_> = situation.answers().map(|facts| facts.host_id).collect();
-    let is_lost = |pod: &PodName| {
-        input.journal.node(pod).host.is_none_or(|host| !answering.contains(&host.0))
-    };
-    let survivors: Vec<_> = input.observed.nodes.keys().filter(|pod| !is_lost(pod)).collect();
+    let is_lost =
+        |pod: &PodName| input.state.host_of(pod).is_none_or(|host| !answering.contains(&host.0));
+    let survivors: Vec<_> = input.inventory.names().filter(|pod| !is_lost(pod)).collect();
     let Some(survivor) = survivors.first() else { return Vec::new() };
 
     // The advice deletes data, so it needs every silent member to be declared lost.
@@ -42,7 +41,7 @@ pub(super) fn refusals(
     let mut refusals = Vec::new();
     let mut in_template = Vec::new();
 
-    for (pod, home) in &input.observed.reach.hosting.homes {
+    for (pod, instance) in input.inventory.instances() {
         let is_bad_seed = if is_led {
             // A surviving seed only risks a crash, which is no reason to halt a recovery that has begun.
             is_new || is_lost(pod)
@@ -52,12 +51,12 @@ pub(super) fn refusals(
             is_new && is_lost(pod) && (!runs || adds_nodes)
         };
 
-        match home.seeding {
+        match instance.seeding {
             Some(Seeding::NoAddress) if is_led && survivors.len() == 1 && is_lost(pod) => {
-                refusals.push(without_address(input, pod, home));
+                refusals.push(without_address(input, pod, instance));
             }
             Some(Seeding::InTemplate) if is_bad_seed => in_template.push(pod),
-            None if !is_led && is_bad_seed && home.is_own_seed && adds_nodes => {
+            None if !is_led && is_bad_seed && instance.is_own_seed && adds_nodes => {
                 let message = format!(
                     "scylla.yaml names this pod as a seed. With an empty disk, it would found a \
                      new cluster. Make {survivor} the only seed in that ConfigMap, and in Git."
@@ -80,12 +79,12 @@ pub(super) fn refusals(
     refusals
 }
 
-fn without_address(input: &PlanInput<'_>, name: &PodName, home: &Home) -> Refusal {
+fn without_address(input: &PlanInput<'_>, name: &PodName, instance: &Instance) -> Refusal {
     let message = format!(
         "The only survivor would not start again: scylla-operator takes the address of this lost \
          pod as its seed, and the pod has none, or loses it with its Node. Give up its data, so \
          that it runs elsewhere: {}",
-        due::deletion_with_pod(input, &name.name, &home.pvcs).command
+        due::deletion_with_pod(input, &name.name, &instance.pvcs).command
     );
     Refusal::new(RefusalCode::NoSeed, vec![name.name.clone()], message)
 }
@@ -102,7 +101,7 @@ fn change_template(
     seed: &PodName,
     survivor: &PodName,
 ) -> Option<Vec<String>> {
-    let (sets, namespace) = (&input.spec.cluster_ref.stateful_sets, due::namespace(input));
+    let (sets, namespace) = (&input.request.stateful_sets, due::namespace(input));
     let service = service_of(sets.get(seed.rack)?);
     let mut steps = vec![format!(
         "The template names this pod as a seed. With an empty disk, a seed founds a new cluster. \
@@ -111,9 +110,9 @@ fn change_template(
          {service} --port 7000,7001 --selector {NAME_LABEL}={survivor}"
     )];
 
-    let homes = input.observed.reach.hosting.homes.iter();
+    let instances = input.inventory.instances();
     let arguments: BTreeMap<_, _> =
-        homes.map(|(name, home)| (name.rack, &home.seed_argument)).collect();
+        instances.map(|(name, instance)| (name.rack, &instance.seed_argument)).collect();
 
     for (rack, argument) in arguments {
         let set = format!("-n {namespace} statefulset/{}", sets.get(rack)?);

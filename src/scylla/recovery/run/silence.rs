@@ -14,13 +14,13 @@ use k8s_openapi::jiff::SignedDuration;
 const DOWN_AFTER: SignedDuration = SignedDuration::from_mins(1);
 
 pub(super) fn is_down(Context { input, .. }: Context<'_>, host: HostId) -> bool {
-    let since = input.journal.unresponsive_since(host);
-    since.is_some_and(|since| input.now.duration_since(since) >= DOWN_AFTER)
+    let since = input.state.known.unresponsive.get(&host);
+    since.is_some_and(|since| input.now.duration_since(*since) >= DOWN_AFTER)
 }
 
 /// Whether a member is down that the recovery has not given up.
 pub(super) fn has_further_loss(context: Context<'_>) -> bool {
-    let mut hosts = context.input.journal.unresponsive.keys();
+    let mut hosts = context.input.state.known.unresponsive.keys();
     hosts.any(|host| !context.state.lost.contains(host) && is_down(context, *host))
 }
 
@@ -28,8 +28,7 @@ pub(super) fn has_further_loss(context: Context<'_>) -> bool {
 pub(super) fn awaited(context: Context<'_>, nodes: &[&PodName]) -> String {
     let input = context.input;
     let names: Vec<_> = nodes.iter().map(|node| &node.name).collect();
-    let error =
-        nodes.iter().find_map(|node| input.fresh(&input.observed.nodes.get(node)?.node).err());
+    let error = nodes.iter().find_map(|node| input.fresh(input.inventory.answer(node)?).err());
 
     format!(
         "await an answer of {}{}. That is no loss. If it lasts, check the load of that node, and \
@@ -41,10 +40,10 @@ pub(super) fn awaited(context: Context<'_>, nodes: &[&PodName]) -> String {
 
 /// Returns the wait that takes the place of these refusals, if missed readings explain them all.
 pub(super) fn instead_of(context: Context<'_>, refusals: &[Refusal]) -> Option<String> {
-    let observed = context.input.observed;
+    let inventory = context.input.inventory;
     let is_missed =
         |node: &&PodName| context.is_silent(node) && context.surviving_host(node).is_some();
-    let missed: Vec<_> = observed.nodes.keys().filter(is_missed).collect();
+    let missed: Vec<_> = inventory.names().filter(is_missed).collect();
 
     let is_of_silence = |refusal: &Refusal| {
         matches!(
@@ -57,7 +56,7 @@ pub(super) fn instead_of(context: Context<'_>, refusals: &[Refusal]) -> Option<S
     // No wait ends a refused login.
     let passes = !missed.is_empty()
         && refusals.iter().all(is_of_silence)
-        && !missed.iter().any(|node| observed.reach.refusing.contains(node))
+        && !missed.iter().any(|node| inventory.refuses(node))
         && !has_further_loss(context);
 
     passes.then(|| awaited(context, &missed))

@@ -5,12 +5,13 @@ use super::{
     due, minority, obstacles, rescue, supervisor,
 };
 use crate::{
-    observation::{Configuration, Home, HostId, Inspection, PodName},
+    observation::{Configuration, HostId, PodName},
     scylla::{
         cluster::view::View,
         consent::Consent,
         facts::cluster::ClusterFacts,
-        node::PlanInput,
+        input::PlanInput,
+        inventory::Inventory,
         observation::answers,
         procedure::writes::REPLACE_KEY,
         recovery::{Situation, policy::Policy, situation::RecoveryOptions, survivors::Details},
@@ -31,8 +32,7 @@ pub(super) fn of<'a>(
     begun: Option<RecoveryState>,
     consent: Consent,
 ) -> Situation<'a> {
-    let hosting = &input.observed.reach.hosting;
-    let homes = || hosting.homes.values();
+    let inventory = input.inventory;
     let lost = lost.iter().map(|host| host.0).collect();
 
     let rolled_back = begun.as_ref().and_then(|state| {
@@ -45,18 +45,19 @@ pub(super) fn of<'a>(
         begun,
         options: options(input, consent),
         consent,
-        is_assumed_down: homes().any(|home| home.is_assumed_down),
-        has_impatient_probes: homes().any(|home| home.has_impatient_probe),
-        pods: hosting
-            .homes
-            .iter()
-            .map(|(pod, home)| (pod.name.clone(), home.pvcs.clone()))
+        is_assumed_down: inventory.each_server().any(|server| server.is_assumed_down),
+        has_impatient_probes: inventory
+            .each_instance()
+            .any(|instance| instance.has_impatient_probe),
+        pods: inventory
+            .instances()
+            .map(|(pod, instance)| (pod.name.clone(), instance.pvcs.clone()))
             .collect(),
-        racks: hosting.racks.clone(),
+        racks: inventory.pods().map(|pods| pods.rack_names.clone()).unwrap_or_default(),
         rolled_back,
         configurations: configurations(input),
         restart_hazards: restart_hazards(input),
-        ..Situation::new(cluster_facts, details(input), lost, Policy::of(hosting))
+        ..Situation::new(cluster_facts, details(input), lost, Policy::of(inventory))
     };
 
     situation.obstacles = if situation.keeps_group() {
@@ -65,8 +66,8 @@ pub(super) fn of<'a>(
         obstacles::of(input, &situation)
     };
     for (host, pod) in situation.lost.iter().zip(situation.names_of_the_lost()) {
-        if let Some(home) = due::home(input, &pod) {
-            situation.pvcs.insert(*host, home.pvcs.clone());
+        if let Some(instance) = due::instance(input, &pod) {
+            situation.pvcs.insert(*host, instance.pvcs.clone());
         }
     }
 
@@ -74,15 +75,14 @@ pub(super) fn of<'a>(
 }
 
 fn options(input: &PlanInput<'_>, consent: Consent) -> RecoveryOptions {
-    let spec = &input.spec.recovery;
+    let spec = &input.request.recovery;
     let powers = consent.powers(spec);
-    let to_replace =
-        input.observed.reach.hosting.homes.values().filter(|home| home.wants_replacement);
+    let to_replace = input.inventory.each_server().filter(|server| server.wants_replacement);
 
     RecoveryOptions {
         is_carried_out: powers.carries_out,
         release: spec.to_release.as_ref().and_then(|text| text.parse().ok()),
-        to_replace: to_replace.filter_map(|home| Some(home.host?.0)).collect(),
+        to_replace: to_replace.filter_map(|server| Some(server.host?.0)).collect(),
         adds_nodes: powers.adds_nodes,
         skips_repair: spec.skip_repair,
         skips_snapshots: spec.skip_snapshot,
@@ -91,9 +91,8 @@ fn options(input: &PlanInput<'_>, consent: Consent) -> RecoveryOptions {
 }
 
 fn details(input: &PlanInput<'_>) -> BTreeMap<Uuid, Details> {
-    let local = input.observed.nodes.values().filter_map(|view| input.fresh(&view.node).ok());
-    let remote =
-        input.observed.reach.remote.values().filter_map(|node| answers::remote_answer(node).ok());
+    let local = input.answering().map(|(_, node)| node);
+    let remote = input.inventory.remote().filter_map(|(_, node)| answers::remote_answer(node).ok());
 
     local
         .chain(remote)
@@ -104,11 +103,11 @@ fn details(input: &PlanInput<'_>) -> BTreeMap<Uuid, Details> {
 fn configurations(input: &PlanInput<'_>) -> BTreeMap<String, Arc<Configuration>> {
     let mut files = BTreeMap::new();
 
-    for (name, home) in &input.observed.reach.hosting.homes {
+    for name in input.inventory.names() {
         let is_read = input.node(name).is_some() || supervisor::of(input, name).replaces_by_file();
         if is_read
             && let Some(Ok(file)) =
-                home.inspection.as_ref().and_then(|seen| seen.configuration.as_ref())
+                input.inventory.inspection(name).and_then(|seen| seen.configuration.as_ref())
         {
             files.insert(name.name.clone(), file.clone());
         }
@@ -118,37 +117,35 @@ fn configurations(input: &PlanInput<'_>) -> BTreeMap<String, Arc<Configuration>>
 }
 
 fn restart_hazards(input: &PlanInput<'_>) -> BTreeMap<String, &'static str> {
-    let homes = input.observed.reach.hosting.homes.iter();
-    let hazard = |(name, home): (&PodName, &Home)| {
-        Some((name.name.clone(), restart_hazard(input, name, home)?))
+    let hazard = |name: &PodName| match input.inventory {
+        Inventory::Servers(_) => hazard_of_server(input, name),
+        Inventory::Pods(_) => hazard_of_pod(input, name),
     };
 
-    homes.filter_map(hazard).collect()
+    input.inventory.names().filter_map(|name| Some((name.name.clone(), hazard(name)?))).collect()
 }
 
-fn restart_hazard(input: &PlanInput<'_>, name: &PodName, home: &Home) -> Option<&'static str> {
-    let hosting = &input.observed.reach.hosting;
-    if !hosting.is_on_machines {
-        let is_current = hosting.layout(name).is_some_and(|layout| layout.is_outdated == Ok(false));
-        if !is_current || home.image.changes {
-            return Some("its pod may get a change that no rollout has checked");
-        }
-        if !input.set_of(name.rack).is_ok_and(|set| set.parallel) {
-            return Some("its StatefulSet may not create the pod again beside a lost one");
-        }
+fn hazard_of_pod(input: &PlanInput<'_>, name: &PodName) -> Option<&'static str> {
+    let instance = input.inventory.instance(name)?;
 
-        let file = home.inspection.as_ref().and_then(Inspection::file);
-        let has_known_seeds = home.seed_argument.is_some()
-            || file.is_some_and(|file| !file.has("seed_provider", None));
-        if file.is_some_and(|file| !file.has(REPLACE_KEY, None))
-            && (home.is_own_seed || !has_known_seeds)
-        {
-            return Some("it may be its own seed, which does not start during a replacement");
-        }
-        return None;
+    let is_current =
+        input.inventory.layout(name).is_some_and(|layout| layout.is_outdated == Ok(false));
+    if !is_current || instance.image.changes {
+        return Some("its pod may get a change that no rollout has checked");
+    }
+    if !input.set_of(name).is_some_and(|set| set.parallel) {
+        return Some("its StatefulSet may not create the pod again beside a lost one");
     }
 
-    let inspection = home.inspection.as_ref()?;
+    let file = instance.inspection.as_ref()?.file()?;
+    let has_known_seeds = instance.seed_argument.is_some() || !file.has("seed_provider", None);
+    let may_be_own_seed = instance.is_own_seed || !has_known_seeds;
+    (may_be_own_seed && !file.has(REPLACE_KEY, None))
+        .then_some("it may be its own seed, which does not start during a replacement")
+}
+
+fn hazard_of_server(input: &PlanInput<'_>, name: &PodName) -> Option<&'static str> {
+    let inspection = input.inventory.inspection(name)?;
     if inspection.file().is_some_and(|file| file.invalid_line.is_some()) {
         return Some("its scylla.yaml is no valid YAML");
     }
@@ -175,7 +172,8 @@ fn rolled_back(
         Some(millis) => newest.began.as_millisecond() <= millis,
         None => newest.began < attempt.at,
     };
-    let emptied_at = due::home(input, &attempt.node.name).and_then(|home| home.emptied_at);
+    let emptied_at =
+        due::instance(input, &attempt.node.name).and_then(|instance| instance.emptied_at);
     if is_earlier || Some(newest.began) < emptied_at {
         return None;
     }

@@ -12,9 +12,8 @@ use super::{
 use crate::{
     crd::RecoveryMode,
     observation::HostId,
-    plan::Plan,
     scylla::{
-        node::PlanInput,
+        input::{Draft, PlanInput},
         observation,
         recovery::{
             Situation, completion, exposure,
@@ -45,14 +44,14 @@ pub(super) fn after_last_step(context: Context<'_>, situation: &Situation<'_>) -
 }
 
 /// Returns the plan that reads the keyspaces, and afterwards those of the [`cleanup`]. `group0-node` stores no rows.
-fn last_task(context: Context<'_>) -> Option<Plan> {
+fn last_task(context: Context<'_>) -> Option<Draft> {
     let Context { input, state } = context;
     if state.has(&Mark::ReadKeyspaces) {
         return cleanup::next(context).map(|action| upgrade::recovering(input, Ok(action)));
     }
 
     let is_scylla = |name: &&_| input.node(name).is_some_and(|node| !node.facts.is_group0_node());
-    let node = input.observed.nodes.keys().find(is_scylla)?.clone();
+    let node = input.inventory.names().find(is_scylla)?.clone();
 
     Some(upgrade::recovering(
         input,
@@ -63,11 +62,11 @@ fn last_task(context: Context<'_>) -> Option<Plan> {
 /// Group 0 works again by now. So a person may stop the rest, and a further loss is none of this recovery.
 pub(super) fn complete(input: &PlanInput<'_>, situation: &Situation<'_>) -> Outcome {
     let Some(state) = &situation.begun else {
-        return end(input, situation, input.journal.recovery_state());
+        return end(input, situation, input.state.recovery.clone());
     };
     let context = Context { input, state };
 
-    let spec = &input.spec.recovery;
+    let spec = &input.request.recovery;
     let goes_on = context.powers().carries_out
         && spec.mode != RecoveryMode::Disabled
         && state.lost.len() == situation.lost.len();
@@ -132,9 +131,9 @@ pub(super) fn end(
     situation: &Situation<'_>,
     state: Option<RecoveryState>,
 ) -> Outcome {
-    let mut journal = input.journal.clone();
+    let mut next = input.state.clone();
     let Some(mut state) = state else {
-        return Outcome::without_recovery(journal, Vec::new(), None);
+        return Outcome::without_recovery(next, Vec::new(), None);
     };
     state.pass(Milestone::End(input.now));
 
@@ -148,8 +147,8 @@ pub(super) fn end(
     report.sections.extend(remaining::after(&state, tasks, &observation::commands(input)));
     report.sections.extend(supervisor::of_cluster(input).to_undo(input));
 
-    journal.store_recovery(state);
-    Outcome::without_recovery(journal, Vec::new(), Some(report))
+    next.recovery = Some(state);
+    Outcome::without_recovery(next, Vec::new(), Some(report))
 }
 
 fn to_do(input: &PlanInput<'_>, situation: &Situation<'_>, state: &RecoveryState) -> Vec<Section> {
@@ -163,11 +162,8 @@ fn to_do(input: &PlanInput<'_>, situation: &Situation<'_>, state: &RecoveryState
     }
 
     // The commands delete data, so they need the seeds of every pod.
-    let is_read = |pod| {
-        input.observed.reach.hosting.inspection(pod).is_some_and(|seen| seen.unread().is_none())
-    };
-    let has_commands =
-        !input.observed.object.namespace.is_empty() && input.observed.nodes.keys().all(is_read);
+    let is_read = |pod| input.inventory.inspection(pod).is_some_and(|seen| seen.unread().is_none());
+    let has_commands = input.inventory.pods().is_some() && input.inventory.names().all(is_read);
     let kubectl = has_commands
         .then(|| Kubectl { program: "kubectl".into(), namespace: due::namespace(input) });
 

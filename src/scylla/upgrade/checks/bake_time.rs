@@ -17,7 +17,7 @@ use uuid::Uuid;
 
 /// Returns the result of the user's check, if it has run for this observation.
 fn own_check(context: Context<'_>, host: Uuid) -> Option<&Result<(), String>> {
-    if context.covers(Check::UserCommand) { context.home(host)?.check.as_ref() } else { None }
+    if context.covers(Check::UserCommand) { context.server(host)?.check.as_ref() } else { None }
 }
 
 /// Fails until the user's check is known to work, and the clients permit the change.

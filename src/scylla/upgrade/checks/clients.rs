@@ -58,7 +58,7 @@ fn statements(traffic: &Traffic) -> u64 {
 }
 
 fn has_counts(context: Context<'_>) -> bool {
-    context.hosting().homes.values().any(|home| home.traffic.is_some())
+    context.inventory().names().any(|name| context.inventory().traffic(name).is_some())
 }
 
 /// Records whether the cluster has clients, unless that is known.
@@ -76,7 +76,7 @@ pub(crate) fn record_probe(context: Context<'_>, view: &View<'_>, run: &mut RunS
     let is_first = run.probe.is_empty();
     let mut failure = None;
     for member in &view.members {
-        match context.home(member.host_id).and_then(|home| home.traffic.as_ref()) {
+        match context.traffic(member.host_id) {
             Some(Ok(traffic)) => {
                 let count =
                     Traffic { requests: statements(traffic), statements: None, ..traffic.clone() };
@@ -184,7 +184,7 @@ pub(crate) fn busy(active: ActiveRoll<'_>) -> Batch {
 }
 
 fn counts(active: ActiveRoll<'_>) -> Vec<Count<'_>> {
-    let traffic = |host| active.context.home(host)?.traffic.as_ref()?.as_ref().ok();
+    let traffic = |host| active.context.traffic(host)?.as_ref().ok();
     let serving = active.view.members.iter().filter(|member| member.failure.is_none());
 
     serving

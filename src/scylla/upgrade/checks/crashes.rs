@@ -86,7 +86,7 @@ pub(crate) fn fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
 
     // The next inspection brings the log, which says more than this.
     let is_inspected =
-        !context.hosting().inspects_on_demand || context.fresh_inspection(turn.host).is_some();
+        !context.inventory().inspects_on_demand() || context.fresh_inspection(turn.host).is_some();
     if is_inspected && has_gone(active, turn) && active.serves(turn.host) {
         let why = "its server has started once more, so it has crashed, or somebody else has \
                    restarted it";

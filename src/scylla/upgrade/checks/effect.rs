@@ -6,6 +6,7 @@ use crate::{
         cluster::{liveness::Liveness, view::View},
         coverage::Check,
         facts::states::Mode,
+        inventory::Server,
         release::Release,
         request::Goal,
         upgrade::{
@@ -23,7 +24,7 @@ pub(crate) fn of(active: ActiveRoll<'_>, turn: &Turn) -> Effect {
     let host = turn.host;
 
     let needs_values = context.covers(Check::SettingsInEffect)
-        && context.hosting().inspects_on_demand
+        && context.inventory().inspects_on_demand()
         && !job.settings(host).is_empty();
     let ended = match context.fresh_inspection(host) {
         Some(Inspection { service: Some(Service::Ended(error)), .. }) => Some(error.clone()),
@@ -82,17 +83,20 @@ pub(crate) fn is_reverted(context: Context<'_>, job: &Job, host: Uuid) -> bool {
 
 /// Returns the fault of ssh that keeps this node from being judged.
 pub(crate) fn hidden_by(active: ActiveRoll<'_>, host: Uuid) -> Option<&String> {
-    let home = active.context.home(host)?;
     let member = active.view.member(host)?;
     if member.is_witness {
         return None;
     }
-    if home.lockout.is_some() {
-        return home.lockout.as_ref();
+    if let Some(Server { lockout: Some(why), .. }) = active.context.server(host) {
+        return Some(why);
     }
 
-    // A machine that cannot be reached may have died, unless its peers see the node up.
-    if member.liveness == Liveness::Alive { home.inspection.as_ref()?.fault.as_ref() } else { None }
+    // A server that cannot be reached may have died, unless its peers see the node up.
+    if member.liveness == Liveness::Alive {
+        active.context.inspection(host)?.fault.as_ref()
+    } else {
+        None
+    }
 }
 
 /// Returns the change of release that a restart has brought, although its job has none.

@@ -4,7 +4,7 @@ use crate::{
     observation::{PodName, Service},
     plan::blocker::Blocker,
     scylla::{
-        node::PlanInput,
+        input::PlanInput,
         request::Goal,
         upgrade::{
             context::Context,
@@ -26,7 +26,7 @@ pub(crate) const READ_AFTER: SignedDuration = SignedDuration::from_secs(1);
 
 /// Fails unless this very observation has inspected these machines.
 pub(crate) fn require(context: Context<'_>, nodes: BTreeSet<PodName>) -> Result<(), Wait> {
-    if nodes.iter().any(|node| context.hosting().is_outdated(node, SignedDuration::ZERO)) {
+    if nodes.iter().any(|node| context.inventory().is_outdated(node, SignedDuration::ZERO)) {
         return Err(Wait::inspecting(nodes));
     }
 
@@ -48,7 +48,7 @@ pub(crate) fn require_files(context: Context<'_>, nodes: BTreeSet<PodName>) -> R
 
 /// Returns the fault of a machine that cannot be reached, if its node does not answer either.
 fn silence(context: Context<'_>, node: &PodName) -> Option<(String, MachineFault)> {
-    let error = context.hosting().inspection(node)?.fault.clone()?;
+    let error = context.inventory().inspection(node)?.fault.clone()?;
     let answers = context.facts().any(|facts| context.node(facts.host_id) == Some(node));
 
     let mut members = context.view.iter().flat_map(|view| &view.members);
@@ -61,13 +61,13 @@ fn silence(context: Context<'_>, node: &PodName) -> Option<(String, MachineFault
 /// Fails unless this very observation has the configuration of these nodes, as far as the platform
 /// can read one.
 pub(crate) fn reread(input: &PlanInput<'_>, nodes: BTreeSet<PodName>) -> Result<(), Wait> {
-    let hosting = &input.observed.reach.hosting;
-    if nodes.iter().any(|node| hosting.is_outdated(node, SignedDuration::ZERO)) {
+    let inventory = input.inventory;
+    if nodes.iter().any(|node| inventory.is_outdated(node, SignedDuration::ZERO)) {
         return Err(Wait::inspecting(nodes));
     }
 
     let unread = nodes.iter().filter_map(|node| {
-        let why = hosting.inspection(node)?.unread()?.clone();
+        let why = inventory.inspection(node)?.unread()?.clone();
         Some(Blocker::ConfigurationUnread { node: node.clone(), why })
     });
     Wait::on_all(unread).needing(nodes).into_result()
@@ -101,7 +101,7 @@ pub(crate) fn before_stop(
 /// Returns the nodes that answer, although their machine was last seen in a stop or a start.
 pub(crate) fn busy(context: Context<'_>) -> impl Iterator<Item = &PodName> {
     context.answering().map(|(name, _)| name).filter(move |name| {
-        let inspection = context.hosting().inspection(name);
+        let inspection = context.inventory().inspection(name);
         inspection.is_some_and(|inspection| inspection.service == Some(Service::Busy))
     })
 }

@@ -58,7 +58,7 @@ pub(crate) fn unmet(context: Context<'_>) -> Vec<Blocker> {
     }
 
     // A remote member without an answer is a finding already.
-    for remote in context.input.observed.reach.remote.values() {
+    for (_, remote) in context.inventory().remote() {
         for what in remote_answer(remote).into_iter().flat_map(|node| &node.under_way) {
             let finding = Finding {
                 code: Code::NotNormal,
@@ -91,8 +91,8 @@ pub(crate) fn unproven(hosts: Vec<HostId>) -> Wait {
 /// Fails unless enough nodes have received a recent heartbeat from each member.
 pub(crate) fn prove_life(context: Context<'_>) -> Result<(), Wait> {
     let mut witnesses = Vec::new();
-    for view in context.input.observed.nodes.values() {
-        if let Part::Known { value: node, age } = &view.node
+    for (_, answer) in context.inventory().nodes() {
+        if let Part::Known { value: node, age } = answer
             && *age <= PROOF_MAX
             && let Some(heartbeats) = &node.heartbeats
             && heartbeats.between >= MIN_READING_DISTANCE

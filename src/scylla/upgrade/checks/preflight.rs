@@ -121,8 +121,9 @@ fn filled_disk(context: Context<'_>, job: &Job, facts: &Facts) -> Option<Machine
 
 /// Finds a key to remove that neither a server nor a file knows.
 fn mistyped_key(context: Context<'_>, job: &Job) -> Option<Obstacle> {
-    let homes = context.hosting().homes.values();
-    let inspections: Vec<_> = homes.filter_map(|home| home.inspection.as_ref()).collect();
+    let inventory = context.inventory();
+    let inspections: Vec<_> =
+        inventory.names().filter_map(|name| inventory.inspection(name)).collect();
     if job.goal != Goal::Restart || !job.former.is_empty() || inspections.is_empty() {
         return None;
     }

@@ -24,7 +24,8 @@ pub(crate) fn update(context: Context<'_>) -> (RunState, Vec<Returning>) {
         return (run, Vec::new());
     };
 
-    run.has_tried_check |= context.hosting().homes.values().any(|home| home.check == Some(Ok(())));
+    run.has_tried_check |=
+        context.inventory().each_server().any(|server| server.check == Some(Ok(())));
     clients::record_probe(context, view, &mut run);
 
     let (Some(job), Some(before)) = (&mut run.job, &context.run.roll) else {

@@ -33,7 +33,7 @@ fn failure_of_pod<'a>(context: Context<'a>, name: &PodName) -> Option<&'a str> {
         return Some("the pod is being deleted");
     }
 
-    Some(context.hosting().readiness(name)?.as_ref().err()?)
+    Some(context.inventory().readiness(name)?.as_ref().err()?)
 }
 
 /// Whether the server of this pod has failed, or its container cannot start. One that only starts
@@ -42,7 +42,7 @@ pub(crate) fn has_failed(context: Context<'_>, name: &PodName) -> bool {
     let Some(pod) = context.input.pod(name).filter(|_| context.input.node(name).is_none()) else {
         return false;
     };
-    let inspection = context.hosting().inspection(name);
+    let inspection = context.inventory().inspection(name);
 
     match pod.state {
         PodState::Broken(_) => true,
@@ -58,7 +58,7 @@ pub(crate) fn is_emptied(context: Context<'_>, name: &PodName) -> bool {
     let Some(view) = context.view.filter(|_| context.input.node(name).is_none()) else {
         return false;
     };
-    let places = context.hosting().places();
+    let places = context.inventory().places();
 
     view.members.iter().any(|member| {
         let is_wiped = places.is_some_and(|places| places.wiped.contains(&HostId(member.host_id)));
@@ -91,10 +91,10 @@ fn has_no_member(context: Context<'_>, name: &PodName) -> bool {
 /// Returns the pods that are not Ready, in the order of their StatefulSets.
 pub(crate) fn unready(context: Context<'_>) -> Vec<UnreadyPod> {
     let mut pods = Vec::new();
-    for name in context.input.observed.nodes.keys() {
+    for name in context.input.inventory.names() {
         if let Some(why) = failure_of_pod(context, name) {
             pods.push(UnreadyPod {
-                namespace: context.input.observed.object.namespace.clone(),
+                namespace: context.input.inventory.namespace().into(),
                 name: name.clone(),
                 why: why.into(),
                 has_failed: has_failed(context, name),
@@ -111,7 +111,7 @@ pub(crate) fn unready(context: Context<'_>) -> Vec<UnreadyPod> {
 /// Whether Kubernetes creates the later pod only while the earlier one is Ready.
 pub(crate) fn holds_back(context: Context<'_>, earlier: &PodName, later: &PodName) -> bool {
     // A StatefulSet that cannot be read may have the default policy.
-    let is_ordered = !context.input.set_of(later.rack).is_ok_and(|set| set.parallel);
+    let is_ordered = !context.input.set_of(later).is_some_and(|set| set.parallel);
 
     is_ordered && earlier.rack == later.rack && earlier.ordinal < later.ordinal
 }

@@ -44,13 +44,13 @@ pub(crate) fn require_room(active: ActiveRoll<'_>) -> Result<(), Wait> {
 }
 
 fn of_host(context: Context<'_>, job: &Job, host: Uuid) -> Result<(), Wait> {
-    let (Some(pod), Some(home)) = (context.node(host), context.home(host)) else {
+    let (Some(pod), Some(instance)) = (context.node(host), context.instance(host)) else {
         return Err(Wait::held(PodObstacle::HostWithoutPod));
     };
     let unknown = |why: &str| {
         Wait::refused(PodObstacle::UnknownSpace { pod: pod.clone(), why: why.to_owned() })
     };
-    let space = match &home.space {
+    let space = match &instance.space {
         None => return Err(Wait::on(Pending::FreeSpace).lasting(READ_AFTER)),
         Some(Err(why)) => return Err(unknown(why)),
         Some(Ok(space)) => space,

@@ -42,7 +42,7 @@ impl Context<'_> {
     /// The same by the arguments of its pod template alone.
     pub fn gossip_argument(self, facts: &Facts) -> Option<bool> {
         let key = self.gossip_key();
-        let server = self.hosting().layout(self.node(facts.host_id)?)?.next.as_ref().ok()?;
+        let server = self.inventory().layout(self.node(facts.host_id)?)?.next.as_ref().ok()?;
         let flag = server.arguments.flag(key.name())?;
 
         Some(flag == (key == GossipKey::Topology))
@@ -55,12 +55,12 @@ impl Context<'_> {
         let Some(own) = self.node(facts.host_id) else { return false };
 
         let runs_without = |name: &PodName| {
-            let template = input.pod(name).zip(input.set_of(name.rack).ok());
+            let template = input.pod(name).zip(input.set_of(name));
             template.is_some_and(|(pod, set)| pod.template_hash == set.template_hash)
                 && answers::of_present_pod(input, name)
                     .is_some_and(|it| self.gossip_key().is_lifted(it))
         };
-        let mut rack = input.observed.nodes.keys().filter(|name| name.rack == own.rack);
+        let mut rack = input.inventory.names().filter(|name| name.rack == own.rack);
 
         self.keeps_gossip_key(facts) == Some(false) || rack.any(runs_without)
     }
@@ -89,7 +89,7 @@ impl Context<'_> {
 
         // A pod that came back with an empty disk may have founded a cluster of its own, on Raft.
         let answers = || self.answering().map(|(_, node)| &node.facts);
-        let cluster = main_cluster(answers(), &self.input.journal.own_hosts);
+        let cluster = main_cluster(answers(), &self.input.state.known.own_hosts);
 
         answers()
             .filter(|facts| belongs(facts, &cluster))
@@ -167,7 +167,7 @@ impl Context<'_> {
 
     /// Whether a recovery with a leader has run, which needs the topology on Raft.
     pub fn was_recovered_on_raft(self) -> bool {
-        let recovery = self.input.journal.recovery_state();
+        let recovery = self.input.state.recovery.as_ref();
         recovery.is_some_and(|recovery| recovery.led.is_some() && !recovery.keeps_group())
     }
 }

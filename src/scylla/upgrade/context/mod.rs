@@ -8,17 +8,21 @@ use super::{
     roll::{self, Batch, lack::Returning, options::RollOptions},
 };
 use crate::{
-    observation::{Configuration, Home, HostId, Hosting, Inspection, PodName},
+    observation::{Configuration, HostId, Inspection, Instance, PodName, Traffic},
     scylla::{
         cluster::{liveness::Liveness, view::View},
         coverage::Check,
         facts::node::Facts,
-        node::{PlanInput, ScyllaNode},
+        input::PlanInput,
+        inventory::{Inventory, Server},
+        node::ScyllaNode,
         readiness::verdict::Verdict,
         release::Release,
         request::{Goal, Request, Risk},
     },
-    stored::journal::{Action, FailedAction, Job, MaintenanceTask, Roll, RunState},
+    stored::journal::{
+        Action, FailedAction, Job, MaintenanceTask, Roll, RunState, change_key::CHANGES_MAX,
+    },
 };
 use contract::{Policy, Subject};
 use k8s_openapi::jiff::Timestamp;
@@ -28,7 +32,7 @@ use uuid::Uuid;
 
 #[derive(Clone, Copy)]
 pub(crate) struct Context<'a> {
-    /// Its journal is the one from before this decision. `run` is up to date.
+    /// Its state is the one from before this decision. `run` is up to date.
     pub input: &'a PlanInput<'a>,
     pub verdict: &'a Verdict,
     /// `None` if no node answers.
@@ -72,17 +76,17 @@ impl<'a> Context<'a> {
         self.policy.approval.approve(self, subject)
     }
 
-    pub const fn hosting(self) -> &'a Hosting {
-        &self.input.observed.reach.hosting
+    pub const fn inventory(self) -> &'a Inventory<'a> {
+        self.input.inventory
     }
 
     pub fn node(self, host: Uuid) -> Option<&'a PodName> {
-        if let Some(name) = self.input.journal.pod_of(HostId(host)) {
+        if let Some(name) = self.input.state.name_of(HostId(host)) {
             return Some(name);
         }
 
-        let mut homes = self.hosting().homes.iter();
-        homes.find(|(_, home)| home.host == Some(HostId(host))).map(|(name, _)| name)
+        let mut servers = self.inventory().servers()?.all.iter();
+        servers.find(|(_, server)| server.host == Some(HostId(host))).map(|(name, _)| name)
     }
 
     pub fn nodes(self, hosts: impl IntoIterator<Item = Uuid>) -> BTreeSet<PodName> {
@@ -94,11 +98,11 @@ impl<'a> Context<'a> {
     }
 
     pub fn all_nodes(self) -> BTreeSet<PodName> {
-        self.input.observed.nodes.keys().cloned().collect()
+        self.input.inventory.names().cloned().collect()
     }
 
     pub fn cluster_size(self) -> usize {
-        self.input.observed.nodes.len()
+        self.input.inventory.size()
     }
 
     /// Returns the first host of a batch with its node, which gets the request.
@@ -107,12 +111,21 @@ impl<'a> Context<'a> {
         first.ok_or_else(|| Wait::held(PodObstacle::HostWithoutPod))
     }
 
-    pub fn home(self, host: Uuid) -> Option<&'a Home> {
-        self.hosting().homes.get(self.node(host)?)
+    pub fn instance(self, host: Uuid) -> Option<&'a Instance> {
+        self.inventory().instance(self.node(host)?)
+    }
+
+    pub fn server(self, host: Uuid) -> Option<&'a Server> {
+        self.inventory().server(self.node(host)?)
+    }
+
+    /// Returns the requests of the node's clients, or why they cannot be counted.
+    pub fn traffic(self, host: Uuid) -> Option<&'a Result<Traffic, String>> {
+        self.inventory().traffic(self.node(host)?)
     }
 
     pub fn inspection(self, host: Uuid) -> Option<&'a Inspection> {
-        self.hosting().inspection(self.node(host)?)
+        self.inventory().inspection(self.node(host)?)
     }
 
     /// Returns an inspection that belongs to this very observation.
@@ -127,8 +140,8 @@ impl<'a> Context<'a> {
 
     /// Returns the `scylla.yaml` that all pods of this rack share.
     pub fn file_of_rack(self, rack: usize) -> Option<&'a Configuration> {
-        let pod = self.hosting().homes.keys().find(|pod| pod.rack == rack)?;
-        self.hosting().inspection(pod)?.file()
+        let pod = self.inventory().instances().map(|(pod, _)| pod).find(|pod| pod.rack == rack)?;
+        self.inventory().inspection(pod)?.file()
     }
 
     pub fn facts(self) -> impl Iterator<Item = &'a Facts> {
@@ -141,8 +154,7 @@ impl<'a> Context<'a> {
 
     /// Returns the recent answers of the nodes that the platform runs.
     pub fn answering(self) -> impl Iterator<Item = (&'a PodName, &'a ScyllaNode)> {
-        let nodes = self.input.observed.nodes.iter();
-        nodes.filter_map(move |(name, view)| Some((name, self.input.fresh(&view.node).ok()?)))
+        self.input.answering()
     }
 
     pub fn every_member_answers(self) -> bool {
@@ -163,7 +175,7 @@ impl<'a> Context<'a> {
     }
 
     pub const fn failed_action(self) -> Option<&'a FailedAction> {
-        self.input.journal.failed_action.as_ref()
+        self.input.state.known.failed_action.as_ref()
     }
 
     /// Returns `None` if no node may be restarted.
@@ -231,7 +243,7 @@ impl ActiveRoll<'_> {
 
 /// Fails if another writer keeps reverting the change of this action.
 pub(crate) fn uncontested(input: &PlanInput<'_>, action: Action) -> Result<Action, Wait> {
-    if input.journal.is_contested(&action) {
+    if input.state.times_made(&action) >= CHANGES_MAX {
         return Err(Wait::on(input.reverted(action)));
     }
 

@@ -14,13 +14,13 @@ pub(super) mod recovery;
 pub(super) mod rollout;
 
 use super::context::Context;
-use crate::{
-    plan::Plan,
-    scylla::{node::PlanInput, observation::answers, readiness::verdict::Verdict},
-    stored::journal::RunState,
+use crate::scylla::{
+    input::{Draft, PlanInput},
+    observation::answers,
+    readiness::verdict::Verdict,
 };
 
-pub(crate) fn decide(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
+pub(crate) fn decide(input: &PlanInput<'_>, verdict: &Verdict) -> Draft {
     let has_rollout = input.enabled_rollout().is_some();
     if !has_rollout
         && let Some(plan) =
@@ -31,8 +31,8 @@ pub(crate) fn decide(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
 
     let cluster_facts = answers::cluster_facts(input);
     let view = answers::view(input, &cluster_facts);
-    let (request, policy) = match &input.journal.maintenance {
-        Some(stored) => (command::request(input, stored), command::policy()),
+    let (request, policy) = match &input.request.command {
+        Some(options) => (command::request(input, options), command::policy()),
         None => (object::request(input), raft_move::policy(input)),
     };
     let context = Context {
@@ -41,12 +41,12 @@ pub(crate) fn decide(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
         view: view.as_ref(),
         request: &request,
         policy,
-        run: &RunState::load(input.journal),
+        run: &input.state.run,
         returning: &[],
     };
 
-    if let Some(stored) = &input.journal.maintenance {
-        command::decide(context, stored)
+    if input.request.command.is_some() {
+        command::decide(context)
     } else if let Some(field) = input.enabled_rollout() {
         rollout::decide(context, field)
     } else {

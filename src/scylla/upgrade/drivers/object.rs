@@ -3,13 +3,12 @@
 use crate::{
     crd::Phase,
     plan::{
-        Plan,
         blocker::{Approval, Blocker},
         finding::Code,
         window,
     },
     scylla::{
-        node::PlanInput,
+        input::{Draft, PlanInput},
         request::{Consistency, HostAccess, Request, Risk},
         upgrade::{
             checks::preconditions,
@@ -25,13 +24,10 @@ use crate::{
     },
     stored::journal::{Action, AuthVeto, MaintenanceTask, RunState},
 };
-use k8s_openapi::jiff::SignedDuration;
-use std::time::Duration;
 
 pub(crate) fn request(input: &PlanInput<'_>) -> Request {
     let roll = input.enabled_roll();
-    let pod_ready =
-        Duration::from(input.spec.deadlines.pod_ready).try_into().unwrap_or(SignedDuration::MAX);
+    let pod_ready = input.request.pod_ready;
 
     Request {
         is_upgrade: true,
@@ -61,8 +57,8 @@ pub(crate) fn require_approval(
     context: Context<'_>,
     approval: impl FnOnce(String) -> Approval,
 ) -> Result<(), Wait> {
-    let run_id = &context.input.journal.run_id;
-    if context.input.spec.approved_run_id.as_ref() == Some(run_id) {
+    let run_id = &context.input.state.known.run_id;
+    if context.input.request.approves(run_id) {
         return Ok(());
     }
 
@@ -70,7 +66,7 @@ pub(crate) fn require_approval(
 }
 
 pub(crate) fn require_window(context: Context<'_>) -> Result<(), Wait> {
-    if let Some(window) = &context.input.spec.window
+    if let Some(window) = &context.input.request.window
         && !context.accepts(Risk::Urgent)
         && let Some((closed, until)) = window::wait(window, context.now())
     {
@@ -91,7 +87,7 @@ pub(crate) fn findings(context: Context<'_>) -> Wait {
 }
 
 /// Lets an open step act, and words its reasons for the status.
-pub(crate) fn take(context: Context<'_>, step: &dyn Step) -> Plan {
+pub(crate) fn take(context: Context<'_>, step: &dyn Step) -> Draft {
     let mut decision = Decision::of(context, step);
 
     // A repair outlasts a reconcile, and is seen to its end.
@@ -103,12 +99,12 @@ pub(crate) fn take(context: Context<'_>, step: &dyn Step) -> Plan {
 }
 
 /// Returns a plan without an action.
-pub(crate) fn wait(context: Context<'_>, phase: Phase, wait: Wait) -> Plan {
+pub(crate) fn wait(context: Context<'_>, phase: Phase, wait: Wait) -> Draft {
     Decision::waiting(context.run, phase, wait)
         .into_plan(context.input, |wait| status::word(context.input, wait))
 }
 
 /// Returns the plan that ends this run, and begins the next one.
-pub(crate) fn next_run(context: Context<'_>) -> Plan {
-    Plan { new_run: true, ..wait(context, Phase::Pending, Wait::default()) }
+pub(crate) fn next_run(context: Context<'_>) -> Draft {
+    Draft { new_run: true, ..wait(context, Phase::Pending, Wait::default()) }
 }

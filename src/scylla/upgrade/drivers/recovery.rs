@@ -3,9 +3,8 @@
 use super::{object, raft_move};
 use crate::{
     crd::Phase,
-    plan::Plan,
     scylla::{
-        node::PlanInput,
+        input::{Draft, PlanInput},
         readiness::verdict::Verdict,
         upgrade::{
             context::Context,
@@ -14,7 +13,7 @@ use crate::{
             wording::{status, worded},
         },
     },
-    stored::journal::{Action, RunState},
+    stored::journal::Action,
 };
 
 /// Returns the request for a move that the approval of a recovery covers.
@@ -25,7 +24,7 @@ pub(crate) fn approved_move(input: &PlanInput<'_>, verdict: &Verdict) -> Result<
         view: None,
         request: &object::request(input),
         policy: raft_move::policy(input),
-        run: &RunState::load(input.journal),
+        run: &input.state.run,
         returning: &[],
     };
 
@@ -33,6 +32,6 @@ pub(crate) fn approved_move(input: &PlanInput<'_>, verdict: &Verdict) -> Result<
 }
 
 /// Returns the plan of a recovery that acts or waits.
-pub(crate) fn recovering(input: &PlanInput<'_>, next: Result<Action, Wait>) -> Plan {
+pub(crate) fn recovering(input: &PlanInput<'_>, next: Result<Action, Wait>) -> Draft {
     worded::plan(input, Phase::Recovering, next.map_err(|wait| status::word(input, wait)))
 }

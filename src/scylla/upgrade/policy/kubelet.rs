@@ -1,10 +1,10 @@
 //! The supervisor of servers in pods: the kubelet, and the controller of their StatefulSet.
 
 use crate::{
-    observation::{Image, Part, Pod, PodState},
+    observation::{Image, Pod, PodState, Set},
     plan::blocker::Blocker,
     scylla::{
-        node::PlanInput,
+        input::PlanInput,
         request::{Goal, Risk, Target},
         upgrade::{
             checks::{effect, readiness},
@@ -26,13 +26,15 @@ impl Supervisor for Kubelet {
 
     fn disruptions(&self, context: Context<'_>) -> Vec<Blocker> {
         let input = context.input;
-        let mut blockers = Vec::from_iter(input.scaled_to_zero());
+        let Some(racks) = input.racks() else { return Vec::new() };
+        let mut blockers = Vec::from_iter(racks.scaled_to_zero(context.cluster_size()));
 
-        for rack in 0..input.spec.cluster_ref.stateful_sets.len() {
-            blockers.extend(require_rolled_out(input, rack).err());
+        for rack in 0..racks.len() {
+            blockers
+                .extend(racks.get(rack).and_then(|set| require_rolled_out(input, rack, set)).err());
         }
 
-        for set in input.observed.sets.iter().filter_map(Part::known) {
+        for set in input.known_sets() {
             if let Some(remedy) = set.replaces_nodes.clone() {
                 blockers.push(Blocker::NodesReplaced { set: set.name.clone(), remedy });
             }
@@ -73,7 +75,7 @@ impl Supervisor for Kubelet {
         if context.node(turn.host).is_some_and(|pod| readiness::is_emptied(context, pod)) {
             return HaltRemedy::Replace;
         }
-        if context.home(turn.host).is_some_and(|home| home.is_managed) {
+        if context.instance(turn.host).is_some_and(|instance| instance.is_managed) {
             return HaltRemedy::DeletePod;
         }
 
@@ -122,15 +124,13 @@ impl Supervisor for Kubelet {
 }
 
 /// Fails if the StatefulSet could recreate an outdated pod at any time.
-fn require_rolled_out(input: &PlanInput<'_>, rack: usize) -> Result<(), Blocker> {
-    let set = input.set_of(rack)?;
-
+fn require_rolled_out(input: &PlanInput<'_>, rack: usize, set: &Set) -> Result<(), Blocker> {
     // Only the operator restarts these.
     if set.on_delete && input.enabled_rollout().is_some() {
         return Ok(());
     }
 
-    let mut names = input.observed.nodes.keys().filter(|name| name.rack == rack);
+    let mut names = input.inventory.names().filter(|name| name.rack == rack);
     let is_current =
         |name| input.pod(name).is_some_and(|pod| pod.template_hash == set.template_hash);
     if set.settled && names.all(is_current) {
@@ -150,7 +150,7 @@ fn moved_tag(active: ActiveRoll<'_>, turn: &Turn) -> Option<ReleaseChange> {
     }
 
     let running = roll::release(view, turn.host)?;
-    let tag = context.home(turn.host).and_then(|home| home.image.target());
+    let tag = context.instance(turn.host).and_then(|instance| instance.image.target());
     if job.installs() || tag.is_some_and(|tag| tag.release() == running) {
         return None;
     }

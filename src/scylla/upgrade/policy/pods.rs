@@ -8,7 +8,7 @@ use crate::{
     scylla::{
         coverage::Platform,
         facts::node::Facts,
-        node::PlanInput,
+        input::PlanInput,
         observation::addresses,
         release::Release,
         request::{Goal, Target},
@@ -68,7 +68,7 @@ pub(crate) fn final_release(context: Context<'_>, batch: &Batch) -> Option<Targe
 fn release_of_others(context: Context<'_>, batch: &Batch) -> Option<Target> {
     let host = *batch.first()?;
     let own = roll::release(context.view?, host)?;
-    if context.home(host)?.image.next_target() == Some(own.into()) {
+    if context.instance(host)?.image.next_target() == Some(own.into()) {
         return None;
     }
 
@@ -156,7 +156,7 @@ impl Restarter for Eviction {
         let context = active.context;
         let next = roll::next(active.roll, active.view, active.options);
 
-        if next != Next::Failed && !context.input.spec.cancel {
+        if next != Next::Failed && !context.input.request.is_cancelled {
             require_suspended_sync(active)?;
         }
 
@@ -211,7 +211,7 @@ fn has_target_release(active: ActiveRoll<'_>, host: Uuid) -> bool {
 /// failed pod instead.
 fn with_present_file(active: ActiveRoll<'_>) -> Batch {
     let context = active.context;
-    let Some(rollout) = &context.input.journal.rollout else {
+    let Some(rollout) = &context.input.state.rollout else {
         return Batch::new();
     };
     if context.is_rollback() {
@@ -219,7 +219,7 @@ fn with_present_file(active: ActiveRoll<'_>) -> Batch {
     }
 
     let may_have_file =
-        |host: &Uuid| context.node(*host).is_some_and(|pod| rollout.history.may_have_file(pod));
+        |host: &Uuid| context.node(*host).is_some_and(|pod| rollout.may_have_file(pod));
     let (hosts, others): (Batch, Batch) = active.roll.hosts().partition(may_have_file);
 
     if others.is_empty() { Batch::new() } else { hosts }
@@ -235,7 +235,7 @@ fn has_missed_signal(active: ActiveRoll<'_>) -> bool {
 }
 
 fn fixed_settings(context: Context<'_>) -> Option<&'static str> {
-    context.hosting().homes.values().find_map(|home| home.fixed_settings)
+    context.inventory().each_instance().find_map(|instance| instance.fixed_settings)
 }
 
 /// Says why the nodes would return with the key that keeps gossip.
@@ -291,7 +291,7 @@ fn require_suspended_sync(active: ActiveRoll<'_>) -> Result<(), Wait> {
         let action = key.action(node.clone());
         let is_synced = file.shared.as_ref().is_some_and(|shared| !shared.is_suspended());
         let has_returned =
-            key.is_in(file, active.view.reference) && context.input.journal.times_made(&action) > 0;
+            key.is_in(file, active.view.reference) && context.input.state.times_made(&action) > 0;
         if is_synced && has_returned {
             return Err(Wait::on(context.input.reverted(action)));
         }
@@ -364,7 +364,7 @@ fn evict(active: ActiveRoll<'_>, batch: &Batch) -> Result<Action, Wait> {
 
     // An earlier node may have restarted again. A move then waits for it, also with a repetition.
     let is_another_away = active.roll.in_stage(TurnStage::Restarting).any(|turn| turn.host != host);
-    if is_another_away && !active.context.input.journal.rolls_out() {
+    if is_another_away && !active.context.input.state.rolls_out() {
         return Err(progress::wait(active));
     }
 

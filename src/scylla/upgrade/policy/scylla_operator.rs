@@ -3,11 +3,10 @@
 
 use super::{kubelet::Kubelet, pods};
 use crate::{
-    observation::{Home, PodName},
-    plan::Plan,
+    observation::{Instance, PodName},
     scylla::{
         coverage::Platform,
-        node::PlanInput,
+        input::{Draft, PlanInput},
         observation::answers,
         release::Release,
         request::Target,
@@ -21,7 +20,7 @@ use crate::{
             roll::options::RollOptions,
         },
     },
-    stored::journal::{Action, Job, MaintenanceTask, RunState, TurnStage},
+    stored::journal::{Action, Job, MaintenanceTask, TurnStage},
 };
 
 pub(crate) fn policy(approval: &'static dyn ApprovalPolicy) -> Policy {
@@ -87,7 +86,7 @@ fn held_back(context: Context<'_>, admission: &Action) -> Option<SetupFault> {
 
 /// Returns the action that opens the gate of this pod, if it is closed.
 fn admission(input: &PlanInput<'_>, node: &PodName) -> Option<Action> {
-    if input.observed.reach.hosting.homes.get(node)?.is_admitted != Some(false) {
+    if input.inventory.instance(node)?.is_admitted != Some(false) {
         return None;
     }
 
@@ -97,7 +96,7 @@ fn admission(input: &PlanInput<'_>, node: &PodName) -> Option<Action> {
 
 /// Returns the release of a pod. Its node's word beats the tag of its image.
 pub(crate) fn release(input: &PlanInput<'_>, pod: &PodName) -> Option<Target> {
-    let tag = input.observed.reach.hosting.homes.get(pod)?.image.target();
+    let tag = input.inventory.instance(pod)?.image.target();
 
     match answers::running_release(input, pod) {
         Some(running) if !tag.is_some_and(|tag| tag.is(running)) => Some(running.into()),
@@ -107,18 +106,21 @@ pub(crate) fn release(input: &PlanInput<'_>, pod: &PodName) -> Option<Target> {
 
 /// Admits a pod that brings no newer release, whatever the plan waits for. A join or a recovery may
 /// need it Ready.
-pub(crate) fn admit(input: &PlanInput<'_>, plan: &mut Plan) {
-    let homes = &input.observed.reach.hosting.homes;
-    if !plan.actions.is_empty() || homes.values().all(|home| home.is_admitted != Some(false)) {
+pub(crate) fn admit(input: &PlanInput<'_>, plan: &mut Draft) {
+    let instances = || input.inventory.instances();
+    if !plan.actions.is_empty()
+        || instances().all(|(_, instance)| instance.is_admitted != Some(false))
+    {
         return;
     }
 
     let release = |pod: &PodName| release(input, pod).map(Target::release);
-    let mut releases: Vec<_> = homes.keys().filter_map(release).collect();
+    let mut releases: Vec<_> = instances().filter_map(|(pod, _)| release(pod)).collect();
 
     // A missing pod may be the last one with the former release.
-    if releases.len() < input.observed.nodes.len()
-        && let Some(Job { former_release: Some(former), .. }) = RunState::load(&plan.journal).job
+    if releases.len() < input.inventory.size()
+        && plan.state.rollout.is_some()
+        && let Some(Job { former_release: Some(former), .. }) = &plan.state.run.job
     {
         releases.extend(former.parse::<Release>());
     }
@@ -126,19 +128,19 @@ pub(crate) fn admit(input: &PlanInput<'_>, plan: &mut Plan) {
 
     // Before its node answers, a pod is not Ready anyway. But a recovery needs it to be, and no
     // answer may come if no node at all can be read.
-    let awaits_answers = input.observed.answers().next().is_some()
-        && input.journal.active_database_recovery().is_none();
+    let awaits_answers =
+        input.inventory.answers().next().is_some() && input.state.active_recovery().is_none();
     let is_unheard = |pod: &PodName| {
         awaits_answers
             && answers::of_present_pod(input, pod).is_none()
-            && !input.observed.reach.refusing.contains(pod)
+            && !input.inventory.refuses(pod)
     };
 
-    let is_held = |pod: &PodName, home: &Home| {
+    let is_held = |pod: &PodName, instance: &Instance| {
         input.enabled_rollout().is_some()
-            && home.is_managed
+            && instance.is_managed
             && (release(pod) > oldest || is_unheard(pod))
     };
-    let mut free = homes.iter().filter(|(pod, home)| !is_held(pod, home));
+    let mut free = instances().filter(|(pod, instance)| !is_held(pod, instance));
     plan.actions.extend(free.find_map(|(name, _)| admission(input, name)));
 }

@@ -109,7 +109,7 @@ fn require_idle_servers(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wai
     let restarts_first = context.nodes(options.restarts_first.iter().copied());
     let locked = restarts_first.iter().filter(|node| {
         context
-            .hosting()
+            .inventory()
             .inspection(node)
             .is_none_or(|inspection| inspection.process_token.is_none())
     });

@@ -2,9 +2,8 @@
 
 use crate::{
     crd::Phase,
-    plan::Plan,
     scylla::{
-        node::PlanInput,
+        input::{Draft, PlanInput},
         upgrade::{
             context::Context,
             reason::wait::Wait,
@@ -106,10 +105,10 @@ impl Decision {
     }
 
     /// Words the reasons, and stores the state of the run in the plan's journal.
-    pub fn into_plan(self, input: &PlanInput<'_>, word: impl FnOnce(Wait) -> Worded) -> Plan {
+    pub fn into_plan(self, input: &PlanInput<'_>, word: impl FnOnce(Wait) -> Worded) -> Draft {
         let mut plan = worded::plan(input, self.phase, self.next.map_err(word));
         plan.report.needs.heartbeats = self.needs_heartbeats;
-        self.run.store(&mut plan.journal);
+        plan.state.run = self.run;
         plan
     }
 }

@@ -89,7 +89,7 @@ pub(crate) fn summary(context: Context<'_>, job: &Job, hosts: &Batch) -> Option<
     let mut unread_releases = Vec::new();
     let mut unread_disks = Vec::new();
     for node in &nodes {
-        let Some(inspection) = context.hosting().inspection(node) else {
+        let Some(inspection) = context.inventory().inspection(node) else {
             continue;
         };
 

@@ -9,7 +9,7 @@ use crate::{
     },
     scylla::{
         coverage::Check,
-        node::PlanInput,
+        input::PlanInput,
         procedure::pods::parallel_start,
         request::Risk,
         upgrade::{
@@ -27,7 +27,7 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
         wait.reasons.push(Pending::ClientCount.into());
     }
 
-    let audience = Audience::Status { run_id: &input.journal.run_id };
+    let audience = Audience::Status { run_id: &input.state.known.run_id };
     let has_rollout = input.enabled_rollout().is_some();
     let mut blockers = Vec::new();
     let mut remark = if wait.reasons.iter().any(needs_nodes) { unborn_pod(input) } else { None };
@@ -78,7 +78,7 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
                 why: format!("the run is limited to {}", counted(done, "node")),
             },
             Reason::LastNodes { .. } => Blocker::AwaitingApproval {
-                of: Approval::Run { run_id: input.journal.run_id.clone() },
+                of: Approval::Run { run_id: input.state.known.run_id.clone() },
             },
         };
         blockers.push(blocker);
@@ -101,18 +101,17 @@ const fn needs_nodes(reason: &Reason) -> bool {
 /// Names a pod that `OrderedReady` holds back. The gate and the findings only know that its node is
 /// down.
 fn unborn_pod(input: &PlanInput<'_>) -> Option<String> {
-    let hosting = &input.observed.reach.hosting;
-    let pods = || input.observed.nodes.keys();
+    let pods = || input.inventory.names();
 
     let missing = pods().find(|pod| input.pod(pod).is_none())?;
     let unready = pods().find(|pod| {
         let is_earlier = pod.rack == missing.rack && pod.ordinal < missing.ordinal;
-        let is_plain = hosting.homes.get(pod).is_some_and(|home| !home.is_managed);
-        is_earlier && is_plain && hosting.readiness(pod).is_some_and(Result::is_err)
+        let is_plain = input.inventory.instance(pod).is_some_and(|instance| !instance.is_managed);
+        is_earlier && is_plain && input.inventory.readiness(pod).is_some_and(Result::is_err)
     })?;
-    let set = input.set_of(missing.rack).ok().filter(|set| !set.parallel)?;
+    let set = input.set_of(missing).filter(|set| !set.parallel)?;
 
-    let kubectl = format!("kubectl -n {}", input.observed.object.namespace);
+    let kubectl = format!("kubectl -n {}", input.inventory.namespace());
     Some(format!(
         "With OrderedReady, Kubernetes creates {missing} only once {unready} is Ready. If that cannot \
          happen, put Parallel into Git, and recreate the StatefulSet, which keeps its pods and PVCs: {}",
@@ -135,13 +134,14 @@ fn way_without_clients(input: &PlanInput<'_>, audience: Audience<'_>) -> String 
 
 fn way_to_accept(input: &PlanInput<'_>, audience: Audience<'_>, risk: Risk) -> String {
     // The list has a limit, and the entries of earlier runs have no effect.
-    let of_this_run = format!("@{}", input.journal.run_id);
-    let entries = input.spec.rollout.iter().flat_map(|rollout| &rollout.accept);
+    let of_this_run = format!("@{}", input.state.known.run_id);
+    let entries = input.request.restarts.rollout.accept.iter();
     let mut accepted: Vec<_> =
         entries.filter(|entry| entry.ends_with(&of_this_run)).cloned().collect();
     accepted.push(format!("{}{of_this_run}", risk.name()));
 
-    match patch::command(input.observed, &json!({"rollout": {"accept": accepted}})) {
+    let spec = json!({"rollout": {"accept": accepted}});
+    match input.inventory.pods().and_then(|pods| patch::command(&pods.observed, &spec)) {
         Some(command) => format!("run: {command}"),
         None => audience.accept(risk),
     }
@@ -192,7 +192,7 @@ pub(crate) fn without_clients(context: Context<'_>) -> Option<String> {
         return Some("spec.rollout.watchSeconds is 0".into());
     }
 
-    let audience = Audience::Status { run_id: &context.input.journal.run_id };
+    let audience = Audience::Status { run_id: &context.input.state.known.run_id };
     client_plan::absence(&context.run.clients, audience)
 }
 

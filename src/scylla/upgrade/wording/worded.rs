@@ -3,11 +3,10 @@
 use crate::{
     crd::Phase,
     plan::{
-        Plan,
         blocker::Blocker,
         details::{Needs, Notice},
     },
-    scylla::node::PlanInput,
+    scylla::input::{Draft, PlanInput},
     stored::journal::Action,
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -20,11 +19,11 @@ pub(crate) struct Worded {
     pub pause: SignedDuration,
 }
 
-pub(crate) fn plan(input: &PlanInput<'_>, phase: Phase, next: Result<Action, Worded>) -> Plan {
+pub(crate) fn plan(input: &PlanInput<'_>, phase: Phase, next: Result<Action, Worded>) -> Draft {
     match next {
-        Ok(action) => Plan { actions: vec![action], ..input.wait(phase, Vec::new()) },
+        Ok(action) => Draft { actions: vec![action], ..input.wait(phase, Vec::new()) },
         Err(Worded { blockers, notice, remark, needs, pause }) => {
-            let mut plan = Plan { reconcile_at: input.now + pause, ..input.wait(phase, blockers) };
+            let mut plan = Draft { reconcile_at: input.now + pause, ..input.wait(phase, blockers) };
             plan.report.needs = *needs;
             plan.report.terminal.notice = notice;
             plan.report.status.remark = remark;

@@ -2,7 +2,6 @@
 
 pub(crate) mod gossip;
 
-use super::Reading;
 use crate::{
     client::{
         follow::Follow,
@@ -15,7 +14,7 @@ use crate::{
         },
         ssh::Ssh,
     },
-    observation::{Home, HostId, Inspection, Part, PodName},
+    observation::{HostId, Inspection, Part, PodName},
     plan::act::Failure,
     scylla::{
         ScyllaNode,
@@ -23,6 +22,7 @@ use crate::{
             addresses::addresses,
             identity::{belongs, main_cluster},
         },
+        inventory::{Server, Servers},
         procedure::commands::Commands,
     },
     servers::{
@@ -112,7 +112,7 @@ impl PolledReader {
             changed: Arc::default(),
             quiet: Arc::default(),
         };
-        shared.focus.update(journal.object(), std::iter::empty());
+        shared.focus.update(&journal.work(), std::iter::empty());
 
         let mut reader = Self {
             is_assumed_down: false,
@@ -231,7 +231,7 @@ impl PolledReader {
         &mut self,
         connections: &Connections,
         journal: &RunJournal<LiveStorage>,
-    ) -> Reading {
+    ) -> Servers {
         self.update_members();
         self.await_first_answers().await;
 
@@ -241,32 +241,28 @@ impl PolledReader {
 
         let routes = self.nodes.iter().map(|(name, node)| (name, &node.route));
         let metrics = (&*connections.access, self.metrics_port);
-        let copied = Box::pin(self.copying.observe(journal.object(), metrics, routes)).await;
+        let copied = Box::pin(self.copying.observe(journal.state(), metrics, routes)).await;
 
-        let mut reading =
-            Reading { copied, commands: Some(self.commands.0.clone()), ..Reading::default() };
+        let mut servers =
+            Servers { copied, commands: self.commands.0.clone(), ..Servers::default() };
         for (name, node) in &self.nodes {
             let mut answer = node.follow.last();
             if let Part::Known { value, .. } = &mut answer {
                 self.gossip.complete(&mut value.facts);
             }
-            reading.nodes.insert(name.clone(), answer);
 
-            let server = Home {
-                host: Some(HostId(node.host)),
+            let server = Server {
+                refuses: node.refuses.get(),
                 is_assumed_down: self.is_assumed_down && lost.contains(&node.host),
                 wants_replacement: self.to_replace.contains(&node.host),
-                ..Home::default()
+                ..Server::new(Some(HostId(node.host)), answer)
             };
-            reading.servers.insert(name.clone(), server);
-
-            if node.refuses.get() {
-                reading.refusing.insert(name.clone());
-            }
+            servers.all.insert(name.clone(), server);
         }
 
-        self.shared.focus.update(journal.object(), reading.nodes.values().filter_map(Part::known));
-        reading
+        let answers = servers.all.values().filter_map(|server| server.answer.known());
+        self.shared.focus.update(&journal.work(), answers);
+        servers
     }
 
     /// Polls the members that have joined, and forgets the unresponsive ones that have left.

@@ -5,7 +5,7 @@ use super::SampledReader;
 use crate::{
     observation::{Inspection, PodName, Service, StartFailure},
     plan::details::Needs,
-    scylla::{facts::gossip_key::GOSSIP_KEY, settings::values::top},
+    scylla::{facts::gossip_key::GOSSIP_KEY, request::Request, settings::values::top},
     servers::{
         host::{Connections, Host, SESSIONS_MAX, read_in_time, restarts::Restarts, script::Script},
         journal::{RunJournal, storage::LiveStorage},
@@ -32,10 +32,11 @@ impl SampledReader {
             reader: self,
             connections,
             run: journal.run(),
+            request: journal.command(),
             roll: journal.roll().filter(|roll| !roll.is_done()),
             restarts,
             restart_errors: &restart_errors,
-            keys: journal.run().map(changed_keys).unwrap_or_default(),
+            keys: changed_keys(journal),
         };
         let mut sessions = Vec::new();
         for node in nodes {
@@ -62,15 +63,17 @@ impl SampledReader {
 }
 
 /// Returns the top-level keys of `scylla.yaml` that this run changes.
-fn changed_keys(run: &Maintenance) -> BTreeSet<String> {
-    let mut keys: Vec<_> = run.request.changes.settings.keys().collect();
+fn changed_keys(journal: &RunJournal<LiveStorage>) -> BTreeSet<String> {
+    let Some((request, run)) = journal.command().zip(journal.run()) else { return BTreeSet::new() };
+
+    let mut keys: Vec<_> = request.changes.settings.keys().collect();
     if let Some(job) = &run.job {
         keys.extend(job.changes.settings.keys());
         keys.extend(job.corrected.iter().flatten().map(|(key, _)| key));
     }
 
     let mut top_keys: BTreeSet<_> = keys.into_iter().map(|key| top(key).to_owned()).collect();
-    if run.request.is_upgrade {
+    if request.is_upgrade {
         top_keys.insert(GOSSIP_KEY.into());
     }
     top_keys
@@ -81,6 +84,7 @@ struct Inspector<'a> {
     reader: &'a SampledReader,
     connections: &'a Connections,
     run: Option<&'a Maintenance>,
+    request: Option<&'a Request>,
     /// `None` once all nodes are done.
     roll: Option<&'a Roll>,
     restarts: &'a Restarts,
@@ -153,8 +157,7 @@ impl Inspector<'_> {
         node: &PodName,
         inspection: &mut Inspection,
     ) -> Result<(), String> {
-        let Some(run) = self.run else { return Ok(()) };
-        let request = &run.request;
+        let Some((request, run)) = self.request.zip(self.run) else { return Ok(()) };
         let is_planning = run.approved.is_none();
         let stage = self.stage(node).unwrap_or_default();
 
@@ -207,7 +210,7 @@ impl Inspector<'_> {
 
     /// Returns the package manager to ask, and the release to ask it for.
     fn package_query(&self) -> Option<(Script<'_>, String)> {
-        let request = &self.run?.request;
+        let request = self.request?;
         if request.access.has_hooks || !request.access.can_restart {
             return None;
         }

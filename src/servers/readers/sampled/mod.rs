@@ -3,13 +3,15 @@
 mod inspection;
 pub(crate) mod sample;
 
-use super::Reading;
 use crate::{
     client::{route::Route, scylla::sessions::Sessions},
     error::Error,
-    observation::{Home, HostId, Packages, Part, PodName, Traffic},
+    observation::{HostId, Packages, Part, PodName, Traffic},
     plan::details::Needs,
-    scylla::facts::{heartbeats::HeartbeatLog, node::Facts},
+    scylla::{
+        facts::{heartbeats::HeartbeatLog, node::Facts},
+        inventory::{Server, Servers},
+    },
     servers::{
         host::{Connections, restarts::Restarts},
         journal::{RunJournal, roll::Members, storage::LiveStorage},
@@ -141,8 +143,7 @@ impl SampledReader {
         journal: &RunJournal<LiveStorage>,
         needs: &Needs,
     ) {
-        let Some(run) = journal.run() else { return };
-        let request = &run.request;
+        let Some(request) = journal.command() else { return };
 
         self.traffic.clear();
         if let Some(duration) = needs.traffic {
@@ -216,26 +217,25 @@ impl SampledReader {
         }
     }
 
-    pub(super) fn reading(&self, connections: &Connections) -> Reading {
-        let mut servers = BTreeMap::new();
-        for (node, host) in &self.sample.hosts {
-            let server = Home {
-                host: Some(HostId(*host)),
+    pub(super) fn reading(&self, connections: &Connections) -> Servers {
+        let mut all = BTreeMap::new();
+        for (node, answer) in &self.sample.nodes {
+            let host = self.sample.hosts.get(node).copied().map(HostId);
+            let server = Server {
                 traffic: self.traffic.get(node).cloned(),
                 check: self.checks.get(node).cloned(),
                 lockout: self.route(node).and_then(|route| connections.host(route).lockout()),
-                ..Home::default()
+                ..Server::new(host, answer.clone())
             };
-            servers.insert(node.clone(), server);
+            all.insert(node.clone(), server);
         }
 
-        Reading {
-            nodes: self.sample.nodes.clone(),
-            servers,
-            commands: Some(self.sample.commands.clone()),
-            is_brief: self.sample.is_brief,
+        Servers {
+            all,
+            commands: self.sample.commands.clone(),
+            copied: None,
             is_saved: self.saved_at.is_some(),
-            ..Reading::default()
+            is_brief: self.sample.is_brief,
         }
     }
 }

@@ -15,10 +15,10 @@ use group0_operator::testing::{
     group0_node::{NodeView, Observation, ObservedNode, Peer},
     observation::{GroupId, HostId, Owner, Part, Pod, PodName, Procedure, Set},
     plan::Plan,
-    reconcile::{audit::audit, plan::plan, status},
+    reconcile::{audit::audit, status},
     stored::journal::{Action, FailedAction, Intent, Journal},
 };
-use group0_testkit::observed::observation;
+use group0_testkit::observed::{observation, plan};
 use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::Time,
     jiff::{SignedDuration, Timestamp},

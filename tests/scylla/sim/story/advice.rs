@@ -4,12 +4,11 @@
 use super::Story;
 use crate::sim::{
     kubernetes::pod_name,
-    observations::hosting,
     server::{Cluster, Family, Host, Millis, Process, Role, SECOND, Topology},
     world::World,
 };
 use group0_operator::testing::{
-    observation::{Fence, Home, HostId, Inspection, Part, Pod, Pvc, Reach, Seeding},
+    observation::{Fence, HostId, Inspection, Instance, Part, Pod, Pvc, Seeding},
     plan::act::{Failure, Stored},
     reconcile::database::Observed,
     stored::journal::{Action, DatabaseTask},
@@ -99,7 +98,7 @@ impl Story for Advice {
             let template_hash = if story.outdated.contains(&of) { "v0" } else { "v1" }.into();
             (of, Pod { template_hash, ..world.api.pod(of) }, node)
         });
-        let home = |of: usize| Home {
+        let instance = |of: usize| Instance {
             pvcs: vec![world.pvc(of)],
             fence: (!story.fenced.contains(&of)).then_some(Fence::Policy),
             is_own_seed: story.seed == Some(of),
@@ -107,10 +106,11 @@ impl Story for Advice {
             seed_argument: story.seed.map(|it| ("/args/1".to_owned(), format!("db-{it}.db"))),
             differs_only_in_seeds: true,
             inspection: Some(Inspection::default()),
-            ..Home::default()
+            ..Instance::default()
         };
-        let hosting = hosting((0..PODS).map(|of| (pod_name(of), home(of))));
-        world.api.observe(pods, Reach { hosting, ..Reach::default() }, "v1")
+        let mut pods = world.api.inventory(pods, "v1");
+        pods.instances = (0..PODS).map(|of| (pod_name(of), instance(of))).collect();
+        Observed::Scylla(pods)
     }
 
     fn act(world: &mut World<Self>, action: &Action) -> Option<Result<(), Failure>> {

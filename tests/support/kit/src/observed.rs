@@ -6,14 +6,17 @@ use group0_operator::testing::{
     crd::{ClusterRef, Dialect, Group0UpgradeSpec},
     group0_node::{Group, ObservedNode, Peer},
     observation::{
-        Evidence, GroupId, HostId, KubernetesNode, NodeView, Object, Observation, Owner, Part, Pod,
-        PodName, PodState, Procedure, Reach, Set, UpgradeState,
+        Environment, Evidence, GroupId, HostId, KubernetesNode, NodeView, Object, Observation,
+        Owner, Part, Pod, PodName, PodState, Procedure, Set, UpgradeState,
     },
+    plan::Plan,
+    reconcile::database::Database,
     scylla::{
         ScyllaNode,
         facts::{cluster::Samples, node::Facts},
         readiness::verdict::Api,
     },
+    stored::journal::Journal,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
@@ -112,11 +115,21 @@ pub fn scylla_spec() -> Group0UpgradeSpec {
 pub fn observation<N>(set: Set, nodes: BTreeMap<PodName, NodeView<N>>) -> Observation<N> {
     let object = Object { uid: "own-uid".into(), generation: 1, ..Object::default() };
     let (sets, budgets) = (vec![known(set)], known(Vec::new()));
-    Observation { object, sets, budgets, nodes, reach: Reach::default() }
+    Observation { object, sets, budgets, nodes, environment: Environment::default() }
 }
 
 /// Returns a group of these voters, as a node reports it.
 pub fn group(id: GroupId, leader: Option<HostId>, voters: BTreeSet<HostId>, commit: u64) -> Group {
     let (learners, state_id) = (BTreeSet::new(), String::new());
     Group { id, leader, voters, learners, joint: false, commit, state_id }
+}
+
+/// Returns the plan of one reconcile.
+pub fn plan(
+    spec: &Group0UpgradeSpec,
+    observed: &impl Database,
+    journal: &Journal,
+    now: Timestamp,
+) -> Plan {
+    observed.plan(spec, journal, now)
 }

@@ -7,7 +7,7 @@ use group0_operator::testing::{
     },
     crd::{Group0Upgrade, Group0UpgradeSpec},
     reconcile::decision::decide,
-    scylla::Observation,
+    scylla::inventory::Pods,
     stored::journal::Journal,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -15,12 +15,7 @@ use std::fmt::Write as _;
 
 /// Returns what a user sees after the cluster has looked like this for `seconds`. No action of the
 /// operator takes effect. Fails if the text misleads the user of a ScyllaDB cluster.
-pub fn after(
-    seconds: i64,
-    spec: &Group0UpgradeSpec,
-    observed: &Observation,
-    journal: &Journal,
-) -> String {
+pub fn after(seconds: i64, spec: &Group0UpgradeSpec, observed: &Pods, journal: &Journal) -> String {
     let mut object = Group0Upgrade::new("db", spec.clone());
     object.metadata.namespace = Some("scylla".into());
     let (mut journal, mut events) = (journal.clone(), Vec::new());

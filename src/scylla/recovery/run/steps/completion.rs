@@ -5,7 +5,7 @@ use super::Turn;
 use crate::{
     crd::Phase,
     observation::{NodeFacts, PodName, Pvc},
-    plan::{Plan, finding::Code},
+    plan::finding::Code,
     scylla::{
         facts::{
             node::{Member, Migration},
@@ -13,7 +13,7 @@ use crate::{
         },
         findings::STUCK_AFTER,
         health::assess,
-        node::PlanInput,
+        input::{Draft, PlanInput},
         observation::answers,
         readiness::verdict::Verdict,
         recovery::{
@@ -55,19 +55,18 @@ const OWN_SEED: &str = "a pod without a member is a seed, and would found a new 
 pub(in crate::scylla::recovery::run) fn plan(
     context: Context<'_>,
     situation: &Situation<'_>,
-) -> Option<(Plan, Report)> {
+) -> Option<(Draft, Report)> {
     let input = context.input;
     let survivors = &situation.survivors();
-    let mut observed = input.observed.clone();
-    observed.nodes.retain(|name, _| survivors.iter().any(|node| node.name == name.name));
-    observed.reach.hosting.homes.retain(|name, _| observed.nodes.contains_key(name));
-    let members = &PlanInput { observed: &observed, ..*input };
+    let inventory =
+        &input.inventory.only(|name| survivors.iter().any(|node| node.name == name.name));
+    let members = &PlanInput { inventory, ..*input };
     let absent = absent(survivors);
 
     let mut state = context.state.clone();
     state.pass(Milestone::NewGroup);
     let stored = state.completion.as_mut()?;
-    if absent.is_none() && observed.answers().all(NodeFacts::has_moved) {
+    if absent.is_none() && inventory.answers().all(NodeFacts::has_moved) {
         stored.moved_at.get_or_insert(input.now);
     }
 
@@ -106,7 +105,7 @@ pub(in crate::scylla::recovery::run) fn plan(
 
 /// Returns the error of the last action, if that was a repair which has ended.
 fn repair_error<'a>(input: &PlanInput<'a>) -> Option<&'a String> {
-    let failed = input.journal.failed_action.as_ref().filter(|failed| !failed.is_running)?;
+    let failed = input.state.known.failed_action.as_ref().filter(|failed| !failed.is_running)?;
     let Action::RecoverDatabase { task, .. } = &failed.action else { return None };
 
     matches!(task, DatabaseTask::Repair { .. } | DatabaseTask::RepairTable { .. })
@@ -272,7 +271,7 @@ impl Cluster<'_> {
     /// the order of their ordinals. One that its StatefulSet no longer has needs nothing.
     fn vacant_pod(&self) -> Option<(&PodName, &Vec<Pvc>)> {
         let mut pods =
-            self.context.input.observed.nodes.keys().filter(|pod| self.members.node(pod).is_none());
+            self.context.input.inventory.names().filter(|pod| self.members.node(pod).is_none());
         pods.find_map(|pod| Some((pod, self.work.pods.get(&pod.name)?)))
     }
 
@@ -289,7 +288,7 @@ impl Cluster<'_> {
     fn add_node(&self) -> Result<Action, Wait> {
         let input = self.context.input;
         let Some((pod, approved)) = self.vacant_pod() else { return Err(self.await_machine()) };
-        let home = due::fenced_home(input, pod)?;
+        let instance = due::fenced_instance(input, pod)?;
 
         upgrade::reread(input, [pod.clone()].into())?;
         if self
@@ -302,8 +301,10 @@ impl Cluster<'_> {
         }
 
         // A kill between the two deletions leaves a pod that holds its claims. The task leaves a later pod alone.
-        let pvcs: Vec<_> = approved.iter().filter(|pvc| home.pvcs.contains(pvc)).cloned().collect();
-        let is_former = input.pod(pod).is_some() && home.pvcs.is_empty() && !approved.is_empty();
+        let pvcs: Vec<_> =
+            approved.iter().filter(|pvc| instance.pvcs.contains(pvc)).cloned().collect();
+        let is_former =
+            input.pod(pod).is_some() && instance.pvcs.is_empty() && !approved.is_empty();
         if pvcs.is_empty() && !is_former {
             return Err(running(format!(
                 "a new node starts in {pod}. If that lasts, read its events and its log. Its \
@@ -355,7 +356,7 @@ impl Cluster<'_> {
         let is_open = |node: &&PodName| {
             self.work.repairs && !self.context.state.has(&Mark::repair(&node.name, false))
         };
-        self.members.observed.nodes.keys().filter(is_open)
+        self.members.inventory.names().filter(is_open)
     }
 
     fn repair_advance(&self) -> Option<Advance> {

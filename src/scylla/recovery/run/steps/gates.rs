@@ -6,7 +6,7 @@ use crate::{
     scylla::{
         cluster::view::View,
         facts::placement::Placement,
-        node::PlanInput,
+        input::PlanInput,
         observation::answers,
         procedure::writes::{LEADER_KEY, REPLACE_KEY},
         recovery::{
@@ -32,8 +32,7 @@ const DISKS_MAX: SignedDuration = SignedDuration::from_mins(5);
 /// be a replacement that rebuilds its data, or a survivor that shuts down. The plan has no step for those.
 pub(super) fn is_whole(context: Context<'_>) -> bool {
     let Context { input, state } = context;
-    let answers: Vec<_> =
-        input.observed.nodes.values().filter_map(|view| input.fresh(&view.node).ok()).collect();
+    let answers: Vec<_> = input.answering().map(|(_, node)| node).collect();
 
     let whole = answers.iter().filter(|node| node.facts.unread.is_empty());
     let mut accounted: BTreeSet<_> = whole.map(|node| node.facts.host_id).collect();
@@ -82,7 +81,7 @@ pub(in crate::scylla::recovery::run) fn reread(context: Context<'_>) -> Result<(
         input.node(node).is_some() && supervisor::of(input, node).can_inspect(context, node)
     };
 
-    upgrade::reread(input, input.observed.nodes.keys().filter(is_needed).cloned().collect())
+    upgrade::reread(input, input.inventory.names().filter(is_needed).cloned().collect())
 }
 
 /// Fails if the file of a survivor has a key with which it would refuse to start.
@@ -108,7 +107,7 @@ fn without_gossip_key(input: &PlanInput<'_>) -> Result<(), Wait> {
 fn unsynced(context: Context<'_>, node: &PodName, task: &DatabaseTask) -> Result<(), Wait> {
     let Context { input, state } = context;
 
-    let writer = context.hosting().inspection(node).and_then(|seen| seen.file()?.shared.as_ref());
+    let writer = context.inventory().inspection(node).and_then(|seen| seen.file()?.shared.as_ref());
     if writer.is_none_or(Shared::is_suspended) || !was_leader_reverted(context) {
         return Ok(());
     }
@@ -134,7 +133,7 @@ fn unsynced(context: Context<'_>, node: &PodName, task: &DatabaseTask) -> Result
 /// Whether this recovery had to repeat a change of `recovery_leader`, or a start with it.
 fn was_leader_reverted(Context { input, state }: Context<'_>) -> bool {
     let leader = state.led.as_ref().map(|led| led.leader.to_string());
-    let mut changes = input.observed.nodes.keys().flat_map(|node| {
+    let mut changes = input.inventory.names().flat_map(|node| {
         [
             change_key::of_setting(node, LEADER_KEY, leader.as_deref()),
             change_key::of_setting(node, LEADER_KEY, None),
@@ -142,7 +141,7 @@ fn was_leader_reverted(Context { input, state }: Context<'_>) -> bool {
         ]
     });
 
-    changes.any(|change| input.journal.changes.get(&change).is_some_and(|count| *count > 1))
+    changes.any(|change| input.state.changes.get(&change).is_some_and(|count| *count > 1))
 }
 
 /// Keeps a survivor from forgetting its group while it has stored only a former address of the leader.

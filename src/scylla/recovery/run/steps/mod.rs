@@ -12,9 +12,8 @@ use super::{context::Context, interrupted, safeguard, waits::running};
 use crate::{
     crd::DueCommand,
     observation::NodeFacts,
-    plan::Plan,
     scylla::{
-        node::PlanInput,
+        input::{Draft, PlanInput},
         recovery::{RecoveryPlan, steps::StepKind},
         upgrade::{self, Step, Wait},
     },
@@ -44,11 +43,11 @@ impl Turn {
     }
 
     /// Returns the plan, and the command for which it waits. The engine stores the journal before it acts.
-    fn into_plan(self, input: &PlanInput<'_>) -> (Plan, Option<DueCommand>) {
+    fn into_plan(self, input: &PlanInput<'_>) -> (Draft, Option<DueCommand>) {
         let due = self.next.as_ref().err().and_then(|wait| wait.due.as_deref().cloned());
 
         let mut plan = upgrade::recovering(input, self.next);
-        plan.journal.store_recovery(self.state);
+        plan.state.recovery = Some(self.state);
         (plan, due)
     }
 }
@@ -63,14 +62,14 @@ pub(super) fn of_plan(
     input: &PlanInput<'_>,
     plan: &RecoveryPlan,
     mut state: RecoveryState,
-) -> (Plan, Option<DueCommand>) {
+) -> (Draft, Option<DueCommand>) {
     if has_founded(plan) {
         state.pass(Milestone::NoReturn);
     }
     // A plan that was just approved has no marks yet.
     if plan.led.is_some() {
         interrupted::note(input, &mut state);
-        state.served.extend(input.observed.answers().map(NodeFacts::host));
+        state.served.extend(input.inventory.answers().map(NodeFacts::host));
     }
 
     let context = Context { input, state: &state };
@@ -93,7 +92,7 @@ pub(super) fn of_plan(
         &planned.actions[..]
         && context.jumps(node)
     {
-        *planned.journal.changes.entry(change_key::of_install(node)).or_default() += 1;
+        *planned.state.changes.entry(change_key::of_install(node)).or_default() += 1;
     }
 
     (planned, due)

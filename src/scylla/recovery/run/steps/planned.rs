@@ -3,10 +3,11 @@
 use super::gates;
 use crate::{
     crd::Phase,
-    observation::{Copied, HostId, PodName},
+    observation::{HostId, PodName},
     plan::{blocker::Blocker, step_failure::StepFailure},
     scylla::{
         findings::finding::Remedy,
+        inventory::Copied,
         observation,
         procedure::{
             request::{NodeRequest, Request},
@@ -129,7 +130,8 @@ impl<'a> Planned<'a> {
         let Context { input, state } = self.context;
         let has_restarted = |node: &str| {
             state.restarted.iter().any(|(name, uid)| {
-                name.name == node && input.pod(name).is_some_and(|pod| pod.uid != *uid)
+                name.name == node
+                    && input.inventory.incarnation(name).is_some_and(|present| present != *uid)
             })
         };
         let is_joining =
@@ -139,7 +141,7 @@ impl<'a> Planned<'a> {
     }
 
     fn node(&self, order: &NodeRequest) -> Result<&'a PodName, Wait> {
-        let node = self.context.input.observed.nodes.keys().find(|node| node.name == order.node);
+        let node = self.context.input.inventory.names().find(|node| node.name == order.node);
 
         node.ok_or_else(|| match order.request {
             Request::Replace { .. } => by_a_person(waits::NO_POD, None),
@@ -150,10 +152,10 @@ impl<'a> Planned<'a> {
     fn task(&self, node: &PodName, request: &Request) -> Result<DatabaseTask, Wait> {
         let Context { input, state } = self.context;
 
-        let uid = match input.pod(node) {
-            Some(pod) => &pod.uid,
+        let uid = match input.inventory.incarnation(node) {
+            Some(uid) => uid,
             // The pod of a lost node may be missing.
-            None if self.step.kind == StepKind::ReplaceHosts => "",
+            None if self.step.kind == StepKind::ReplaceHosts => String::new(),
             None => return Err(running(&self.step.title)),
         };
 
@@ -168,7 +170,7 @@ impl<'a> Planned<'a> {
             return Ok(DatabaseTask::RemoveHost { host: HostId(*host), ignore });
         }
 
-        request.task(state.group, uid, state.led.as_ref()).ok_or_else(|| self.pending())
+        request.task(state.group, &uid, state.led.as_ref()).ok_or_else(|| self.pending())
     }
 
     /// Checks what only this kind of task needs, and adds what the plan does not know.
@@ -258,7 +260,7 @@ impl<'a> Planned<'a> {
 
         let copies = matches!(self.step.kind, StepKind::ReplaceHosts | StepKind::RemoveHosts);
 
-        let count = match (&self.context.hosting().copied, &self.step.left) {
+        let count = match (self.context.inventory().copied(), &self.step.left) {
             (Some(Copied { percent, node }), _) if copies => {
                 Count::Percent(format!("percent of the vnodes are copied to {node}"), *percent)
             }
@@ -279,8 +281,7 @@ impl<'a> Planned<'a> {
             Some(LastTask { task: DatabaseTask::RestartPod { .. }, .. })
         );
         if !is_restarting
-            && let Some(node) =
-                context.input.observed.nodes.keys().find(|node| context.is_missed(node))
+            && let Some(node) = context.input.inventory.names().find(|node| context.is_missed(node))
         {
             if !context.surviving_host(node).is_some_and(|host| silence::is_down(context, host)) {
                 return running(silence::awaited(context, &[node]));
@@ -292,7 +293,7 @@ impl<'a> Planned<'a> {
         }
 
         let in_part = |node| Some((node, context.input.node(node)?.facts.unread.values().next()?));
-        if let Some((node, why)) = context.input.observed.nodes.keys().find_map(in_part) {
+        if let Some((node, why)) = context.input.inventory.names().find_map(in_part) {
             return running(format!(
                 "{node} answers only in part: {why}. If that lasts, read its log"
             ));
@@ -370,9 +371,9 @@ impl Planned<'_> {
         if self.step.kind == StepKind::ReplaceHosts {
             // This pod has started before its settings named the host to replace.
             if matches!(task, DatabaseTask::Configure { key, value: Some(_) } if key == REPLACE_KEY)
-                && let Some(pod) = self.context.input.pod(node)
+                && let Some(uid) = self.context.inventory().incarnation(node)
             {
-                state.restarted.insert(node.clone(), pod.uid.clone());
+                state.restarted.insert(node.clone(), uid);
             }
             return;
         }

@@ -8,7 +8,7 @@ mod servers;
 use super::context::Context;
 use crate::{
     observation::{HostId, PodName},
-    scylla::{node::PlanInput, upgrade::Wait},
+    scylla::{input::PlanInput, inventory::Inventory, upgrade::Wait},
     stored::journal::{DatabaseTask, LastTask},
     text::outline::Section,
 };
@@ -52,13 +52,15 @@ pub(super) trait Supervisor {
 }
 
 pub(super) fn of(input: &PlanInput<'_>, node: &PodName) -> &'static dyn Supervisor {
-    let is_managed =
-        input.observed.reach.hosting.homes.get(node).is_some_and(|home| home.is_managed);
+    let is_managed = input.inventory.instance(node).is_some_and(|instance| instance.is_managed);
     if is_managed { &scylla_operator::ScyllaOperator } else { of_cluster(input) }
 }
 
-pub(super) fn of_cluster(input: &PlanInput<'_>) -> &'static dyn Supervisor {
-    if input.observed.reach.hosting.is_on_machines { &servers::Machines } else { &pods::Pods }
+pub(super) const fn of_cluster(input: &PlanInput<'_>) -> &'static dyn Supervisor {
+    match input.inventory {
+        Inventory::Servers(_) => &servers::Machines,
+        Inventory::Pods(_) => &pods::Pods,
+    }
 }
 
 /// Whether a person must carry this task out.

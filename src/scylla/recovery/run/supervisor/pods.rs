@@ -3,9 +3,9 @@
 use super::Supervisor;
 use crate::{
     crd::PERSON,
-    observation::{HostId, Part, PodName, Pvc},
+    observation::{HostId, PodName, Pvc},
     scylla::{
-        node::PlanInput,
+        input::PlanInput,
         observation,
         recovery::run::{
             context::Context,
@@ -64,7 +64,7 @@ impl Supervisor for Pods {
 
     /// The key comes before the empty disk, with which a seed would found a cluster of its own.
     fn before_replace_key(&self, context: Context<'_>, node: &PodName) -> Result<(), Wait> {
-        due::known_home(context.input, node).map(drop)
+        due::known_instance(context.input, node).map(drop)
     }
 
     fn replacement(
@@ -94,15 +94,17 @@ impl Supervisor for Pods {
 /// Returns the approved claims of a lost pod, unless they are gone. Fails if a person must act first.
 pub(super) fn pvcs_to_delete(context: Context<'_>, pod: &PodName) -> Result<Vec<Pvc>, Wait> {
     let Context { input, state } = context;
-    let home = due::fenced_home(input, pod)?;
+    let instance = due::fenced_instance(input, pod)?;
     let mut fates = state.led.iter().flat_map(|led| led.fates.values());
 
-    let Some(fate) = fates.find(|fate| fate.pvcs.iter().any(|pvc| home.pvcs.contains(pvc))) else {
+    let Some(fate) = fates.find(|fate| fate.pvcs.iter().any(|pvc| instance.pvcs.contains(pvc)))
+    else {
         // Release 0.2 named no claims of a pod that it had never seen. Such a claim is older than the plan.
-        if home.emptied_at.is_some_and(|at| at + SignedDuration::from_mins(1) < state.began_at) {
+        if instance.emptied_at.is_some_and(|at| at + SignedDuration::from_mins(1) < state.began_at)
+        {
             return Err(by_a_person(
                 waits::UNAPPROVED,
-                Some(due::deletion(input, &pod.name, &home.pvcs)),
+                Some(due::deletion(input, &pod.name, &instance.pvcs)),
             ));
         }
         return Ok(Vec::new());
@@ -112,19 +114,19 @@ pub(super) fn pvcs_to_delete(context: Context<'_>, pod: &PodName) -> Result<Vec<
         return Ok(fate.pvcs.clone());
     }
 
-    let left: Vec<_> = home.pvcs.iter().filter(|pvc| fate.pvcs.contains(pvc)).cloned().collect();
+    let left: Vec<_> =
+        instance.pvcs.iter().filter(|pvc| fate.pvcs.contains(pvc)).cloned().collect();
     Err(by_a_person(waits::BY_A_PERSON, Some(due::deletion(input, &pod.name, &left))))
 }
 
 fn of_stateful_sets(input: &PlanInput<'_>) -> Vec<String> {
-    let homes = &input.observed.reach.hosting.homes;
-    let is_rolled = homes.values().any(|home| home.is_managed)
-        || input.spec.wanted_rollout(input.journal).is_some();
+    let is_rolled = input.inventory.is_managed() || input.wants_rollouts();
     let mut tasks = Vec::new();
 
-    for set in input.observed.sets.iter().filter_map(Part::known) {
+    for set in input.known_sets() {
         let service = seeds::service_of(&set.name);
-        let mut arguments = homes.values().filter_map(|home| home.seed_argument.as_ref());
+        let mut arguments =
+            input.inventory.each_instance().filter_map(|instance| instance.seed_argument.as_ref());
         if arguments.any(|(_, seeds)| seeds.rsplit('=').next() == Some(&service)) {
             tasks.push(format!(
                 "The seed {service} may lead to one pod only, without which no new node joins. \
@@ -146,7 +148,7 @@ fn of_stateful_sets(input: &PlanInput<'_>) -> Vec<String> {
 }
 
 fn of_choices(input: &PlanInput<'_>) -> Option<Section> {
-    let spec = &input.spec.recovery;
+    let spec = &input.request.recovery;
     let name = observation::commands(input).0.upgrade?;
     if spec.replace_lost_nodes && !spec.skip_snapshot && spec.to_release.is_none() {
         return None;

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     observation::{HostId, PodName},
-    scylla::{node::PlanInput, recovery::run::context::Context, upgrade::Wait},
+    scylla::{input::PlanInput, recovery::run::context::Context, upgrade::Wait},
     stored::journal::{DatabaseTask, LastTask},
     text::outline::Section,
 };
@@ -17,14 +17,13 @@ impl Supervisor for ScyllaOperator {
     /// Its StatefulSet does not recreate a pod while one with a lower ordinal is lost. The operator has
     /// no right to run a command in a pod, so a person restarts the container.
     fn restarts_by_person(&self, input: &PlanInput<'_>, pod: &PodName) -> bool {
-        let is_parallel = input.set_of(pod.rack).is_ok_and(|set| set.parallel);
+        let is_parallel = input.set_of(pod).is_some_and(|set| set.parallel);
         let mut earlier = input
-            .observed
-            .nodes
-            .iter()
+            .inventory
+            .nodes()
             .filter(|(other, _)| other.rack == pod.rack && other.ordinal < pod.ordinal);
 
-        !is_parallel && earlier.any(|(_, view)| input.fresh(&view.node).is_err())
+        !is_parallel && earlier.any(|(_, answer)| input.fresh(answer).is_err())
     }
 
     /// A label of the pod's Service names the host.

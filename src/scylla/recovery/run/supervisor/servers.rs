@@ -5,7 +5,7 @@ use crate::{
     observation::{HostId, PodName, Service},
     scylla::{
         findings::finding::Remedy,
-        node::PlanInput,
+        input::PlanInput,
         observation,
         procedure::writes::LEADER_KEY,
         recovery::run::{context::Context, waits},
@@ -34,7 +34,7 @@ impl Supervisor for Machines {
     }
 
     fn may_install(&self, context: Context<'_>, node: &PodName) -> Result<(), Wait> {
-        let installs = context.input.journal.changes.get(&change_key::of_install(node));
+        let installs = context.input.state.changes.get(&change_key::of_install(node));
         if installs.is_none_or(|count| *count < INSTALLS_MAX) {
             return Ok(());
         }
@@ -56,7 +56,7 @@ impl Supervisor for Machines {
 
     fn needs_start(&self, context: Context<'_>, node: &PodName, _: &LastTask) -> bool {
         context
-            .hosting()
+            .inventory()
             .inspection(node)
             .is_some_and(|seen| matches!(seen.service, Some(Service::Ended(_))))
     }
@@ -87,7 +87,7 @@ impl Supervisor for Machines {
 
     fn to_undo(&self, input: &PlanInput<'_>) -> Vec<Section> {
         let releases: BTreeSet<_> =
-            input.observed.answers().map(|node| &node.facts.version).collect();
+            input.inventory.answers().map(|node| &node.facts.version).collect();
         if releases.len() < 2 {
             return Vec::new();
         }

@@ -11,10 +11,10 @@ mod stops;
 
 use crate::{
     crd::Phase,
-    plan::{Plan, details::Notice},
+    plan::details::Notice,
     scylla::{
         cluster::view::View,
-        node::PlanInput,
+        input::{Draft, PlanInput},
         request::Request,
         upgrade::{
             checks::{inspections, progress},
@@ -25,7 +25,6 @@ use crate::{
             wording::terminal,
         },
     },
-    stored::journal::Maintenance,
 };
 use approved_plan::ApprovedPlan;
 use k8s_openapi::jiff::SignedDuration;
@@ -34,11 +33,11 @@ pub(crate) fn policy() -> Policy {
     servers::policy(&ApprovedPlan)
 }
 
-pub(crate) fn request(input: &PlanInput<'_>, stored: &Maintenance) -> Request {
-    let mut request = stored.request.clone().with_urgency();
+pub(crate) fn request(input: &PlanInput<'_>, options: &Request) -> Request {
+    let mut request = options.clone().with_urgency();
 
     // Saved facts have no clients to count.
-    if !input.observed.reach.hosting.inspects_on_demand {
+    if !input.inventory.inspects_on_demand() {
         request.bake_time = SignedDuration::ZERO;
     }
 
@@ -53,7 +52,7 @@ enum Choice {
     Notice(Notice),
 }
 
-pub(crate) fn decide(context: Context<'_>, stored: &Maintenance) -> Plan {
+pub(crate) fn decide(context: Context<'_>) -> Draft {
     let mut run = context.run.clone();
     if let Some(job) = &mut run.job {
         rollback::spare_later_edits(context, job);
@@ -62,12 +61,12 @@ pub(crate) fn decide(context: Context<'_>, stored: &Maintenance) -> Plan {
     let (run, returning) = progress::update(Context { run: &run, ..context });
     let context = Context { run: &run, returning: &returning, ..context };
 
-    let mut plan = match choose(context, stored) {
-        Ok(Choice::Step(decision)) => worded(context, stored, decision),
-        Err(wait) => worded(context, stored, Decision::waiting(&run, Phase::Preflight, wait)),
+    let mut plan = match choose(context) {
+        Ok(Choice::Step(decision)) => worded(context, decision),
+        Err(wait) => worded(context, Decision::waiting(&run, Phase::Preflight, wait)),
         Ok(Choice::Notice(notice)) => {
             let wait = Wait::default().lasting(SignedDuration::ZERO);
-            let mut plan = worded(context, stored, Decision::waiting(&run, Phase::Preflight, wait));
+            let mut plan = worded(context, Decision::waiting(&run, Phase::Preflight, wait));
             plan.report.terminal.notice = Some(notice);
             plan
         }
@@ -77,7 +76,7 @@ pub(crate) fn decide(context: Context<'_>, stored: &Maintenance) -> Plan {
     plan
 }
 
-fn worded(context: Context<'_>, stored: &Maintenance, mut decision: Decision) -> Plan {
+fn worded(context: Context<'_>, mut decision: Decision) -> Draft {
     let mut guidance = None;
     match &mut decision.next {
         Ok(action) => guidance = news::of_action(Context { run: &decision.run, ..context }, action),
@@ -88,7 +87,7 @@ fn worded(context: Context<'_>, stored: &Maintenance, mut decision: Decision) ->
         Err(_) => {}
     }
 
-    let waits = !stored.patience().is_zero();
+    let waits = !context.request.patience(context.run.is_open).is_zero();
     let mut plan = decision.into_plan(context.input, |wait| terminal::word(wait, waits));
     if let Some((notice, needs)) = guidance {
         plan.report.terminal.notice = notice;
@@ -98,8 +97,8 @@ fn worded(context: Context<'_>, stored: &Maintenance, mut decision: Decision) ->
     plan
 }
 
-fn choose(context: Context<'_>, stored: &Maintenance) -> Result<Choice, Wait> {
-    obstacles::of_last_task(context, stored)?;
+fn choose(context: Context<'_>) -> Result<Choice, Wait> {
+    obstacles::of_last_task(context)?;
     let view = context.view.ok_or_else(|| obstacles::no_answer(context))?;
 
     // The person has approved this repair in an earlier run.

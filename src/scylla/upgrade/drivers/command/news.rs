@@ -50,7 +50,7 @@ pub(crate) fn of_action(context: Context<'_>, action: &Action) -> Option<(Option
     match action {
         Action::Maintain { task: MaintenanceTask::Prepare(_), .. } => {
             needs.machines = inspections::before_stop(context, job, roll, &hosts);
-            if context.input.journal.times_made(action) > 0 {
+            if context.input.state.times_made(action) > 0 {
                 notice = Some(Notice::Remark(format!(
                     "Another writer has reverted the change on {}, so it is made again.",
                     listed(&names)

@@ -22,13 +22,13 @@ use crate::{
             wording::terminal,
         },
     },
-    stored::journal::{Action, Job, Maintenance, MaintenanceTask},
+    stored::journal::{Action, Job, MaintenanceTask},
     text::{listed, outline::Entry},
 };
 use std::collections::BTreeSet;
 
 /// Fails if a task has failed, which ends the run.
-pub(crate) fn of_last_task(context: Context<'_>, stored: &Maintenance) -> Result<(), Wait> {
+pub(crate) fn of_last_task(context: Context<'_>) -> Result<(), Wait> {
     // A statement that has failed may have added replicas all the same, so their repair comes
     // first.
     if let Some(failed) = context.failed_action()
@@ -37,14 +37,14 @@ pub(crate) fn of_last_task(context: Context<'_>, stored: &Maintenance) -> Result
         return Ok(());
     }
 
-    match stored.failure.clone() {
+    match context.run.failure.clone() {
         Some((task, error)) => Err(Wait::refused(CommandObstacle::FailedTask { task, error })),
         None => Ok(()),
     }
 }
 
 pub(crate) fn no_answer(context: Context<'_>) -> Wait {
-    let example = context.input.observed.nodes.iter().find_map(|(name, view)| match &view.node {
+    let example = context.input.inventory.nodes().find_map(|(name, answer)| match answer {
         Part::Unknown(error) => Some((name.clone(), error.clone())),
         Part::Known { .. } => None,
     });

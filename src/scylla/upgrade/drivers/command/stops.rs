@@ -31,7 +31,7 @@ const PAUSE_MAX: SignedDuration = SignedDuration::from_secs(2);
 /// Fails while a stopped node is not back, also one of an earlier run, and until a whole reading
 /// has followed. Returns the halt if a node has failed.
 pub(crate) fn finish(context: Context<'_>, view: &View<'_>) -> Result<Option<Notice>, Wait> {
-    let is_brief = context.hosting().is_brief;
+    let is_brief = context.inventory().is_brief();
 
     // A rollback waits for no node of the roll that it undoes.
     if let RunState { job: Some(job), roll: Some(roll), .. } = context.run
@@ -142,7 +142,7 @@ fn needs(active: ActiveRoll<'_>) -> Needs {
         if !active.serves(turn.host)
             || crashes::has_gone(active, turn)
             || effect::of(active, turn).is_unread
-            || context.hosting().is_outdated(node, INSPECT_EVERY * 2)
+            || context.inventory().is_outdated(node, INSPECT_EVERY * 2)
         {
             needs.machines.insert(node.clone());
         }

@@ -42,7 +42,7 @@ impl ApprovalPolicy for ApprovedRun {
 
         match subject {
             Subject::GossipKey => {
-                if !context.request.access.can_restart || context.input.spec.cancel {
+                if !context.request.access.can_restart || context.input.request.is_cancelled {
                     return Err(correction_by_hand(context));
                 }
                 object::require_approval(context, of_roll)
@@ -107,7 +107,7 @@ fn correction_by_hand(context: Context<'_>) -> Wait {
     }
 
     let nodes: Vec<_> = with_returned_gossip_key(context.input).cloned().collect();
-    let file = nodes.iter().find_map(|node| context.hosting().inspection(node)?.file());
+    let file = nodes.iter().find_map(|node| context.inventory().inspection(node)?.file());
     let fault = SetupFault::ReturnedGossipKey {
         key: context.gossip_key(),
         file: file.map(|file| file.place.clone()),

@@ -8,13 +8,12 @@ use crate::{
     crd::Phase,
     observation::NodeFacts,
     plan::{
-        Plan,
         blocker::Blocker,
         finding::{Code, Outcome},
-        ownership,
+        racks::Racks,
     },
     scylla::{
-        node::PlanInput,
+        input::{Draft, PlanInput},
         observation::answers,
         readiness::{judge, verdict::Verdict},
         release::caveats,
@@ -42,20 +41,20 @@ use crate::{
 };
 use approved_run::ApprovedRun;
 
-/// `upgrade --only-topology` has it, too. Its machines stand in for pods, and none restarts.
+/// `upgrade --only-topology` has it, too.  It restarts no server.
 pub(crate) fn policy(input: &PlanInput<'_>) -> Policy {
     pods::policy(input, &ApprovedRun)
 }
 
 /// Returns the plan of an upgrade that is complete. It stays so, even if a later recovery moves the
 /// topology back to gossip.
-pub(crate) fn ended(input: &PlanInput<'_>, verdict: &Verdict) -> Option<Plan> {
+pub(crate) fn ended(input: &PlanInput<'_>, verdict: &Verdict) -> Option<Draft> {
     // A dry run stores nothing, so it could never finish the wait after a move.
-    let has_moved = input.observed.answers().next().is_some()
-        && input.observed.answers().all(NodeFacts::has_moved);
+    let has_moved = input.inventory.answers().next().is_some()
+        && input.inventory.answers().all(NodeFacts::has_moved);
 
-    if input.journal.completed_at.is_some()
-        || (input.spec.dry_run && has_moved)
+    if input.state.completed_at.is_some()
+        || (input.request.is_dry_run && has_moved)
         || has_nothing_to_move(input)
     {
         let mut blockers = preconditions::blockers(verdict.findings.clone());
@@ -68,13 +67,13 @@ pub(crate) fn ended(input: &PlanInput<'_>, verdict: &Verdict) -> Option<Plan> {
 
 /// The next release may drop the former tables, which are the only record of the roles before the move.
 fn changed_roles(input: &PlanInput<'_>) -> Option<Blocker> {
-    let Some(difference @ Comparison::Differs(_)) = &input.journal.comparison else { return None };
+    let Some(difference @ Comparison::Differs(_)) = &input.state.run.migration.comparison else {
+        return None;
+    };
 
     let prefix = format!("{}@", Risk::ChangedRoles.name());
-    let mut accepted = input.spec.rollout.iter().flat_map(|rollout| &rollout.accept);
-    if accepted.any(|entry| entry.starts_with(&prefix))
-        || input.observed.reach.hosting.is_on_machines
-    {
+    let mut accepted = input.request.restarts.rollout.accept.iter();
+    if accepted.any(|entry| entry.starts_with(&prefix)) || input.inventory.servers().is_some() {
         return None;
     }
 
@@ -86,16 +85,16 @@ fn changed_roles(input: &PlanInput<'_>) -> Option<Blocker> {
 /// this object is to be finished. That is not stored, so the same object moves the topology on a
 /// later release.
 fn has_nothing_to_move(input: &PlanInput<'_>) -> bool {
-    if input.observed.reach.hosting.is_on_machines || input.journal.roll.is_some() {
+    if input.inventory.servers().is_some() || input.state.run.roll.is_some() {
         return false;
     }
 
-    let mut answers = input.observed.answers().peekable();
+    let mut answers = input.inventory.answers().peekable();
     answers.peek().is_some()
         && answers.all(|node| node.facts.is_raft_optional() && node.has_moved_what_it_can())
 }
 
-pub(crate) fn decide(context: Context<'_>) -> Plan {
+pub(crate) fn decide(context: Context<'_>) -> Draft {
     // Only `spec.rollout` stores a job. A move has one roll, whose goal follows from the release.
     let mut run = context.run.clone();
     if run.roll.is_some() && run.job.is_none() {
@@ -110,7 +109,7 @@ pub(crate) fn decide(context: Context<'_>) -> Plan {
         || (approved_run::only_moves_schema(context) && context.has_schema_move_begun());
 
     let mut plan = next(context, &steps, has_begun);
-    if has_begun && context.input.spec.cancel {
+    if has_begun && context.input.request.is_cancelled {
         plan.report.blockers.insert(0, Blocker::CancelRefused);
     }
     if plan.report.phase != Phase::Cancelled {
@@ -152,18 +151,16 @@ fn steps(context: Context<'_>) -> Steps<'_> {
     steps
 }
 
-fn next(context: Context<'_>, steps: &Steps<'_>, has_begun: bool) -> Plan {
+fn next(context: Context<'_>, steps: &Steps<'_>, has_begun: bool) -> Draft {
     let input = context.input;
     if let Some(repair) = RepairAuth::owed(context) {
         return object::take(context, &repair);
     }
 
-    if !has_begun && input.spec.cancel {
-        let mut journal = input.journal.clone();
-        context.run.clone().store(&mut journal);
-        return ownership::cancelled(&input.with(&journal));
+    if !has_begun && input.request.is_cancelled {
+        return cancelled(context);
     }
-    if !has_begun && input.journal.cancelled_at.is_some() {
+    if !has_begun && input.state.cancelled_at.is_some() {
         return object::next_run(context);
     }
 
@@ -172,8 +169,17 @@ fn next(context: Context<'_>, steps: &Steps<'_>, has_begun: bool) -> Plan {
     }
 
     let mut plan = object::wait(context, Phase::Complete, Wait::default());
-    plan.journal.point_of_no_return_at.get_or_insert(input.now);
-    plan.journal.completed_at = Some(input.now);
+    plan.state.run.point_of_no_return_at.get_or_insert(input.now);
+    plan.state.completed_at = Some(input.now);
+    plan
+}
+
+/// Ends the run, and gives up the ownership of the StatefulSets. A later run starts from the beginning.
+fn cancelled(context: Context<'_>) -> Draft {
+    let mut plan = context.input.wait(Phase::Cancelled, vec![Blocker::Cancelled]);
+    plan.state.run = context.run.clone();
+    plan.state.cancelled_at.get_or_insert(context.now());
+    plan.actions = context.input.racks().map(Racks::disowning).unwrap_or_default();
     plan
 }
 
@@ -190,7 +196,10 @@ fn whole_outlook(context: Context<'_>, steps: &Steps<'_>) -> Vec<String> {
         }
     }
 
-    lines.push(format!("wait for approval: spec.approvedRunID must be {}", input.journal.run_id));
+    lines.push(format!(
+        "wait for approval: spec.approvedRunID must be {}",
+        input.state.known.run_id
+    ));
     lines.extend(steps.outlook());
     if steps.open.iter().any(|step| !step.order().is_empty()) {
         lines.extend(context.policy.platform.gaps(false));

@@ -7,9 +7,9 @@ use super::{
 };
 use crate::{
     crd::Phase,
-    plan::Plan,
     scylla::{
         cluster::view::View,
+        input::Draft,
         request::{Goal, Origin, Request},
         upgrade::{
             checks::{inspections::READ_AFTER, progress, readiness},
@@ -33,7 +33,7 @@ pub(crate) fn decide(
     view: &View<'_>,
     drift: &Drift,
     history: &mut RolloutHistory,
-) -> Result<Plan, Wait> {
+) -> Result<Draft, Wait> {
     let job = context.run.job.as_ref().ok_or_else(Wait::default)?;
 
     let is_recent = context
@@ -118,7 +118,7 @@ fn before_move(context: Context<'_>, drift: &Drift) -> Option<Wait> {
     Some(Wait::default().lasting(SignedDuration::ZERO))
 }
 
-fn next(context: Context<'_>, goal: Goal, drift: &Drift, history: &mut RolloutHistory) -> Plan {
+fn next(context: Context<'_>, goal: Goal, drift: &Drift, history: &mut RolloutHistory) -> Draft {
     let mut steps = object::steps(context);
     steps.add_roll(goal);
     if context.request.target.is_some() {
@@ -147,28 +147,29 @@ fn next(context: Context<'_>, goal: Goal, drift: &Drift, history: &mut RolloutHi
     };
     plan.report.outlook = lines;
     if ends_rollback(context, drift, &plan) {
-        plan.journal.point_of_no_return_at.get_or_insert(context.now());
+        plan.state.run.point_of_no_return_at.get_or_insert(context.now());
     }
 
     plan
 }
 
 /// Whether this plan evicts the last pod of the former release, or no such pod is left.
-fn ends_rollback(context: Context<'_>, drift: &Drift, plan: &Plan) -> bool {
+fn ends_rollback(context: Context<'_>, drift: &Drift, plan: &Draft) -> bool {
     if let [eviction @ Action::Recreate { .. }] = &plan.actions[..]
-        && let Some(roll) = &plan.journal.roll
+        && let Some(roll) = &plan.state.run.roll
         && pods::final_release(context, &context.hosts_of(roll, eviction)).is_some()
     {
         return true;
     }
 
-    context.request.target.is_some() && drift.current.len() == context.hosting().homes.len()
+    context.request.target.is_some()
+        && drift.current.len() == context.inventory().instances().count()
 }
 
-fn finish(context: Context<'_>, drift: &Drift, history: &mut RolloutHistory) -> Plan {
+fn finish(context: Context<'_>, drift: &Drift, history: &mut RolloutHistory) -> Draft {
     history.work = Work::Nothing;
     history.ended = Some(Ended {
-        run_id: context.input.journal.run_id.clone(),
+        run_id: context.input.state.known.run_id.clone(),
         started_at: context.run.started_at.unwrap_or(context.now()),
         at: context.now(),
         is_rollback: context.is_rollback(),
@@ -187,5 +188,5 @@ fn finish(context: Context<'_>, drift: &Drift, history: &mut RolloutHistory) -> 
     run.migration.owes_views = false;
 
     let plan = object::wait(Context { run: &run, ..context }, Phase::Rolling, Wait::default());
-    Plan { new_run: true, ..plan }
+    Draft { new_run: true, ..plan }
 }

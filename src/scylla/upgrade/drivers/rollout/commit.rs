@@ -91,7 +91,7 @@ impl ApprovalPolicy for Commit {
 
 /// Returns the ledger as the last reconcile has left it.
 fn history(context: Context<'_>) -> Option<&RolloutHistory> {
-    Some(&context.input.journal.rollout.as_ref()?.history)
+    context.input.state.rollout.as_ref()
 }
 
 fn approve_release(context: Context<'_>, target: Target) -> Result<(), Wait> {

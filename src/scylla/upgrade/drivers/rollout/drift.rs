@@ -91,21 +91,20 @@ impl Drift {
 /// Also records which file each new server has read.
 pub(crate) fn read(context: Context<'_>, history: &mut RolloutHistory) -> Result<Drift, Wait> {
     let input = context.input;
-    let homes = &context.hosting().homes;
+    let inventory = context.inventory();
 
-    let mut sets = Vec::new();
-    for rack in 0..input.spec.cluster_ref.stateful_sets.len() {
-        sets.push(input.set_of(rack).map_err(Wait::on)?);
-    }
+    let racks = input.racks().ok_or_else(Wait::default)?;
+    let sets: Vec<_> = racks.all().collect::<Result<_, _>>().map_err(Wait::on)?;
 
-    let mut layouts = context.hosting().layouts().into_iter().flat_map(|all| all.pods.values());
+    let mut layouts = context.inventory().layouts().into_iter().flat_map(|all| all.pods.values());
     if let Some(reason) = layouts.find_map(|layout| layout.next.as_ref().err()) {
         return Err(Wait::on(SetupFault::UnknownServer(reason.clone())));
     }
-    if sets.iter().any(|set| !set.settled) || homes.len() < context.cluster_size() {
+    if sets.iter().any(|set| !set.settled) || inventory.instances().count() < context.cluster_size()
+    {
         return Err(Wait::on(Pending::StatefulSets));
     }
-    if homes.values().any(|home| home.is_managed) {
+    if inventory.is_managed() {
         return Ok(of_scylla_operator(context));
     }
 
@@ -120,7 +119,7 @@ pub(crate) fn read(context: Context<'_>, history: &mut RolloutHistory) -> Result
             hashes.push(RolloutHistory::UNSEEN_FILE.into());
         }
     }
-    drift.wanted = format!("{} {}", input.template_hash(), hashes.join(" "));
+    drift.wanted = format!("{} {}", racks.template_hash(), hashes.join(" "));
 
     if has_same_effect(context, &drift, &hashes, history) {
         history.rename_file(&hashes[0]);
@@ -185,20 +184,20 @@ fn record_pods(
     history: &mut RolloutHistory,
 ) -> Result<(), Wait> {
     let input = context.input;
-    let homes = &context.hosting().homes;
+    let inventory = context.inventory();
     let compared = first_sight::compare(context, history)?;
 
-    history.loaded.retain(|name, _| homes.contains_key(name));
-    for (name, home) in homes {
+    history.loaded.retain(|name, _| inventory.instance(name).is_some());
+    for (name, instance) in inventory.instances() {
         let Some(pod) = input.pod(name) else { continue };
-        let host = input.journal.node(name).host;
+        let host = input.state.host_of(name);
         let process = context.view.zip(host).and_then(|(view, host)| roll::process(view, host.0));
         let loaded = history.record_server(name, &pod.uid, process, &hashes[name.rack]);
 
         let may_have_started = pod.state == PodState::Running || pod.state.has_crashed();
         match answers::running_release(input, name) {
             Some(release) => loaded.release = Some(release.to_string()),
-            None if may_have_started && loaded.release != home.image.release => {
+            None if may_have_started && loaded.release != instance.image.release => {
                 loaded.release = None;
             }
             None => {}
@@ -213,7 +212,7 @@ fn record_pods(
 }
 
 fn image_change(context: Context<'_>) -> ImageChange {
-    let images = || context.hosting().homes.values().map(|home| &home.image);
+    let images = || context.inventory().each_instance().map(|instance| &instance.image);
     if !images().any(|image| image.changes) {
         return ImageChange::Same;
     }
@@ -232,8 +231,9 @@ fn of_scylla_operator(context: Context<'_>) -> Drift {
     let mut drift = Drift { is_managed: true, ..Drift::default() };
 
     let release = |pod| scylla_operator::release(context.input, pod);
-    let homes = context.hosting().homes.iter();
-    let targets = homes.flat_map(|(pod, home)| [release(pod), home.image.next_target()]);
+    let instances = context.inventory().instances();
+    let targets =
+        instances.flat_map(|(pod, instance)| [release(pod), instance.image.next_target()]);
 
     // Without any release, nothing shows an upgrade that we could hold.
     let Some(newest) = targets.flatten().max_by_key(|target| target.release()) else {

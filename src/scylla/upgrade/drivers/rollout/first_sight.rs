@@ -38,7 +38,7 @@ pub(crate) fn compare(
 
     let mut results = BTreeMap::new();
     for name in &due {
-        let inspection = context.hosting().inspection(name);
+        let inspection = context.inventory().inspection(name);
         let values = inspection.and_then(|inspection| inspection.in_effect.as_ref());
         let (Some(values), Some(file)) = (values, context.file_of_rack(name.rack)) else {
             return Err(Wait::on(Pending::SystemConfig).lasting(READ_AFTER).needing(due.clone()));
@@ -53,7 +53,7 @@ pub(crate) fn compare(
     let matching_racks: Vec<_> =
         results.iter().filter(|(_, keys)| keys.is_empty()).map(|(name, _)| name.rack).collect();
     for (name, keys) in &mut results {
-        let layout = context.hosting().layout(name);
+        let layout = context.inventory().layout(name);
         let is_copied = layout.is_some_and(|layout| matches!(layout.file, FileSource::Copied(_)));
         if is_copied && !matching_racks.contains(&name.rack) {
             keys.clear();

@@ -24,10 +24,10 @@ mod turns;
 use super::{object, raft_move};
 use crate::{
     crd::{Phase, RolloutSpec},
-    plan::{Plan, quorum::Quorum},
+    plan::quorum::Quorum,
     scylla::{
-        node::PlanInput,
-        request::{ConnectionSettings, Request, Risk},
+        input::{Draft, PlanInput},
+        request::{Request, Risk},
         upgrade::{
             checks::readiness,
             context::Context,
@@ -45,27 +45,27 @@ use stage::{Stage, Transition};
 const WATCH_SECONDS: u32 = 15;
 
 /// Forgets a rollout that is switched off. Its approval must not pass for that of a move.
-pub(crate) fn switched_off(input: &PlanInput<'_>) -> Option<Plan> {
-    let journal = input.journal;
-    if journal.rollout.is_none() || input.spec.dry_run || RunState::load(journal).auth.owes_repair {
+pub(crate) fn switched_off(input: &PlanInput<'_>) -> Option<Draft> {
+    let state = input.state;
+    if state.rollout.is_none() || input.request.is_dry_run || state.run.auth.owes_repair {
         return None;
     }
 
     let mut plan = input.wait(Phase::Pending, Vec::new());
-    plan.new_run = journal.rolls_out();
-    plan.journal.rollout = None;
+    plan.new_run = state.rolls_out();
+    plan.state.rollout = None;
     Some(plan)
 }
 
-pub(crate) fn decide(context: Context<'_>, field: &RolloutSpec) -> Plan {
+pub(crate) fn decide(context: Context<'_>, field: &RolloutSpec) -> Draft {
     if control::outdates_approval(context) {
         return object::next_run(context);
     }
 
-    let mut journal = context.input.journal.clone();
-    let mut history = journal.rollout.get_or_insert_default().history.clone();
+    let mut state = context.input.state.clone();
+    let mut history = state.rollout.get_or_insert_default().clone();
     let context = Context {
-        input: &context.input.with(&journal),
+        input: &context.input.with(&state),
         request: &request(context, field),
         ..context
     };
@@ -77,24 +77,24 @@ pub(crate) fn decide(context: Context<'_>, field: &RolloutSpec) -> Plan {
         Err(wait) => object::wait(Context { run: &run, ..context }, Phase::Preflight, wait),
     };
 
-    plan.journal.rollout.get_or_insert_default().history = history;
+    plan.state.rollout = Some(history);
     plan
 }
 
 /// Adds the field and `spec.pacing` to the request of a move.
 fn request(context: Context<'_>, field: &RolloutSpec) -> Request {
-    let spec = context.input.spec;
+    let pacing = &context.input.request.pacing;
     let seconds = |count: u32| SignedDuration::from_secs(count.into());
     let mut request = context.request.clone();
 
-    let run_id = &context.input.journal.run_id;
+    let run_id = &context.input.state.known.run_id;
     let is_accepted = |risk: &Risk| field.accept.contains(&format!("{}@{run_id}", risk.name()));
     request.accepted = Risk::ALL.into_iter().filter(is_accepted).collect();
     request.snapshots_only_system = field.snapshot_only_system;
 
-    request.between_stops = seconds(spec.pacing.min_seconds_between_nodes);
-    if spec.pacing.bake_seconds > 0 {
-        request.pause = Some(seconds(spec.pacing.bake_seconds));
+    request.between_stops = seconds(pacing.min_seconds_between_nodes);
+    if pacing.bake_seconds > 0 {
+        request.pause = Some(seconds(pacing.bake_seconds));
     }
 
     // The clients of a member without a pod cannot be counted.
@@ -103,20 +103,11 @@ fn request(context: Context<'_>, field: &RolloutSpec) -> Request {
     }
 
     // No run may wait for clients that it does not count, unless the user asks for that.
-    let is_new_object = context.input.journal.rollout_default.is_some();
+    let is_new_object = context.input.state.known.rollout_default.is_some();
     let by_default = is_new_object && !request.bake_time.is_zero();
     request.requires_clients = field.require_clients.unwrap_or(by_default);
 
-    let access = spec.cluster_ref.scylla.clone().unwrap_or_default();
-    let has_certificate = spec.cluster_ref.tls_secret_ref.is_some();
-    request.access.connection = ConnectionSettings {
-        has_login: access.credentials_secret_ref.is_some(),
-        has_tls: has_certificate || access.ca_config_map_ref.is_some(),
-        has_certificate,
-        cql_port: access.cql_port,
-        api_port: access.api_port,
-        ..ConnectionSettings::default()
-    };
+    request.access.connection = context.input.request.connection;
 
     request.with_urgency()
 }
@@ -125,7 +116,7 @@ fn next(
     context: Context<'_>,
     history: &mut RolloutHistory,
     run: &mut RunState,
-) -> Result<Plan, Wait> {
+) -> Result<Draft, Wait> {
     if let Some(repair) = RepairAuth::owed(context) {
         return Ok(object::take(context, &repair));
     }
@@ -138,7 +129,7 @@ fn next(
     reports::add_release(context, &mut drift, history);
     runs::notice_spec(context, &drift, history, run);
 
-    let stage = Stage::of(history.work, context.input.journal);
+    let stage = Stage::of(history.work, context.input.state);
     let due = runs::due(context, &drift, history);
     let transition = stage.transition(runs::is_new_commit(context, &drift, history, due), due);
     if transition == Transition::FinishMove {
@@ -193,7 +184,7 @@ fn without_answer(context: Context<'_>, history: &mut RolloutHistory) -> Wait {
 }
 
 /// No run is due. The object is complete only while each pod is Ready, and has the last commit.
-fn idle(context: Context<'_>, drift: &Drift) -> Plan {
+fn idle(context: Context<'_>, drift: &Drift) -> Draft {
     let mut wait = object::findings(context);
     let unready = readiness::unready(context);
     let is_complete = unready.is_empty() && drift.strays.is_empty();
@@ -216,7 +207,7 @@ fn idle(context: Context<'_>, drift: &Drift) -> Plan {
     plan
 }
 
-fn continue_move(context: Context<'_>) -> Plan {
+fn continue_move(context: Context<'_>) -> Draft {
     let mut plan = raft_move::decide(context);
 
     // Each reconcile reads the files that the steps ask for.

@@ -32,7 +32,7 @@ pub(crate) fn change(context: Context<'_>, drift: &Drift) -> Option<OwnerChange>
             ImageChange::Same | ImageChange::ToUnknown => running,
         };
 
-        of_pod(context.hosting().layout(pod)?, running, next_release)
+        of_pod(context.inventory().layout(pod)?, running, next_release)
     })
 }
 

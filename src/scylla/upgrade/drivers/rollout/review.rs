@@ -5,7 +5,6 @@ use super::{
     owner, reports,
 };
 use crate::{
-    observation::Part,
     scylla::{
         cluster::{downgrade::Downgrade, members::Member, view::View},
         facts::node::Migration,
@@ -27,14 +26,14 @@ use crate::{
 /// Fails if Kubernetes or scylla-operator would spread a change without asking.
 pub(crate) fn setup(context: Context<'_>, drift: &Drift) -> Result<(), Wait> {
     if drift.is_managed {
-        let has_gate = context.hosting().homes.values().any(|home| home.is_admitted.is_some());
+        let has_gate =
+            context.inventory().each_instance().any(|instance| instance.is_admitted.is_some());
         return if has_gate { Ok(()) } else { Err(Wait::on(SetupFault::NoReadinessGate)) };
     }
 
-    let observed = context.input.observed;
-    if let Some(set) = observed.sets.iter().filter_map(Part::known).find(|set| !set.on_delete) {
+    if let Some(set) = context.input.known_sets().find(|set| !set.on_delete) {
         return Err(Wait::on(SetupFault::NotOnDelete {
-            namespace: observed.object.namespace.clone(),
+            namespace: context.inventory().namespace().into(),
             set: set.name.clone(),
         }));
     }
@@ -49,7 +48,7 @@ pub(crate) fn require_revision(context: Context<'_>) -> Result<(), Wait> {
         return Ok(());
     };
 
-    let layouts = context.hosting().layouts().into_iter().flat_map(|all| all.pods.values());
+    let layouts = context.inventory().layouts().into_iter().flat_map(|all| all.pods.values());
     let mut templates = layouts.filter_map(|layout| layout.next.as_ref().ok());
     if templates.all(|template| template.revision.as_ref() == Some(wanted)) {
         return Ok(());
@@ -132,7 +131,7 @@ pub(crate) fn fault(
     if let Some(fault) = image_fault(context, drift, history) {
         return Some(with_spread(context, drift, fault));
     }
-    if context.input.spec.cancel {
+    if context.input.request.is_cancelled {
         return Some(CommitFault::Cancelled);
     }
     if let Some(member) = member_without_pod(context, view) {
@@ -188,7 +187,7 @@ fn stop_hook(context: Context<'_>, view: &View<'_>, drift: &Drift) -> Option<Com
     let serving =
         drift.outdated.iter().copied().filter(|host| roll::process(view, *host).is_some());
     let pods = context.nodes(serving);
-    let layouts = || pods.iter().filter_map(|pod| Some((pod, context.hosting().layout(pod)?)));
+    let layouts = || pods.iter().filter_map(|pod| Some((pod, context.inventory().layout(pod)?)));
 
     let hooks: Vec<_> = layouts()
         .filter_map(|(pod, layout)| Some((pod.name.clone(), layout.decommissioning_container()?)))

@@ -25,7 +25,7 @@ use k8s_openapi::jiff::SignedDuration;
 
 /// Returns the turns of an unfinished run whose node may have run with its change.
 fn touched(context: Context<'_>) -> Vec<&Turn> {
-    if context.input.journal.completed_at.is_some() {
+    if context.input.state.completed_at.is_some() {
         return Vec::new();
     }
 
@@ -78,7 +78,7 @@ pub(crate) fn notice_spec(
         history.former_keys.clone_from(&drift.keys);
     }
 
-    let generation = context.input.observed.object.generation;
+    let generation = context.input.request.generation;
     if history.generation == generation {
         return;
     }
@@ -172,7 +172,7 @@ pub(crate) fn begin(
 fn new_job(context: Context<'_>, drift: &Drift, history: &RolloutHistory) -> Job {
     let mut job = Job::new(Goal::Restart, Changes::default(), context.now());
     if let Some(earlier) = &context.run.job
-        && context.input.journal.completed_at.is_none()
+        && context.input.state.completed_at.is_none()
     {
         inherit(context, earlier, history, &mut job);
     }
@@ -222,5 +222,5 @@ fn inherit(context: Context<'_>, earlier: &Job, history: &RolloutHistory, job: &
 /// Returns the hosts whose pod has started while the file changed, so that they may have that commit.
 pub(super) fn with_unknown_file(context: Context<'_>, history: &RolloutHistory) -> Batch {
     let pods = history.loaded.iter().filter(|(_, loaded)| loaded.file.is_none());
-    pods.filter_map(|(name, _)| Some(context.input.journal.node(name).host?.0)).collect()
+    pods.filter_map(|(name, _)| Some(context.input.state.host_of(name)?.0)).collect()
 }

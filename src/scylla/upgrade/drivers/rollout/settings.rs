@@ -46,7 +46,7 @@ pub(crate) fn review(
     let samples = samples(context, view, drift);
     let mut baselines = BTreeMap::new();
     for pod in &samples {
-        let server = context.hosting().inspection(pod).and_then(|it| it.in_effect.as_ref());
+        let server = context.inventory().inspection(pod).and_then(|it| it.in_effect.as_ref());
         let Some(server) = server else {
             return Err(Wait::on(Pending::SystemConfig)
                 .lasting(READ_AFTER)
@@ -93,13 +93,13 @@ fn fault(
     }
 
     // A file that cannot be found must not keep a new template from the pods.
-    if let Some(file) = context.hosting().inspection(pod)?.file()
+    if let Some(file) = context.inventory().inspection(pod)?.file()
         && let Some(hazard) = of_file(context, drift, history, file, server)
     {
         return Some(CommitFault::Hazard { hazard, file: Some(file.place.clone()) });
     }
 
-    let hazard = of_arguments(context, context.hosting().layout(pod)?, server)?;
+    let hazard = of_arguments(context, context.inventory().layout(pod)?, server)?;
     Some(CommitFault::Hazard { hazard, file: None })
 }
 
@@ -189,7 +189,7 @@ pub(crate) fn compare(
             continue;
         }
 
-        let values = context.hosting().inspection(pod).and_then(|it| it.in_effect.as_ref());
+        let values = context.inventory().inspection(pod).and_then(|it| it.in_effect.as_ref());
         let Some(values) = values.filter(|values| values.started == process) else {
             unread.insert(pod.clone());
             continue;

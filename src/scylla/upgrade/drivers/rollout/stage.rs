@@ -1,6 +1,6 @@
 //! The stages of a rollout, and the table of their transitions. `ARCHITECTURE.md` draws it.
 
-use crate::stored::journal::{Journal, Work};
+use crate::{scylla::state::State, stored::journal::Work};
 
 /// How far the present run is. A halt or a missing approval is a wait within a stage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,16 +29,16 @@ pub(crate) enum Transition {
 }
 
 impl Stage {
-    pub fn of(work: Work, journal: &Journal) -> Self {
-        if journal.completed_at.is_some() {
+    pub fn of(work: Work, state: &State) -> Self {
+        if state.completed_at.is_some() {
             return Self::Idle;
         }
 
-        let has_roll = journal.roll.is_some();
+        let has_roll = state.run.roll.is_some();
         match work {
             Work::Change if has_roll => Self::ChangeRolling,
             Work::Change => Self::ChangePlanned,
-            Work::Move | Work::Nothing if journal.point_of_no_return_at.is_some() => Self::Moving,
+            Work::Move | Work::Nothing if state.run.point_of_no_return_at.is_some() => Self::Moving,
             Work::Move if has_roll => Self::MoveRolling,
             Work::Move => Self::MovePlanned,
             Work::Nothing => Self::Idle,

@@ -33,12 +33,14 @@ pub(crate) fn check(context: Context<'_>, drift: &Drift) -> Result<(), Wait> {
 /// Whether this pod would get a newer release, which no other pod is known to lack. Without an
 /// answer, only the images tell.
 fn ends_rollback(context: Context<'_>, name: &PodName) -> bool {
-    let homes = &context.hosting().homes;
+    let inventory = context.inventory();
     let is_older = |image: &Image| match (image.target(), image.next_target()) {
         (Some(present), Some(next)) => present.release() < next.release(),
         _ => false,
     };
 
-    homes.get(name).is_some_and(|home| home.image.changes)
-        && !homes.iter().any(|(other, home)| other != name && is_older(&home.image))
+    inventory.instance(name).is_some_and(|instance| instance.image.changes)
+        && !inventory
+            .instances()
+            .any(|(other, instance)| other != name && is_older(&instance.image))
 }

@@ -64,10 +64,10 @@ pub(crate) fn update(
 /// The last node with the former release may be down. Its pod or the ledger then shows that release.
 fn has_older_node(context: Context<'_>, history: &RolloutHistory, target: Target) -> bool {
     let mut releases: Vec<_> = context.releases().collect();
-    for (name, home) in &context.hosting().homes {
+    for (name, instance) in context.inventory().instances() {
         if answers::of_present_pod(context.input, name).is_none() {
             let recorded = history.loaded.get(name).and_then(|pod| pod.release.as_ref());
-            let texts = recorded.into_iter().chain(&home.image.release);
+            let texts = recorded.into_iter().chain(&instance.image.release);
             releases.extend(texts.filter_map(|text| text.parse::<Release>().ok()));
         }
     }

@@ -15,7 +15,7 @@ mod tasks;
 use super::{Story, assert_harmless, assert_needed};
 use crate::sim::{
     kubernetes::pod_name,
-    observations::{hosting, image},
+    observations::image,
     server::{
         Cluster, FORMER, Family, Host, Millis, SECOND,
         leader::{KEY, TABLETS},
@@ -25,7 +25,7 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     crd::DueKind,
-    observation::{Fence, Home, HostId, Part, PodState, Reach, Seeding, Traces},
+    observation::{Fence, HostId, Instance, Part, PodState, Seeding, Traces},
     plan::act::{Failure, Stored},
     reconcile::{act::Platform as _, database::Observed, operator::Reconciled},
     stored::journal::{Action, Advance, MaintenanceTask},
@@ -300,13 +300,13 @@ impl Story for Leader {
             }
             (of, pod, world.shown(of).map_or_else(refused, known))
         });
-        let home = |(of, host): (usize, &Host)| {
+        let instance = |(of, host): (usize, &Host)| {
             let pvcs = vec![tasks::pvc(of, host.id)];
             let mut inspection = inspection(&world.file());
             inspection.last_error =
                 world.story.logged.clone().filter(|_| world.story.ending == Some(of));
             let own = host.machine.release.unwrap_or(world.cluster.family);
-            let mut home = Home {
+            let mut instance = Instance {
                 pvcs,
                 inspection: Some(inspection),
                 traces: Traces {
@@ -317,23 +317,21 @@ impl Story for Leader {
                 fence: world.story.fence.clone().filter(|_| world.is_lost(of)),
                 seeding: (world.story.seed == Some(of)).then_some(Seeding::InTemplate),
                 is_managed: world.story.is_managed,
-                ..Home::default()
+                ..Instance::default()
             };
             if let Some(next) = world.story.template {
-                home.image = image(own.version(), next.version());
+                instance.image = image(own.version(), next.version());
             }
-            (pod_name(of), home)
+            (pod_name(of), instance)
         };
-        let mut hosting = hosting(hosts().map(home));
-        hosting.job_pods.clone_from(&world.story.job_pods);
-        hosting.refused_write.clone_from(&world.story.refused_write);
-        let mut observed = world.api.observe(pods, Reach { hosting, ..Reach::default() }, "v1");
-        if let Observed::Scylla(observation) = &mut observed
-            && let Part::Known { value: set, .. } = &mut observation.sets[0]
-        {
+        let mut pods = world.api.inventory(pods, "v1");
+        pods.instances = hosts().map(instance).collect();
+        pods.job_pods.clone_from(&world.story.job_pods);
+        pods.refused_write.clone_from(&world.story.refused_write);
+        if let Part::Known { value: set, .. } = &mut pods.observed.sets[0] {
             set.on_delete |= world.story.template.is_some();
         }
-        observed
+        Observed::Scylla(pods)
     }
 
     fn act(world: &mut World<Self>, action: &Action) -> Option<Result<(), Failure>> {

@@ -12,7 +12,7 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     crd::Group0UpgradeStatus,
-    observation::{Part, Reach},
+    observation::Part,
     plan::act::{Failure, Stored},
     reconcile::{database::Observed, operator::Reconciled},
     scylla::ScyllaNode,
@@ -203,7 +203,7 @@ impl Story for Recovery {
                 world.shown(of).map_or_else(Part::Unknown, |value| Part::Known { value, age });
             (of, world.api.pod(of), node)
         });
-        world.api.observe(pods, Reach::default(), if is_shown { "v2" } else { "v1" })
+        Observed::Scylla(world.api.inventory(pods, if is_shown { "v2" } else { "v1" }))
     }
 
     fn act(world: &mut World<Self>, action: &Action) -> Option<Result<(), Failure>> {

@@ -12,9 +12,10 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     crd::{Group0UpgradeStatus, Phase},
-    observation::{HostId, Pod, Reach, RemoteNode},
+    observation::{HostId, Pod},
     plan::act::{Failure, Stored},
     reconcile::{database::Observed, operator::Reconciled},
+    scylla::inventory::RemoteNode,
     stored::journal::{Action, MaintenanceTask},
 };
 use std::ops::Range;
@@ -233,7 +234,9 @@ impl Story for Move {
             let (address, node) = (host.address(), world.view(of));
             (HostId(host.id), RemoteNode { address, node, refuses: false })
         });
-        world.api.observe(pods, Reach { remote: remote.collect(), ..Reach::default() }, "v1")
+        let mut pods = world.api.inventory(pods, "v1");
+        pods.remote = remote.collect();
+        Observed::Scylla(pods)
     }
 
     fn act(world: &mut World<Self>, action: &Action) -> Option<Result<(), Failure>> {

@@ -16,10 +16,10 @@ use crate::sim::{
 use futures::FutureExt as _;
 use group0_operator::testing::{
     cli::simulation,
-    observation::{Home, HostId, Inspection, Part, PodName, Service},
+    observation::{HostId, Inspection, PodName, Service},
     plan::act::Failure,
     reconcile::act::Platform as _,
-    scylla::ScyllaNode,
+    scylla::inventory::Server,
     stored::journal::{Action, DatabaseTask, MaintenanceTask, Write},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -40,21 +40,20 @@ impl simulation::World for World<Upgrade> {
         self.pass(if pause < 100 { SECOND } else { pause.clamp(6 * SECOND, 30 * SECOND) });
     }
 
-    fn look(&mut self) -> BTreeMap<PodName, (Part<ScyllaNode>, Home)> {
+    fn look(&mut self) -> BTreeMap<PodName, Server> {
         self.note_returns();
         let must_restart_first =
             self.survivors().any(|it| it.group().is_none() && it.machine.error.is_some());
         self.arm([(Trap::Stranded, must_restart_first)]);
-        let home = |host: &Host| {
+        let server = |of, host: &Host| {
             let traffic = self.story.errors.map(|errors| {
                 let errors = if host.machine.loaded.contains_key(SETTING) { errors } else { 2 };
                 traffic(5_000, 100, [("invalid", errors)])
             });
-            Home {
-                host: Some(HostId(host.id)),
+            Server {
                 wants_replacement: self.lost.contains(&host.id),
                 traffic: Some(traffic.ok_or_else(|| "no metrics".to_owned())),
-                ..Home::default()
+                ..Server::new(Some(HostId(host.id)), self.shown(of))
             }
         };
         self.cluster
@@ -62,7 +61,7 @@ impl simulation::World for World<Upgrade> {
             .iter()
             .enumerate()
             .filter(|it| it.1.has_pod)
-            .map(|(of, it)| (pod_name(of), (self.shown(of), home(it))))
+            .map(|(of, it)| (pod_name(of), server(of, it)))
             .collect()
     }
 

@@ -3,7 +3,6 @@
 use super::Upgrade;
 use crate::sim::{
     kubernetes::pod_name,
-    observations::hosting,
     server::{
         SECOND,
         machine::{GOSSIP_KEY, RAFT_KEY, inspection},
@@ -12,7 +11,7 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     crd::{Group0UpgradeStatus, Phase},
-    observation::{Home, PodState, Reach},
+    observation::{Instance, PodState},
     plan::act::Failure,
     reconcile::database::Observed,
     stored::journal::Action,
@@ -24,15 +23,17 @@ impl World<Upgrade> {
     pub(super) fn observe_pods(&mut self) -> Observed {
         self.note_returns();
         let hosts = || self.cluster.hosts.iter().enumerate();
-        let homes = hosts().map(|(of, host)| {
-            let mut home =
-                Home { inspection: Some(inspection(&host.machine.file)), ..Home::default() };
+        let instances = hosts().map(|(of, host)| {
+            let mut instance = Instance {
+                inspection: Some(inspection(&host.machine.file)),
+                ..Instance::default()
+            };
             if self.story.broadcasts_pod_ips {
-                home.pod_ip = Some(host.address().parse::<IpAddr>().unwrap());
+                instance.pod_ip = Some(host.address().parse::<IpAddr>().unwrap());
             }
-            (pod_name(of), home)
+            (pod_name(of), instance)
         });
-        let reach = Reach { hosting: hosting(homes), ..Reach::default() };
+
         let pod = |of| {
             let mut pod = self.api.pod(of);
             if self.story.ending == Some(of) {
@@ -40,7 +41,10 @@ impl World<Upgrade> {
             }
             pod
         };
-        self.api.observe(hosts().map(|(of, _)| (of, pod(of), self.shown(of))), reach, "v1")
+        let mut pods =
+            self.api.inventory(hosts().map(|(of, _)| (of, pod(of), self.shown(of))), "v1");
+        pods.instances = instances.collect();
+        Observed::Scylla(pods)
     }
 
     pub(super) fn act_on_pod(&mut self, action: &Action) -> Option<Result<(), Failure>> {

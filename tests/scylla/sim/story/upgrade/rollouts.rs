@@ -62,13 +62,13 @@ impl World<Upgrade> {
             return observed;
         };
         let next = if git.is_latest { "latest" } else { git.image.version() };
-        if let Part::Known { value, .. } = &mut all.sets[0] {
+        if let Part::Known { value, .. } = &mut all.observed.sets[0] {
             value.template_hash = next.into();
             value.on_delete = !git.has_rolling_update;
         }
         let mut probes = Vec::new();
-        let nodes = all.nodes.values_mut().zip(all.reach.hosting.homes.values_mut());
-        for (of, ((view, home), host)) in nodes.zip(&self.cluster.hosts).enumerate() {
+        let nodes = all.observed.nodes.values_mut().zip(all.instances.values_mut());
+        for (of, ((view, instance), host)) in nodes.zip(&self.cluster.hosts).enumerate() {
             let (machine, own) = (&host.machine, host.machine.installed.unwrap().version());
             let own = if git.on_latest.contains(&host.id) { "latest" } else { own };
             if let Part::Known { value, .. } = &mut view.pod {
@@ -85,18 +85,19 @@ impl World<Upgrade> {
                 Some(value) if !git.ignores_file => ["config", "float", value],
                 _ => ["default", "float", "0"],
             };
-            let inspection = home.inspection.as_mut().unwrap();
+            let inspection = instance.inspection.as_mut().unwrap();
             add_setting(inspection, self.started(of), SETTING, row);
             inspection.start_failure = self.crashed_at(host).map(crash);
             probes.push(if is_unready { Err("its probe fails".into()) } else { Ok(()) });
-            home.image = observations::image(own, next);
-            home.traffic = Some(Ok(traffic));
+            instance.image = observations::image(own, next);
+            instance.traffic = Some(Ok(traffic));
             let free = if git.full_pod == Some(of) { 1 << 30 } else { 1 << 40 };
-            home.space = Some(Ok(Space { data: 1 << 30, free: Some(free), ..Space::default() }));
+            instance.space =
+                Some(Ok(Space { data: 1 << 30, free: Some(free), ..Space::default() }));
         }
 
-        let probes = all.nodes.keys().cloned().zip(probes);
-        all.reach.hosting.readiness.extend(probes);
+        let probes = all.observed.nodes.keys().cloned().zip(probes);
+        all.readiness.extend(probes);
         observed
     }
 

@@ -18,10 +18,10 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     cli::simulation,
-    observation::{Home, HostId, Inspection, Part, PodName, Service, StartFailure},
+    observation::{HostId, Inspection, PodName, Service, StartFailure},
     plan::act::Failure,
     reconcile::act::Platform as _,
-    scylla::ScyllaNode,
+    scylla::inventory::Server,
     stored::journal::{Action, DatabaseTask, Install, MaintenanceTask},
 };
 use k8s_openapi::jiff::Timestamp;
@@ -190,17 +190,16 @@ impl simulation::World for World<Team> {
         self.pass(if pause < 100 { SECOND } else { pause.clamp(10 * SECOND, 30 * SECOND) });
     }
 
-    fn look(&mut self) -> BTreeMap<PodName, (Part<ScyllaNode>, Home)> {
+    fn look(&mut self) -> BTreeMap<PodName, Server> {
         let mut nodes = BTreeMap::new();
         for (of, host) in self.cluster.hosts.iter().enumerate() {
             let traffic = self.traffic(of, Duration::from_secs(10));
-            let home = Home {
-                host: Some(HostId(host.id)),
+            let server = Server {
                 wants_replacement: true,
                 traffic: Some(traffic),
-                ..Home::default()
+                ..Server::new(Some(HostId(host.id)), self.answer(of))
             };
-            nodes.insert(pod_name(of), (self.answer(of), home));
+            nodes.insert(pod_name(of), server);
         }
         nodes
     }

@@ -2,7 +2,7 @@
 
 use super::statefulset::{Pod, RACK};
 use crate::sim::{
-    observations::{crash, hosting, image},
+    observations::{crash, image},
     server::{Host, Millis, SECOND, machine::inspection},
     story::history::{
         Team,
@@ -15,10 +15,13 @@ use crate::sim::{
 use group0_operator::testing::{
     cli::simulation::{BoundPvc, Volumes},
     crd::Group0Upgrade,
-    observation::{self, Home, HostId, Part, PodState, Reach, RemoteNode, Set, Space},
+    observation::{self, HostId, Instance, Part, PodState, Set, Space},
     plan::act::Failure,
     reconcile::{act::Platform as _, database::Observed},
-    scylla::NodeView,
+    scylla::{
+        NodeView,
+        inventory::{Pods, RemoteNode},
+    },
     stored::journal::Action,
 };
 use group0_testkit::observed::{known, new_pod};
@@ -39,28 +42,25 @@ impl World<Team> {
         let lists_rack = object.spec.cluster_ref.stateful_sets.iter().any(|name| name == RACK);
         let listed = set.wanted().filter(|of| lists_rack || !set.is_in_rack(*of));
 
-        let homes = listed.clone().map(|of| (set.name(of), self.home(of)));
-        let probes = listed.clone().map(|of| (set.name(of), self.readiness(of)));
-        let mut reach = Reach { hosting: hosting(homes), ..Reach::default() };
-        reach.hosting.readiness.extend(probes);
+        let mut observation = self.api.observation(empty(), &self.story.git.head.template());
+        observation.object.namespace = NAMESPACE.into();
+        observation.nodes = listed.clone().map(|of| (set.name(of), self.view(of))).collect();
+        if lists_rack && let Part::Known { value, .. } = &observation.sets[0] {
+            observation.sets.push(known(Set { name: RACK.into(), ..value.clone() }));
+        }
+
+        let mut pods = Pods::new(observation, &object.spec.cluster_ref);
+        pods.instances = listed.clone().map(|of| (set.name(of), self.instance(of))).collect();
+        pods.readiness = listed.clone().map(|of| (set.name(of), self.readiness(of))).collect();
         for (of, host) in self.cluster.hosts.iter().enumerate() {
             if listed.clone().all(|other| other != of) {
                 let node =
                     RemoteNode { address: host.address(), node: self.answer(of), refuses: false };
-                reach.remote.insert(HostId(host.id), node);
+                pods.remote.insert(HostId(host.id), node);
             }
         }
 
-        let mut observed = self.api.observe(empty(), reach, &self.story.git.head.template());
-        if let Observed::Scylla(observation) = &mut observed {
-            observation.object.namespace = NAMESPACE.into();
-            observation.nodes = listed.map(|of| (set.name(of), self.view(of))).collect();
-
-            if lists_rack && let Part::Known { value, .. } = &observation.sets[0] {
-                observation.sets.push(known(Set { name: RACK.into(), ..value.clone() }));
-            }
-        }
-
+        let mut observed = Observed::Scylla(pods);
         if !self.story.history.hides_volumes {
             self.volumes(lists_rack).show(object, &mut observed);
         }
@@ -116,7 +116,7 @@ impl World<Team> {
         observation::Pod { state, template_hash, ..new_pod(pod.uid, false, timestamp(pod.since)) }
     }
 
-    fn home(&self, of: usize) -> Home {
+    fn instance(&self, of: usize) -> Instance {
         let team = &self.story;
         let head = &team.git.head;
         let pod = team.set.pods.get(&of);
@@ -137,14 +137,14 @@ impl World<Team> {
             inspection.start_failure = crashed_at.map(timestamp).map(crash);
         }
 
-        Home {
+        Instance {
             pvcs: Vec::from_iter(self.live_claim(of)),
             emptied_at: team.set.pvcs.get(&of).map(|pvc| timestamp(pvc.since)),
             image: image(pod.map_or(head, |pod| &pod.revision).tag(), head.tag()),
             traffic: team.counted.map(|length| self.traffic(of, length)),
             inspection: Some(inspection),
             space: Some(Ok(Space { free: Some(1 << 40), ..Space::default() })),
-            ..Home::default()
+            ..Instance::default()
         }
     }
 

@@ -1,40 +1,30 @@
 //! Ends the declaration of a loss when its host is alive again.
 
+use super::Nodes;
 use crate::{
-    crd::Group0UpgradeSpec,
-    observation::{HostId, NodeFacts, Observation},
-    plan::timing::{answer_max, fresh},
+    crd::Recovery,
+    observation::{HostId, NodeFacts},
     stored::journal::{Declaration, DeclarationState, Journal, RecoveryPhase},
 };
-use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use std::collections::{BTreeMap, BTreeSet};
+use k8s_openapi::jiff::SignedDuration;
+use std::collections::BTreeSet;
 
 /// The peers of a host that has stopped see it up for 30 s at most.
 const PEERS_NOTICE_WITHIN: SignedDuration = SignedDuration::from_mins(1);
 /// The limit of ended declarations whose entries have got another reason since.
 const REPLACED_MAX: usize = 100;
 
-/// `last_signs` says when each host last showed a sign of life.
-pub(super) fn update(
-    spec: &Group0UpgradeSpec,
-    observed: &Observation<impl NodeFacts>,
-    removed: &BTreeSet<HostId>,
-    last_signs: &BTreeMap<HostId, Timestamp>,
-    now: Timestamp,
-    journal: &mut Journal,
-) {
-    // On machines, each run of `recover` declares its hosts anew.
-    if observed.reach.hosting.is_on_machines {
-        return;
-    }
-
+/// Only an object keeps declarations. On servers, each run of `recover` declares its hosts anew.
+pub(super) fn record(nodes: &Nodes<'_, impl NodeFacts>, spec: &Recovery, journal: &mut Journal) {
+    let now = nodes.now;
+    let last_signs = nodes.last_signs_of_life();
     let mut former = std::mem::take(&mut journal.declarations);
-    let given_up = &given_up(journal) | removed;
-    let doubt_max = answer_max(spec).saturating_add(PEERS_NOTICE_WITHIN);
-    let answers = observed.nodes.values().filter_map(|view| fresh(spec, &view.node).ok());
+    let given_up = &given_up(journal) | &nodes.removed;
+    let doubt_max = nodes.answer_max.saturating_add(PEERS_NOTICE_WITHIN);
+    let answers = nodes.answers.values().filter_map(|answer| answer.fresh(nodes.answer_max).ok());
     let answering: BTreeSet<_> = answers.map(NodeFacts::host).collect();
 
-    for entry in &spec.recovery.confirm_dead {
+    for entry in &spec.confirm_dead {
         let Some(mut declaration) = Declaration::new(entry, DeclarationState::Doubtful(now)) else {
             continue;
         };
@@ -64,7 +54,7 @@ pub(super) fn update(
     }
 
     // A sync from Git, or a declined `recover`, may bring the former reason back.
-    let named: BTreeSet<_> = spec.recovery.declared_dead().collect();
+    let named: BTreeSet<_> = spec.declared_dead().collect();
     former.retain(|stored| stored.state == DeclarationState::Ended && named.contains(&stored.host));
     journal.declarations.extend(former.into_iter().take(REPLACED_MAX));
 }

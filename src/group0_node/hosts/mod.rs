@@ -2,12 +2,11 @@
 //! once, after it has updated the journal. The audits compute such facts on their own, to catch
 //! mistakes in this module.
 
-mod declarations;
 mod liveness;
 
-pub(crate) use liveness::{DeadHost, Liveness, still_holds_its_pod, update};
+pub(crate) use liveness::{DeadHost, Liveness};
 
-use crate::observation::{HostId, NodeFacts};
+use crate::observation::HostId;
 use k8s_openapi::jiff::Timestamp;
 use std::collections::BTreeSet;
 
@@ -37,7 +36,7 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     /// Computes all facts.
-    pub fn new(liveness: &Liveness<'_, impl NodeFacts>) -> Self {
+    pub fn new(liveness: &Liveness<'_>) -> Self {
         Self {
             removed: liveness.removed.clone(),
             members: liveness.members(),

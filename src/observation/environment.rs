@@ -1,0 +1,20 @@
+//! The facts around a cluster that only Kubernetes shows.
+
+use super::Shared;
+use crate::members::Places;
+use std::{collections::BTreeSet, sync::Arc};
+
+/// The objects around the pods. It is empty for local processes.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Environment {
+    /// The pods and volumes of the members.
+    pub(crate) places: Option<Arc<Places>>,
+    /// The objects that the operator may have to change, and that another tool writes.
+    pub shared: BTreeSet<Shared>,
+    /// The StatefulSets whose pod template switches the Raft flag off.
+    pub sets_against_flag: BTreeSet<String>,
+    /// The Lease of the operator, as `NAMESPACE/NAME`.
+    pub lease: Option<String>,
+    /// Why a Secret or a ConfigMap of `spec.clusterRef` cannot be used.
+    pub unusable_secret: Option<String>,
+}
