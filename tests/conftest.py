@@ -14,6 +14,9 @@ SHOWN_LINES = 40
 # Tests derive the names of Helm releases and further namespaces from it.
 NAMESPACE_LENGTH_MAX = 47
 
+# A failed assertion in these modules then shows its values, as one in a test does.
+pytest.register_assert_rewrite("scylla.real.harness", "kubernetes.e2e")
+
 
 def pytest_addoption(parser):
     group = parser.getgroup("group0")

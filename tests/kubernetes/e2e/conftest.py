@@ -4,11 +4,8 @@ from pathlib import Path
 
 import pytest
 
-# This must come before the first import of these modules.
-pytest.register_assert_rewrite("kubernetes.e2e.node", "kubernetes.e2e.scylla")
-
-from kubernetes.e2e.kind import Kind  # noqa: E402
-from support.paths import ROOT  # noqa: E402
+from kubernetes.e2e.kind import Kind
+from support.paths import ROOT
 
 IMAGES = ["group0-node", "group0-operator", "group0-e2e-client"]
 

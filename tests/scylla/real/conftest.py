@@ -8,15 +8,12 @@ from pathlib import Path
 
 import pytest
 
-# This must come before the first import of the harness.
-pytest.register_assert_rewrite("scylla.real.harness")
-
-from scylla.real.harness.cluster import Cluster  # noqa: E402
-from scylla.real.harness.former import Former  # noqa: E402
-from scylla.real.harness.kubernetes import Kubernetes  # noqa: E402
-from scylla.real.harness.settings import shipped  # noqa: E402
-from scylla.real.harness.user import Programs, User  # noqa: E402
-from support.hosts.hosts import isolate, lacking  # noqa: E402
+from scylla.real.harness.cluster import Cluster
+from scylla.real.harness.former import Former
+from scylla.real.harness.kubernetes import Kubernetes
+from scylla.real.harness.settings import shipped
+from scylla.real.harness.user import Programs, User
+from support.hosts.hosts import isolate, lacking
 
 # The number of a cluster is one byte of its addresses.
 CLUSTERS_MAX = 255

@@ -25,15 +25,16 @@ AUTOMATIC_RECOVERY = {"deadlines": {"noProgress": "15s"}, "recovery": {"mode": "
 def until(what, probe, seconds, pause=0.5):
     """Returns the first true result of `probe`. A failed command counts as not yet."""
     end = time.monotonic() + seconds
+    last_error = ""
     while True:
         try:
-            result = probe()
-            if result:
+            if result := probe():
                 return result
         except OSError as error:
-            result = error
+            last_error = f": {error}"
 
-        assert time.monotonic() < end, f"waited {seconds} s for {what}; the last result is {result!r}"
+        if time.monotonic() > end:
+            raise AssertionError(f"waited {seconds} s for {what}{last_error}")
         time.sleep(pause)
 
 
