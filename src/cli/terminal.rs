@@ -50,40 +50,33 @@ pub(crate) fn protection(entries: &[Protection], width: usize) -> String {
     text
 }
 
-/// Lays out a plan in the form of [`crate::text::outline`], with `margin` before each line. A plan
-/// without items has no sections, and becomes one list.
-pub(crate) fn plan(lines: &[String], margin: &str, width: usize) -> String {
-    let lines = || lines.iter().map(|line| Line::read(line));
-    let has_sections = lines().any(|line| matches!(line, Line::Item(_)));
-    let (first, rest) = (format!("{margin}- "), format!("{margin}  "));
-    // The items after a numbered one belong to it.
+/// Lays out a plan, with `margin` before each line. A plan without items has no sections, and becomes
+/// one list.
+pub(crate) fn plan(lines: &[Line], margin: &str, width: usize) -> String {
+    let has_sections = lines.iter().any(|line| matches!(line, Line::Item(_) | Line::Step(..)));
+    let bullet = format!("{margin}- ");
+    let under_bullet = format!("{margin}  ");
     let mut under_number = None;
-    let shown = |line| match line {
+
+    let shown = |line: &Line| match line {
         Line::Text(text) if has_sections => {
             under_number = None;
             "\n".to_owned() + &wrapped(text, margin, margin, width)
         }
-        Line::Item(text)
-            if let Some((number, _)) = text.split_once(". ")
-                && number.parse::<u8>().is_ok() =>
-        {
-            wrapped(
-                text,
-                margin,
-                under_number.insert(margin.to_owned() + &" ".repeat(number.len() + 2)),
-                width,
-            )
+        Line::Step(number, _) => {
+            let indent = margin.to_owned() + &" ".repeat(format!("{number}. ").len());
+            wrapped(&line.text(), margin, under_number.insert(indent), width)
         }
         Line::Item(text) if let Some(indent) = &under_number => {
             wrapped(text, indent, indent, width)
         }
-        Line::Text(text) | Line::Item(text) => wrapped(text, &first, &rest, width),
-        Line::Command("") => "\n".to_owned(),
+        Line::Text(text) | Line::Item(text) => wrapped(text, &bullet, &under_bullet, width),
+        Line::Command(text) if text.is_empty() => "\n".to_owned(),
         Line::Command(text) => {
-            format!("{}  {}\n", under_number.as_ref().unwrap_or(&rest), printable(text))
+            format!("{}  {}\n", under_number.as_ref().unwrap_or(&under_bullet), printable(text))
         }
     };
-    lines().map(shown).collect()
+    lines.iter().map(shown).collect()
 }
 
 /// Returns the width for text on standard output: the terminal's width, but at most [`WIDTH`].
@@ -223,14 +216,26 @@ mod tests {
 
     #[test]
     fn a_plan_keeps_its_sections_and_its_commands_whole() {
-        let shown = |lines: &[&str]| {
-            plan(&lines.iter().map(|it| (*it).to_owned()).collect::<Vec<_>>(), " ", 12)
-        };
+        let text = |text: &str| Line::Text(text.into());
+        let item = |text: &str| Line::Item(text.into());
+        let command = |text: &str| Line::Command(text.into());
+
+        let sections = [
+            text("1. Cut it off"),
+            item("db-1: do this"),
+            command("kubectl get pod \u{1b}"),
+            text("2. Wait"),
+        ];
         assert_eq!(
-            shown(&["1. Cut it off", "  db-1: do this", "    kubectl get pod \u{1b}", "2. Wait"]),
+            plan(&sections, " ", 12),
             "\n 1. Cut it\n off\n - db-1: do\n   this\n     kubectl get pod \\u{1b}\n\n 2. Wait\n"
         );
-        assert_eq!(shown(&["one", "two", "    a b c d e f"]), " - one\n - two\n     a b c d e f\n");
+
+        let list = [text("one"), text("two"), command("a b c d e f")];
+        assert_eq!(plan(&list, " ", 12), " - one\n - two\n     a b c d e f\n");
+
+        let steps = [Line::Step(10, "Cut it off".into()), item("now"), command("a")];
+        assert_eq!(plan(&steps, " ", 12), " 10. Cut it\n     off\n     now\n       a\n");
     }
 
     #[test]

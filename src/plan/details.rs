@@ -16,10 +16,16 @@ pub(crate) struct ForTerminal {
     pub notice: Option<Notice>,
     /// Facts that the person sees once each.
     pub news: Vec<String>,
-    /// The plan of a recovery, or its ending. The status has the same as lines.
-    pub recovery: Vec<Section>,
-    /// That plan without the commands, while it awaits its approval.
-    pub brief: Vec<Section>,
+    /// The short form of a recovery's plan, while that awaits its approval.
+    pub brief: Option<Brief>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Brief {
+    /// The plan without its commands.
+    Steps(Vec<Section>),
+    /// Only its differences from the plan that was approved before.
+    Changes(Vec<Section>),
 }
 
 /// The details that the status of a `Group0Upgrade` shows.

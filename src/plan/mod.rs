@@ -21,6 +21,7 @@ pub(crate) mod writers;
 use crate::{
     crd::{DueCommand, HealthStatus, Phase},
     stored::journal::{Action, Journal, StallClass, Step},
+    text::outline::Section,
 };
 use blocker::Blocker;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -87,8 +88,8 @@ pub struct Report {
 pub struct DatabaseRecoveryReport {
     /// The name of the present step.
     pub step: String,
-    /// The whole plan.
-    pub lines: Vec<String>,
+    /// The whole plan, the next step, or the final summary.
+    pub(crate) sections: Vec<Section>,
     /// The hash that approves the plan.
     pub hash: String,
     /// When the operator began to carry the plan out.

@@ -4,6 +4,7 @@
 use crate::{
     crd::{DueCommand, NodeRaft, Run},
     observation::{HostId, NodeView, Observation, Pod, PodName, PodState},
+    text::outline::Section,
 };
 use k8s_openapi::jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -74,8 +75,7 @@ pub(crate) struct NodeAnswer {
 pub(crate) struct RecoveryReport {
     /// The name of the present step.
     pub step: String,
-    /// The plan in words.
-    pub lines: Vec<String>,
+    pub sections: Vec<Section>,
     /// The hash that approves the plan. Empty if nobody can approve it.
     pub hash: String,
     pub started_at: Option<Timestamp>,

@@ -1,6 +1,9 @@
 //! The events of a command on machines. `-o json` prints one a line, so no field may be renamed.
 
-use crate::{stored::journal::TurnStage, text::outline::Section};
+use crate::{
+    stored::journal::TurnStage,
+    text::outline::{Line, Section},
+};
 use k8s_openapi::jiff::Timestamp;
 use serde::Serialize;
 use std::sync::Arc;
@@ -18,7 +21,7 @@ pub(crate) enum Event {
         commands: Vec<String>,
     },
     Plan {
-        lines: Vec<String>,
+        lines: Vec<Line>,
         sections: Vec<Section>,
     },
     Refused {

@@ -1,39 +1,49 @@
-//! A plan for people: a list of [`Section`]s.
+//! A plan for people: a list of [`Section`]s, which becomes a list of [`Line`]s for its output.
 //!
-//! The status and the JSON field `lines` keep the form of former releases: a list of lines.
-//! Indentation marks items and commands. `cli::terminal::plan` formats these lines for the terminal.
+//! `cli::terminal::plan` lays the lines out for a terminal. The status and the JSON field `lines` get
+//! their `Display` form, in which indentation marks items and commands.
 
-use serde::Serialize;
-
-const ITEM: &str = "  ";
-const COMMAND: &str = "    ";
+use serde::{Serialize, Serializer};
+use std::fmt;
 
 /// One line of a plan.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Line<'a> {
-    /// A paragraph, or the title of a step.
-    Text(&'a str),
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Line {
+    /// A paragraph, or the title of a section.
+    Text(String),
     /// An item of a list under the last text.
-    Item(&'a str),
+    Item(String),
+    /// A numbered item. The items after it belong to it.
+    Step(usize, String),
     /// A line for a shell. People copy it, so it is never wrapped.
-    Command(&'a str),
+    Command(String),
 }
 
-impl<'a> Line<'a> {
-    pub fn read(stored: &'a str) -> Self {
-        let item = || stored.strip_prefix(ITEM).map_or(Self::Text(stored), Self::Item);
-        stored.strip_prefix(COMMAND).map_or_else(item, Self::Command)
+impl Line {
+    /// Returns the line without its indentation.
+    pub fn text(&self) -> String {
+        match self {
+            Self::Step(number, text) => format!("{number}. {text}"),
+            Self::Text(text) | Self::Item(text) | Self::Command(text) => text.clone(),
+        }
     }
 }
 
-/// Returns the text as a [`Line::Item`].
-pub(crate) fn item(text: impl AsRef<str>) -> String {
-    [ITEM, text.as_ref()].concat()
+impl fmt::Display for Line {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let indentation = match self {
+            Self::Text(_) => "",
+            Self::Item(_) | Self::Step(..) => "  ",
+            Self::Command(_) => "    ",
+        };
+        write!(f, "{indentation}{}", self.text())
+    }
 }
 
-/// Returns the text as a [`Line::Command`].
-pub(crate) fn command(text: impl AsRef<str>) -> String {
-    [COMMAND, text.as_ref()].concat()
+impl Serialize for Line {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
 }
 
 /// One step of a plan, or a remark on all of them.
@@ -42,11 +52,39 @@ pub(crate) struct Section {
     /// The name of the step, for programs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub step: Option<&'static str>,
-    pub title: String,
+    pub title: Title,
     pub entries: Vec<Entry>,
     /// The short form of the title.
     #[serde(skip)]
     pub short: Short,
+}
+
+/// JSON has it as one text, which begins with the number.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Title {
+    pub number: Option<usize>,
+    pub text: String,
+}
+
+impl Title {
+    fn as_item(&self) -> Line {
+        match self.number {
+            Some(number) => Line::Step(number, self.text.clone()),
+            None => Line::Item(self.text.clone()),
+        }
+    }
+}
+
+impl fmt::Display for Title {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.as_item().text())
+    }
+}
+
+impl Serialize for Title {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
 }
 
 /// The form of a line in the [short plan](super::short_plan), which prints equal texts once.
@@ -76,6 +114,9 @@ pub(crate) struct Marked {
 pub(crate) enum Entry {
     Heading(String),
     Item(String),
+    /// The title of a step, in a list of steps.
+    #[serde(rename = "item")]
+    Step(Title),
     Command(String),
     /// A line that begins with `-` or `+`.
     Diff(String),
@@ -94,6 +135,10 @@ impl Entry {
         Self::Item(text.into())
     }
 
+    pub fn step(number: usize, text: impl Into<String>) -> Self {
+        Self::Step(Title { number: Some(number), text: text.into() })
+    }
+
     /// Returns an item that the short plan leaves out.
     pub fn detail(text: impl Into<String>) -> Self {
         Self::item(text).in_short(Short::Omitted)
@@ -110,18 +155,19 @@ impl Entry {
     }
 
     pub fn short(&self) -> &Short {
-        if let Self::Marked(it) = self { &it.short } else { &Short::Whole }
+        if let Self::Marked(marked) = self { &marked.short } else { &Short::Whole }
     }
 
-    pub fn line(&self) -> String {
+    pub fn line(&self) -> Line {
         match self {
-            Self::Marked(it) => it.whole.line(),
-            Self::Heading(text) => text.clone(),
-            Self::Item(text) => item(text),
-            Self::Command(text) | Self::Diff(text) => command(text),
+            Self::Marked(marked) => marked.whole.line(),
+            Self::Heading(text) => Line::Text(text.clone()),
+            Self::Item(text) => Line::Item(text.clone()),
+            Self::Step(title) => title.as_item(),
+            Self::Command(text) | Self::Diff(text) => Line::Command(text.clone()),
             Self::Batch { nodes, rack, leader } => {
                 let leader = if *leader { ", with the leader" } else { "" };
-                item(format!("{} ({rack}{leader})", nodes.join(", ")))
+                Line::Item(format!("{} ({rack}{leader})", nodes.join(", ")))
             }
         }
     }
@@ -129,7 +175,11 @@ impl Entry {
 
 impl Section {
     pub fn new(title: impl Into<String>, entries: impl IntoIterator<Item = Entry>) -> Self {
-        Self { title: title.into(), entries: entries.into_iter().collect(), ..Self::default() }
+        Self {
+            title: Title { number: None, text: title.into() },
+            entries: entries.into_iter().collect(),
+            ..Self::default()
+        }
     }
 
     /// Returns a paragraph without entries.
@@ -142,30 +192,35 @@ impl Section {
     }
 
     pub fn numbered(mut self, number: usize) -> Self {
-        self.title = format!("{number}. {}", self.title);
-        if let Short::As(text) = &mut self.short {
-            *text = format!("{number}. {text}");
-        }
+        self.title.number = Some(number);
         self
     }
 
-    /// Reads a plan in the stored form.
-    pub fn read(lines: &[String]) -> Vec<Self> {
-        let mut all = Vec::<Self>::new();
-        for line in lines {
-            match (Line::read(line), all.last_mut()) {
-                (Line::Item(text), Some(last)) => last.entries.push(Entry::item(text)),
-                (Line::Command(text), Some(last)) => last.entries.push(Entry::Command(text.into())),
-                _ => all.push(Self::new(line, [])),
-            }
+    pub fn lines(sections: &[Self]) -> Vec<Line> {
+        let mut lines = Vec::new();
+        for section in sections {
+            lines.push(Line::Text(section.title.to_string()));
+            lines.extend(section.entries.iter().map(Entry::line));
         }
-        all
-    }
 
-    /// Returns a plan in the stored form.
-    pub fn lines(all: &[Self]) -> Vec<String> {
-        all.iter()
-            .flat_map(|it| [it.title.clone()].into_iter().chain(it.entries.iter().map(Entry::line)))
-            .collect()
+        lines
     }
+}
+
+#[test]
+fn programs_get_numbers_and_kinds_as_text() {
+    let entries = [Entry::step(2, "Wait"), Entry::item("long"), Entry::Command("sleep".into())];
+    let plan = [Section::new("Restart", entries).numbered(1)];
+
+    assert_eq!(
+        serde_json::json!(Section::lines(&plan)),
+        serde_json::json!(["1. Restart", "  2. Wait", "  long", "    sleep"])
+    );
+    assert_eq!(
+        serde_json::json!(plan),
+        serde_json::json!([{
+            "title": "1. Restart",
+            "entries": [{"item": "2. Wait"}, {"item": "long"}, {"command": "sleep"}],
+        }])
+    );
 }

@@ -36,25 +36,32 @@ impl Parts {
 
 pub(crate) fn of(whole: &[Section]) -> Vec<Section> {
     // These say what becomes of an unfinished run.
-    let opening = whole.iter().take_while(|it| it.step.is_none()).count();
-    let has_numbers = whole.iter().filter(|it| it.step.is_some()).count() > 1;
+    let opening = whole.iter().take_while(|section| section.step.is_none()).count();
+    let has_numbers = whole.iter().filter(|section| section.step.is_some()).count() > 1;
+
     let mut parts = Parts::default();
     for (section, number) in whole[opening..].iter().zip(1..) {
         let lead = if has_numbers { format!("Step {number}: ") } else { String::new() };
-        let title = Entry::item(&section.title).in_short(section.short.clone());
-        for entry in [&title].into_iter().chain(&section.entries) {
+        for entry in [&title_entry(section)].into_iter().chain(&section.entries) {
             parts.add(entry, section.step.is_some(), &lead);
         }
     }
+
     let sections = [
         Section::new("What changes (--details shows more):", parts.changes),
         Section::new("What cannot be undone:", parts.irreversible),
         Section::new("Not covered:", parts.gaps),
         Section::new("During the run:", parts.remarks),
     ];
-    whole[..opening]
-        .iter()
-        .cloned()
-        .chain(sections.into_iter().filter(|it| !it.entries.is_empty()))
-        .collect()
+    let filled = sections.into_iter().filter(|section| !section.entries.is_empty());
+    whole[..opening].iter().cloned().chain(filled).collect()
+}
+
+/// A numbered title keeps its number in its short form.
+fn title_entry(Section { title, short, .. }: &Section) -> Entry {
+    match (title.number, short) {
+        (Some(number), Short::Whole) => Entry::step(number, &title.text),
+        (Some(number), Short::As(text)) => Entry::step(number, text),
+        _ => Entry::item(&title.text).in_short(short.clone()),
+    }
 }

@@ -91,9 +91,9 @@ impl Console {
 }
 
 /// Returns the lines of an outline from its first item on, without the bullet of that item.
-fn from_first_item(lines: &[String]) -> Option<String> {
+fn from_first_item(lines: &[Line]) -> Option<String> {
     for (index, line) in lines.iter().enumerate() {
-        if let Line::Item(first) = Line::read(line) {
+        if let Line::Item(first) = line {
             return Some(format!(
                 "{first}\n{}",
                 terminal::plan(&lines[index + 1..], "", text_width())

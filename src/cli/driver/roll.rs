@@ -400,14 +400,14 @@ impl Rolling {
         now: Timestamp,
         usual: SignedDuration,
     ) -> Option<End> {
-        let first = reasons.first()?.line();
+        let first = reasons.first()?.line().text();
         let lasted = now.duration_since(*self.held_since.get_or_insert(now));
 
         if lasted >= self.request.patience(run.is_open).max(usual) {
             return Some(refuse(console, run, reasons));
         }
         if lasted >= SHOW_AFTER.max(usual / 2) {
-            self.waits.remind(&console.events, format!("waiting: {}", first.trim_start()), now);
+            self.waits.remind(&console.events, format!("waiting: {first}"), now);
         }
         None
     }

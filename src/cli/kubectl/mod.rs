@@ -19,6 +19,7 @@ pub mod report;
 mod rollout;
 pub mod screen;
 mod status;
+mod status_plan;
 pub mod view;
 pub mod write;
 

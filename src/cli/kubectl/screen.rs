@@ -6,13 +6,14 @@ use super::{
     advice::{self, Advice},
     change::declarations,
     rollout::Rollout,
+    status_plan::{self, sentences},
     view::{NodesDone, View, Wait},
 };
 use crate::{
     cli::terminal::{self, Layout, Style, wrapped},
     crd::{Group0Upgrade, Phase},
     reconcile::database::profile,
-    text::{aligned, printable},
+    text::{aligned, outline::Line, printable},
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
@@ -109,7 +110,7 @@ fn pod_rows(rollout: &Rollout, view: &View, now: Timestamp) -> Vec<Vec<String>> 
 /// The steps to come, and the plan of the present or the last recovery.
 pub fn plan(object: &Group0Upgrade, now: Timestamp, layout: Layout) -> String {
     let status = object.status.clone().unwrap_or_default();
-    let items = |lines: &[String]| terminal::plan(lines, "", layout.width);
+    let items = |lines: &[Line]| terminal::plan(lines, "", layout.width);
     let title = |text: String| layout.colours.paint(Style::Strong, &printable(&text)) + "\n";
     let place = format!("{}/{}", object.namespace().unwrap_or_default(), object.name_any());
     let mut text = title(format!("{place}, run {}", status.run_id));
@@ -121,7 +122,7 @@ pub fn plan(object: &Group0Upgrade, now: Timestamp, layout: Layout) -> String {
             layout.width,
         )
     } else {
-        items(&status.plan)
+        items(&sentences(&status.plan))
     };
     if let Some(recovery) = &status.recovery {
         text += "\n";
@@ -130,9 +131,9 @@ pub fn plan(object: &Group0Upgrade, now: Timestamp, layout: Layout) -> String {
             let _ = writeln!(text, "hash {}", printable(&recovery.plan_hash));
         }
         text += &items(&declarations(object).collect::<Vec<_>>());
-        text += &items(&recovery.plan);
+        text += &items(&status_plan::of_recovery(object));
         if !recovery.blocked_by.is_empty() {
-            let _ = write!(text, "\nit is refused:\n{}", items(&recovery.blocked_by));
+            let _ = write!(text, "\nit is refused:\n{}", items(&sentences(&recovery.blocked_by)));
         }
     }
     for advice in advice::of(object, now) {

@@ -1,7 +1,5 @@
 //! The question before a recovery, and its conclusion. `recover` and `kubectl group0 recover` share both.
 
-use crate::{scylla::recovery::text, stored::journal::RecoveryOutcome, text::outline::Section};
-
 pub(in crate::cli) const NO_CONSENT: &str =
     "ScyllaDB does not document this way. To go on all the same, add --accept undocumented";
 
@@ -46,28 +44,8 @@ pub(in crate::cli) async fn ask(person: &mut impl Dialogue, terms: Terms) -> Ans
     }
 }
 
-/// The last words of a command.
-pub(in crate::cli) struct Conclusion {
-    pub headline: String,
-    pub left: Vec<Section>,
-}
-
-/// `health` is the command that shows the cluster.
-pub(in crate::cli) fn conclude(
-    outcome: RecoveryOutcome,
-    keeps_group: bool,
-    mut ending: Vec<Section>,
-    health: &str,
-) -> Conclusion {
-    let result = match outcome {
-        RecoveryOutcome::Complete => "The recovery is complete.",
-        RecoveryOutcome::Incomplete => text::incomplete(keeps_group),
-    };
-
-    // The status has no headline, so its ending says the same.
-    ending.retain(|section| section.title != result);
-    Conclusion {
-        headline: format!("{result} `{health}` shows the cluster. Left to do:"),
-        left: ending,
-    }
+/// Introduces the final summary, which then leaves `result` out. `health` is the command that shows the
+/// cluster.
+pub(in crate::cli) fn headline(result: &str, health: &str) -> String {
+    format!("{result} `{health}` shows the cluster. Left to do:")
 }

@@ -1,7 +1,7 @@
 //! The person's side of `recover`: what each plan of the engine shows, and when the command ends.
 
 use super::{
-    dialogue::{self, Answer, Conclusion, Dialogue, Terms},
+    dialogue::{self, Answer, Dialogue, Terms},
     step_failure::Watch,
 };
 use crate::{
@@ -15,6 +15,7 @@ use crate::{
     plan::{
         Plan,
         blocker::{Approval, Blocker},
+        details::Brief,
         finding::RefusalCode,
     },
     scylla::recovery::{steps::StepKind, text},
@@ -56,7 +57,7 @@ impl Procedure for Recovery {
         console: &mut Console,
     ) -> Result<Option<End>, Error> {
         let events = &console.events.clone();
-        let sections = &plan.report.terminal.recovery;
+        let sections = sections_of(plan);
 
         let state = plan.journal.recovery_state();
         if let Some(ended) = &state
@@ -94,7 +95,7 @@ impl Procedure for Recovery {
                 Ok(end)
             }
             Some(Blocker::RecoveryByHand { why }) if state.is_none() => {
-                events.show(sections.clone());
+                events.show(sections.to_vec());
                 Err(Error::mistake(format!("{why}. You can follow this plan by hand")))
             }
             _ => {
@@ -118,11 +119,10 @@ impl Recovery {
 
     /// Returns `None` if the plan is approved.
     async fn ask(&self, plan: &Plan, console: &mut Console) -> Option<End> {
-        let brief = &plan.report.terminal.brief;
-        let sections = match brief.first() {
-            _ if !self.is_brief => self.with_remarks(&plan.report.terminal.recovery),
-            Some(first) if first.title == text::CHANGED => brief.clone(),
-            _ => self.with_remarks(brief),
+        let sections = match &plan.report.terminal.brief {
+            Some(Brief::Steps(steps)) if self.is_brief => self.with_remarks(steps),
+            Some(Brief::Changes(changes)) if self.is_brief => changes.clone(),
+            _ => self.with_remarks(sections_of(plan)),
         };
 
         match dialogue::ask(&mut Terminal { console, sections }, self.terms).await {
@@ -183,16 +183,19 @@ impl Dialogue for Terminal<'_> {
     }
 }
 
+fn sections_of(plan: &Plan) -> &[Section] {
+    plan.report.database_recovery.as_ref().map_or(&[], |report| &report.sections)
+}
+
 fn conclude(
     events: &Events,
     outcome: RecoveryOutcome,
     keeps_group: bool,
-    ending: &[Section],
+    summary: &[Section],
 ) -> End {
-    let Conclusion { headline, left } =
-        dialogue::conclude(outcome, keeps_group, ending.to_vec(), "group0-operator health");
-    events.say(headline);
-    events.show(left);
+    let result = text::result(outcome, keeps_group);
+    events.say(dialogue::headline(result, "group0-operator health"));
+    events.show(summary.iter().filter(|section| section.title.text != result).cloned().collect());
 
     match outcome {
         RecoveryOutcome::Complete => COMPLETE,
@@ -204,7 +207,7 @@ fn conclude(
 fn refused(events: &Events, plan: &Plan, begun: Option<&RecoveryState>) -> Option<End> {
     let blocker = plan.report.blockers.first()?;
     let Blocker::RecoveryRefused { code, nodes, why } = blocker else { return None };
-    let sections = &plan.report.terminal.recovery;
+    let sections = sections_of(plan);
     let report = plan.report.database_recovery.as_ref();
     let has_failed_start =
         report.is_some_and(|report| report.step == StepKind::AwaitSurvivors.name());
@@ -228,7 +231,7 @@ fn refused(events: &Events, plan: &Plan, begun: Option<&RecoveryState>) -> Optio
         {
             events.say(format!("{blocker} The same command then continues the recovery."));
             if has_failed_start {
-                events.show(sections.clone());
+                events.show(sections.to_vec());
             }
             Some(STOPPED)
         }

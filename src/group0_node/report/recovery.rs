@@ -11,6 +11,7 @@ use crate::{
         report::{RecoveryReport, recovery_id},
     },
     stored::journal::{Donor, Loss, Recovery, Step, UnresponsiveHost, plan_hash},
+    text::outline::Section,
 };
 use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::SignedDuration};
 use std::collections::BTreeSet;
@@ -22,7 +23,7 @@ pub(super) fn report(plan: &Plan, observed: &Observation) -> Option<RecoveryRepo
     let present = recovery.filter(|recovery| recovery.is_active() || !is_refused);
     (recovery.is_some() || is_refused).then(|| RecoveryReport {
         step: present.map_or(Step::Freeze, |recovery| recovery.step).name(),
-        lines: lines(plan, observed),
+        sections: lines(plan, observed).into_iter().map(Section::text).collect(),
         hash: recovery.map_or_else(String::new, |recovery| plan_hash(&recovery.plan)),
         started_at: recovery.map(|recovery| recovery.frozen_at),
         ended: recovery.and_then(|recovery| ended(&plan.journal.run_id, recovery)),

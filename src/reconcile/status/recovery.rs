@@ -6,7 +6,7 @@ use crate::{
     plan::{Plan, blocker::Blocker, report::ClusterReport},
     stored::journal::{Advance, Journal},
     text::{
-        outline::{Line, command},
+        outline::{Line, Section},
         printable,
     },
 };
@@ -30,7 +30,7 @@ pub(super) fn shown(
     let recovery = cluster.recovery.as_ref()?;
     let refusals = plan.report.blockers.iter().filter(|blocker| blocker.refuses_recovery());
     let text = |blocker: &Blocker| pieces(blocker.reason(), &blocker.to_string());
-    let mut lines: Vec<_> = recovery.lines.iter().map(|line| fitted(line)).collect();
+    let mut lines: Vec<_> = Section::lines(&recovery.sections).iter().map(fitted).collect();
     if lines.len() > MAX_LINES {
         lines.truncate(MAX_LINES - 1);
         lines.push(
@@ -76,12 +76,16 @@ fn advance(journal: &Journal) -> Option<&Advance> {
 }
 
 /// Returns a line within the limit. A command that is cut could do something else, so it is left out.
-fn fitted(line: &str) -> String {
-    match Line::read(line) {
-        Line::Command(_) if line.chars().count() > MAX_LINE_CHARS => {
-            command("# this command does not fit here: group0-operator recovery-plan prints it")
+fn fitted(line: &Line) -> String {
+    const TOO_LONG: &str =
+        "# this command does not fit here: group0-operator recovery-plan prints it";
+
+    let text = line.to_string();
+    match line {
+        Line::Command(_) if text.chars().count() > MAX_LINE_CHARS => {
+            Line::Command(TOO_LONG.into()).to_string()
         }
-        _ => cut(line, MAX_LINE_CHARS),
+        _ => cut(&text, MAX_LINE_CHARS),
     }
 }
 

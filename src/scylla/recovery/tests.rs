@@ -94,7 +94,7 @@ fn with(mut situation: Recording, change: impl Fn(&mut Facts)) -> Recording {
 }
 
 fn written(sections: &[Section]) -> String {
-    Section::lines(sections).join("\n")
+    Section::lines(sections).iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
 }
 
 fn codes(situation: &Recording) -> Vec<RefusalCode> {

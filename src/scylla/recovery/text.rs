@@ -13,7 +13,7 @@ use crate::{
         pods,
         request::{NodeRequest, Request},
     },
-    stored::journal::Fate,
+    stored::journal::{Fate, RecoveryOutcome},
     text::{
         listed,
         outline::{Entry, Section},
@@ -32,12 +32,12 @@ pub(crate) const CHANGED: &str =
 /// maximum length.
 const NAMED_MAX: usize = 6;
 
-/// Begins the ending of a recovery after which the cluster is not whole.
-pub(crate) const fn incomplete(keeps_group: bool) -> &'static str {
-    if keeps_group {
-        "The recovery is NOT complete."
-    } else {
-        "Group 0 works again, but the recovery is NOT complete."
+/// Says how a recovery has ended.
+pub(crate) const fn result(outcome: RecoveryOutcome, keeps_group: bool) -> &'static str {
+    match outcome {
+        RecoveryOutcome::Complete => "The recovery is complete.",
+        RecoveryOutcome::Incomplete if keeps_group => "The recovery is NOT complete.",
+        RecoveryOutcome::Incomplete => "Group 0 works again, but the recovery is NOT complete.",
     }
 }
 
@@ -78,7 +78,7 @@ pub(crate) fn whole(
         }
         sections.push(of_step(step, &commands).numbered(index + 1));
     }
-    sections.extend(later_steps(plan).map(Section::text));
+    sections.extend(later_steps(plan).map(|(number, title)| Section::text(title).numbered(number)));
 
     sections.push(Section::new("Afterwards:", plan.afterwards.iter().map(Entry::item)));
     sections.extend_from_slice(remarks);
@@ -134,9 +134,9 @@ pub(super) fn brief(plan: &RecoveryPlan, remarks: &[Section], is_jump: bool) -> 
             }
             _ => String::new(),
         };
-        steps.entries.push(Entry::Item(format!("{}. {}{remark}", index + 1, step.title)));
+        steps.entries.push(Entry::step(index + 1, format!("{}{remark}", step.title)));
     }
-    steps.entries.extend(later_steps(plan).map(Entry::Item));
+    steps.entries.extend(later_steps(plan).map(|(number, title)| Entry::step(number, title)));
 
     let mut sections = lost(plan);
     sections.push(steps);
@@ -191,9 +191,8 @@ fn point_of_no_return(plan: &RecoveryPlan) -> Option<usize> {
     })
 }
 
-fn later_steps(plan: &RecoveryPlan) -> impl Iterator<Item = String> {
-    let numbers = plan.steps.len() + 1..;
-    plan.later_steps.iter().zip(numbers).map(|(title, number)| format!("{number}. {title}"))
+fn later_steps(plan: &RecoveryPlan) -> impl Iterator<Item = (usize, &String)> {
+    (plan.steps.len() + 1..).zip(&plan.later_steps)
 }
 
 /// Describes the lost hosts, and their data.

@@ -185,7 +185,7 @@ fn recovery(plan: &Plan) -> Option<RecoveryReport> {
     if let Some(it) = plan.report.database_recovery.clone() {
         return Some(RecoveryReport {
             step: it.step,
-            lines: it.lines,
+            sections: it.sections,
             hash: it.hash,
             started_at: it.since,
             ended,

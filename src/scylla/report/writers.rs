@@ -17,7 +17,7 @@ use crate::{
         release::Behavior,
     },
     stored::journal::RecoveryState,
-    text::outline,
+    text::outline::{Entry, Section},
 };
 
 pub(in crate::scylla) fn report(input: &PlanInput<'_>, Draft { report, state, .. }: &mut Draft) {
@@ -33,13 +33,11 @@ pub(in crate::scylla) fn report(input: &PlanInput<'_>, Draft { report, state, ..
 
     if recovery_changes_settings(input, report) {
         report.other_writers = advise(Need::Suspension);
-        let lines = report.other_writers.iter().flat_map(|it| {
-            [outline::item(it.text())].into_iter().chain(it.command.iter().map(outline::command))
-        });
-        let recovery =
-            report.database_recovery.as_mut().filter(|it| it.step != StepKind::Done.name());
-        if let Some(plan) = recovery.filter(|_| !report.other_writers.is_empty()) {
-            plan.lines.splice(0..0, ["Before you approve".to_owned()].into_iter().chain(lines));
+        if let Some(plan) = &mut report.database_recovery
+            && plan.step != StepKind::Done.name()
+            && !report.other_writers.is_empty()
+        {
+            plan.sections.insert(0, to_suspend(&report.other_writers));
         }
     } else if roll_changes_key(input, key, report) {
         report.other_writers = advise(Need::Change(&key.change("scylla.yaml")));
@@ -51,6 +49,16 @@ pub(in crate::scylla) fn report(input: &PlanInput<'_>, Draft { report, state, ..
         };
         report.other_writers = advise(Need::Resumption(&condition));
     }
+}
+
+fn to_suspend(writers: &[OtherWriter]) -> Section {
+    let mut section = Section::text("Before you approve");
+    for writer in writers {
+        section.entries.push(Entry::Item(writer.text()));
+        section.entries.extend(writer.command.clone().map(Entry::Command));
+    }
+
+    section
 }
 
 /// Whether a recovery that runs, or that is planned, writes keys into `scylla.yaml`.

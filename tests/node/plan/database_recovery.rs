@@ -133,8 +133,8 @@ fn a_person_orders_and_approves_the_recovery() {
     let waiting = decided(&spec());
     assert!(waiting.actions.is_empty() && waiting.report.phase == Phase::Recovering);
     assert_eq!(waiting.report.blockers[0].code(), "AwaitingApproval");
-    let lines = waiting.report.database_recovery.unwrap().lines;
-    assert!(lines.iter().any(|line| line.contains("UPDATE system.scylla_local")), "{lines:#?}");
+    let report = format!("{:#?}", waiting.report.database_recovery);
+    assert!(report.contains("UPDATE system.scylla_local"), "{report}");
 
     let mut advice = spec();
     advice.recovery.carry_out = Some(false);
@@ -170,7 +170,7 @@ fn lost_pods_are_fenced_and_get_new_nodes_unless_the_cluster_shrinks() {
         let fenced: Vec<_> = report.due.iter().map(|due| due.pod.as_str()).collect();
 
         assert_eq!(fenced, ["db-1", "db-2"]);
-        assert_eq!(report.lines.concat().contains("Its PVC data-db-1 is deleted"), adds_nodes);
+        assert_eq!(format!("{report:?}").contains("Its PVC data-db-1 is deleted"), adds_nodes);
     }
 }
 

@@ -1,7 +1,7 @@
 //! Approves the run before its point of no return, or the plan of a recovery.
 
 use super::{Change, ChangeRefusal, Upgrade, command, declarations, lacks_quorum};
-use crate::{crd::RecoveryStatus, reconcile::database::profile};
+use crate::{cli::kubectl::status_plan, crd::RecoveryStatus, reconcile::database::profile};
 use serde_json::json;
 
 pub(super) fn approve(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
@@ -45,7 +45,9 @@ fn plan(upgrade: &Upgrade<'_>, recovery: &RecoveryStatus) -> Result<Change, Chan
     Ok(Change {
         subject: hash.clone(),
         summary: format!("approve the recovery plan with the hash {hash}"),
-        shown: declarations(upgrade.object).chain(recovery.plan.iter().cloned()).collect(),
+        shown: declarations(upgrade.object)
+            .chain(status_plan::of_recovery(upgrade.object))
+            .collect(),
         follows: first.into_iter().chain(follows).map(str::to_owned).collect(),
         patches: vec![json!({"recovery": {"approvedPlanHash": hash}})],
         asks: true,
@@ -71,7 +73,7 @@ fn run(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
     Ok(Change {
         subject: run_id.clone(),
         summary: format!("allow run {run_id} to pass its point of no return"),
-        shown: upgrade.status.plan.clone(),
+        shown: status_plan::sentences(&upgrade.status.plan),
         follows: vec![follows.into()],
         patches: vec![json!({"approvedRunID": run_id})],
         asks: true,

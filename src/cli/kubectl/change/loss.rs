@@ -1,8 +1,9 @@
 //! Declares that a host is permanently lost, or withdraws that declaration.
 
 use super::{Change, ChangeRefusal, Upgrade, command};
-use crate::crd::{
-    ConfirmedDead, Dialect, Group0Upgrade, NodeStatus, Phase, UnresponsiveHostStatus,
+use crate::{
+    crd::{ConfirmedDead, Dialect, Group0Upgrade, NodeStatus, Phase, UnresponsiveHostStatus},
+    text::outline::Line,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
@@ -154,10 +155,12 @@ pub(super) fn confirm_alive(upgrade: &Upgrade<'_>, host: &str) -> Result<Change,
 }
 
 /// The hosts that people have declared lost, each with the reason, as lines of a plan.
-pub fn declarations(object: &Group0Upgrade) -> impl Iterator<Item = String> {
+pub(crate) fn declarations(object: &Group0Upgrade) -> impl Iterator<Item = Line> {
     let declared = object.spec.recovery.confirm_dead.iter();
     let declared = declared.filter(|dead| !has_ended(object, dead));
-    declared.map(|dead| format!("declared lost by a person: {} ({})", dead.host_id, dead.reason))
+    declared.map(|dead| {
+        Line::Text(format!("declared lost by a person: {} ({})", dead.host_id, dead.reason))
+    })
 }
 
 /// Whether the pod is in a restart of the rolling restart.

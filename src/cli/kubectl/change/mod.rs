@@ -13,13 +13,15 @@ pub use guard::refusing;
 
 pub use crate::text::meant;
 
-use crate::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
+use crate::{
+    crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
+    text::outline::Line,
+};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use serde_json::Value;
 
-pub use loss::declarations;
-pub(super) use loss::{is_declared, with_declared};
+pub(super) use loss::{declarations, is_declared, with_declared};
 
 /// The command of a person.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -66,7 +68,7 @@ pub struct Change {
     /// The effect of the change, as a sentence without its subject.
     pub summary: String,
     /// Lines of the plan that the person should read before agreeing.
-    pub shown: Vec<String>,
+    pub(crate) shown: Vec<Line>,
     /// The consequences, one sentence each.
     pub follows: Vec<String>,
     /// Merge patches for `spec`, which are written in this order.

@@ -55,7 +55,7 @@ fn an_approval_is_for_what_waits() {
     let plan = awaiting(json!({}), json!({"phase": "Recovering", "recovery": recovery}));
     let change = decide(&plan, &Request::Approve, now()).unwrap();
     assert_eq!(change.patches, [json!({"recovery": {"approvedPlanHash": "abc"}})]);
-    assert_eq!((change.asks, change.shown), (true, vec!["removed: x".to_owned()]));
+    assert_eq!((change.asks, change.shown), (true, vec![Line::Text("removed: x".into())]));
 
     // The last recovery stays in status, and is not what waits.
     let recovery = json!({"step": "Done", "planHash": "abc", "plan": []});

@@ -3,7 +3,10 @@
 
 use super::{Next, Run, next, setup::missing_to_read};
 use crate::{
-    cli::terminal::{self, text_width},
+    cli::{
+        kubectl::status_plan,
+        terminal::{self, text_width},
+    },
     crd::Group0Upgrade,
     error::Error,
     kubernetes::controller::preview::Preview,
@@ -14,8 +17,8 @@ use serde_json::{Value, json};
 impl Run<'_> {
     /// Returns the exit code.
     pub(super) async fn dry_run(&mut self) -> Result<u8, Error> {
-        if let Some(status) = self.object.status.as_ref().filter(|status| next::is_active(status)) {
-            let plan = status.recovery.clone().unwrap_or_default().plan;
+        if self.object.status.as_ref().is_some_and(next::is_active) {
+            let plan = status_plan::of_recovery(&self.object);
             terminal::write(&terminal::plan(&plan, "", text_width()));
             self.say("This recovery has begun. Continue it without --dry-run.");
             return Ok(0);

@@ -20,12 +20,13 @@ use super::{
     args::{FAILED, REFUSED, RecoverArguments},
     change::command,
     place::Cluster,
+    status_plan,
 };
 use crate::{
     cli::{
         recover::{
             args::UNDOCUMENTED,
-            dialogue::{self, Answer, Conclusion, Terms},
+            dialogue::{self, Answer, Terms},
         },
         terminal::{self, text_width},
     },
@@ -33,11 +34,9 @@ use crate::{
     error::Error,
     kubernetes::controller::{embedded::Embedded, preview::Preview},
     plan::blocker::BlockerKind,
+    scylla::recovery::text,
     stored::journal::{RecoveryOutcome, RecoveryState},
-    text::{
-        outline::{Entry, Section},
-        printable,
-    },
+    text::{outline::Line, printable},
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
@@ -266,7 +265,7 @@ impl Run<'_> {
                 self.say("a pod does not answer: waiting whether the others see it down");
             }
             Next::Done => {
-                let code = self.conclude(&status, &recovery.plan);
+                let code = self.conclude(&status);
                 if !offer.is_empty() {
                     self.say(&format!("That recovery does not cover a later loss.{offer}"));
                 }
@@ -331,24 +330,22 @@ impl Run<'_> {
         })
     }
 
-    fn conclude(&mut self, status: &Group0UpgradeStatus, ending: &[String]) -> u8 {
+    fn conclude(&mut self, status: &Group0UpgradeStatus) -> u8 {
         let state = status.journal.as_ref().and_then(|journal| journal.recovery_state());
         let keeps_group = state.as_ref().is_some_and(RecoveryState::keeps_group);
         let outcome =
             state.and_then(|state| state.outcome()).unwrap_or(RecoveryOutcome::Incomplete);
 
-        let Conclusion { headline, mut left } = dialogue::conclude(
-            outcome,
-            keeps_group,
-            Section::read(ending),
-            &command(&self.object, "health"),
-        );
+        let result = text::result(outcome, keeps_group);
+        let mut left = status_plan::of_recovery(&self.object);
+        left.retain(|line| line.text() != result);
         for writer in &status.other_writers {
-            left.push(Section::new(writer.text(), writer.command.clone().map(Entry::Command)));
+            left.push(Line::Text(writer.text()));
+            left.extend(writer.command.clone().map(Line::Command));
         }
 
-        self.say(&headline);
-        terminal::write(&terminal::plan(&Section::lines(&left), "", text_width()));
+        self.say(&dialogue::headline(result, &command(&self.object, "health")));
+        terminal::write(&terminal::plan(&left, "", text_width()));
         match outcome {
             RecoveryOutcome::Complete => 0,
             RecoveryOutcome::Incomplete => FAILED,

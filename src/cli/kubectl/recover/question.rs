@@ -40,9 +40,9 @@ impl Dialogue for Question<'_> {
         let writers = || self.object.status.iter().flat_map(|status| &status.other_writers);
         let is_suspension =
             |command: &str| writers().any(|writer| writer.command.as_deref() == Some(command));
-        change.shown.retain(|line| match Line::read(line) {
+        change.shown.retain(|line| match line {
             Line::Command(command) => is_isolation(command) || is_suspension(command),
-            Line::Text(_) | Line::Item(_) => true,
+            _ => true,
         });
 
         keep_only_changes(&mut change.shown);
@@ -114,14 +114,12 @@ impl Question<'_> {
 }
 
 /// Shortens a plan that has changed since its approval to its differences, commands and summary.
-fn keep_only_changes(lines: &mut Vec<String>) {
-    let is_title = |line: &String| matches!(Line::read(line), Line::Text(_));
-    let Some(first) = lines.iter().position(|line| line == text::CHANGED) else { return };
+fn keep_only_changes(lines: &mut Vec<Line>) {
+    let is_title = |line: &Line| matches!(line, Line::Text(_));
+    let Some(first) = lines.iter().position(|line| line.text() == text::CHANGED) else { return };
     let Some(summary) = lines.iter().rposition(is_title) else { return };
 
     let length = lines[first + 1..].iter().position(is_title).unwrap_or_default();
     let unchanged = (first + 1 + length).min(summary)..summary;
-    lines
-        .extract_if(unchanged, |line| !matches!(Line::read(line), Line::Command(_)))
-        .for_each(drop);
+    lines.extract_if(unchanged, |line| !matches!(line, Line::Command(_))).for_each(drop);
 }

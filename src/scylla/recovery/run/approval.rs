@@ -15,6 +15,7 @@ use crate::{
     observation::{GroupId, HostId},
     plan::{
         blocker::{Approval, Blocker},
+        details::Brief,
         finding::RefusalCode,
     },
     scylla::{
@@ -408,10 +409,10 @@ impl<'a> Proposal<'a> {
         let of = Approval::DatabaseRecovery { hash: self.hash.clone(), approved };
 
         let mut asking = self.input.wait(Phase::Recovering, vec![Blocker::AwaitingApproval { of }]);
-        asking.report.terminal.brief = match changes {
-            Some(changes) => vec![changes, text::summary(self.plan)],
-            None => text::brief(self.plan, remarks, self.jump.is_some()),
-        };
+        asking.report.terminal.brief = Some(match changes {
+            Some(changes) => Brief::Changes(vec![changes, text::summary(self.plan)]),
+            None => Brief::Steps(text::brief(self.plan, remarks, self.jump.is_some())),
+        });
         asking
     }
 

@@ -37,18 +37,12 @@ impl Report {
 
         plan.report.database_recovery = Some(DatabaseRecoveryReport {
             step: step.into(),
-            lines: Section::lines(&sections),
+            sections,
             hash: hash.unwrap_or_default(),
             since,
             due,
             to_restore,
         });
-        plan.report.terminal.recovery = sections;
         plan.report.status.keeps_group = keeps_group;
-    }
-
-    pub(super) fn detach(plan: &mut Draft) {
-        plan.report.database_recovery = None;
-        plan.report.terminal.recovery.clear();
     }
 }

@@ -1,7 +1,7 @@
 //! Brings back a survivor that has neither a group id nor `recovery_leader`. No check can prevent that: another
 //! writer may remove the key while the node stops. The same can happen to the key of a replacement.
 
-use super::{absent, context::Context, interrupted, pacing, report::Report, supervisor};
+use super::{absent, context::Context, interrupted, pacing, supervisor};
 use crate::{
     crd::RecoveryMode,
     observation::{HostId, PodName},
@@ -59,7 +59,7 @@ pub(super) fn plan(context: Context<'_>, declared: &BTreeSet<Uuid>, mut waiting:
     }
     if let Some(refusal) = interrupted::failed_start(context, node) {
         waiting.report.blockers = vec![refusal];
-        Report::detach(&mut waiting);
+        waiting.report.database_recovery = None;
         return waiting;
     }
 

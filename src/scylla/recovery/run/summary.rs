@@ -139,8 +139,8 @@ pub(super) fn end(
 
     let mut report = Report::new(StepKind::Done.name(), Some(&state));
     report.to_restore = state.to_restore().into_iter().collect();
-    if state.outcome() == Some(RecoveryOutcome::Incomplete) {
-        report.sections.push(Section::text(text::incomplete(state.keeps_group())));
+    if let Some(outcome @ RecoveryOutcome::Incomplete) = state.outcome() {
+        report.sections.push(Section::text(text::result(outcome, state.keeps_group())));
     }
 
     let tasks = to_do(input, situation, &state);

@@ -175,7 +175,7 @@ fn of_pending(event: &Pending, has_rollout: bool) -> Vec<Blocker> {
 fn one_line(cause: &Obstacle, audience: Audience<'_>) -> String {
     let lines: Vec<_> = obstacle::entries(cause, audience)
         .iter()
-        .map(|entry| entry.line().trim().to_owned())
+        .map(|entry| entry.line().text().trim().to_owned())
         .collect();
     lines.join(" ")
 }
