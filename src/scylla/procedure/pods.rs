@@ -34,11 +34,6 @@ pub(crate) fn restart_script(has_leader: Option<bool>, drain: &str) -> String {
 /// The first fields of the manifest that isolates a pod.
 const POLICY_TYPE: &str = r#""apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy""#;
 
-/// Whether this command of a stored plan applies that manifest.
-pub(crate) fn is_isolation(command: &str) -> bool {
-    command.contains(POLICY_TYPE)
-}
-
 /// Returns the name of the NetworkPolicy that isolates a pod.
 pub(crate) fn policy_of(pod: &str) -> String {
     format!("lost-{pod}")
