@@ -18,7 +18,10 @@ use crate::{
     },
     error::Error,
     observation::Configuration,
-    scylla::{cluster::storage::USUAL_FOLDER, facts::answer::Node},
+    scylla::{
+        cluster::storage::USUAL_FOLDER,
+        facts::answer::{Node, ReadFailure},
+    },
     servers::host::{hooks::Hooks, inspections},
     stored::journal::SnapshotLoad,
     text::{counted, listed, printable},
@@ -103,11 +106,25 @@ fn answering(cluster: &Cluster) -> Result<Vec<Route>, String> {
     let routes = routes(cluster, |node| node.answer.is_ok());
 
     match cluster.cluster_facts.nodes.first().map(|node| (&node.name, &node.answer)) {
-        Some((name, Err(why))) if routes.is_empty() => {
-            Err(format!("no node can be read: {name}: {why}"))
-        }
+        Some((name, Err(why))) if routes.is_empty() => Err(unreadable(name, why)),
         _ => Ok(routes),
     }
+}
+
+/// Explains why no node answers, by the failure of the first one. Only the journal of a `Group0Upgrade` can
+/// assign all nodes to another cluster.
+fn unreadable(node: &str, why: &ReadFailure) -> String {
+    let text = format!("no node can be read: {node}: {why}");
+    if !matches!(why, ReadFailure::Stranger { .. }) {
+        return text;
+    }
+
+    format!(
+        "{text}. The Group0Upgrade knows other hosts in these pods. If you have replaced that \
+         cluster on purpose, delete the Group0Upgrade, create it anew with the credentials of the \
+         new cluster, and run this command again. Otherwise check the pods with `kubectl group0 \
+         health`"
+    )
 }
 
 async fn save(
@@ -206,4 +223,15 @@ fn concluded(Loaded { tables, sstables, verified }: Loaded) -> Result<String, St
         counted(sstables, "SSTable"),
         counted(verified, "partition")
     ))
+}
+
+#[test]
+fn only_a_node_of_another_cluster_leads_to_a_new_group0upgrade() {
+    let foreign = ReadFailure::Stranger { host: uuid::Uuid::nil(), cluster: "new".into() };
+    let text = unreadable("db-0", &foreign);
+    assert!(text.contains("of another cluster, named new. The Group0Upgrade knows"), "{text}");
+    assert!(text.contains("delete the Group0Upgrade, create it anew"), "{text}");
+
+    let down = ReadFailure::Other("it is down".into());
+    assert_eq!(unreadable("db-0", &down), "no node can be read: db-0: it is down");
 }
