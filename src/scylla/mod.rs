@@ -34,6 +34,7 @@ pub(crate) mod request;
 pub(crate) mod settings;
 pub(crate) mod state;
 pub(crate) mod stop_check;
+pub(crate) mod supervisor;
 pub(crate) mod upgrade;
 
 pub use node::{NodeView, Observation, ScyllaNode};

@@ -12,7 +12,8 @@ use crate::{
     scylla::{
         facts::cluster::ClusterFacts,
         procedure::commands::Commands,
-        recovery::{Situation, policy::Policy, refusal::Refusal, snapshot},
+        recovery::{Situation, refusal::Refusal, snapshot},
+        supervisor::{KUBELET, SERVICE_MANAGER},
     },
     text::{outline::Section, printable},
 };
@@ -21,9 +22,9 @@ use uuid::Uuid;
 
 pub(in crate::cli) fn of<'a>(cluster: &'a Cluster, lost: Option<&Lost>) -> Situation<'a> {
     let cluster_facts = &cluster.cluster_facts;
-    let policy = match cluster.found.shell {
-        Shell::Machine => &Policy::MACHINES,
-        Shell::Pod { .. } => &Policy::PODS,
+    let supervisor = match cluster.found.shell {
+        Shell::Machine => &SERVICE_MANAGER,
+        Shell::Pod { .. } => &KUBELET,
     };
 
     let mut details = cluster.details.clone();
@@ -38,7 +39,7 @@ pub(in crate::cli) fn of<'a>(cluster: &'a Cluster, lost: Option<&Lost>) -> Situa
     Situation {
         none_lost: lost.is_some_and(|Lost(hosts)| hosts.is_empty()),
         obstacles: cluster.found.obstacles.clone(),
-        ..Situation::new(cluster_facts, details, hosts, policy)
+        ..Situation::new(cluster_facts, details, hosts, supervisor)
     }
 }
 

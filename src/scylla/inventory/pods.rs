@@ -4,10 +4,13 @@ use super::Copied;
 use crate::{
     crd::ClusterRef,
     observation::{
-        HostId, Instance, Layouts, Observation, Part, PodName, Writer,
+        HostId, Image, Instance, Layouts, Observation, Part, PodName, Writer,
         command_settings::CommandSettings,
     },
-    scylla::{container::CONTAINER, node::ScyllaNode, procedure::commands::Commands},
+    scylla::{
+        container::CONTAINER, node::ScyllaNode, procedure::commands::Commands,
+        release::version_upgrade::Target,
+    },
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -82,5 +85,17 @@ impl Pods {
             deployer: None,
             commands,
         }
+    }
+}
+
+impl Image {
+    /// Returns the release that the pod's image names.
+    pub(crate) fn target(&self) -> Option<Target> {
+        self.release.as_ref()?.parse().ok()
+    }
+
+    /// The same for its replacement pod.
+    pub(crate) fn next_target(&self) -> Option<Target> {
+        self.next_release.as_ref()?.parse().ok()
     }
 }

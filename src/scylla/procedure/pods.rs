@@ -34,6 +34,11 @@ pub(crate) fn restart_script(has_leader: Option<bool>, drain: &str) -> String {
 /// The first fields of the manifest that isolates a pod.
 const POLICY_TYPE: &str = r#""apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy""#;
 
+/// Returns the name of the Service that the advice makes the only seed.
+pub(crate) fn seed_service(set: &str) -> String {
+    format!("{set}-seed")
+}
+
 /// Returns the name of the NetworkPolicy that isolates a pod.
 pub(crate) fn policy_of(pod: &str) -> String {
     format!("lost-{pod}")

@@ -46,7 +46,7 @@ pub(super) fn of(situation: &Situation<'_>, survivors: &[Survivor<'_>]) -> Optio
     }
 
     if situation.options.adds_nodes {
-        if situation.policy.keeps_places {
+        if situation.supervisor.keeps_places {
             work.pods = vacant_pods(situation, survivors);
         } else if work.nodes.is_empty() {
             work.nodes = wanted_nodes(situation, survivors);
@@ -126,7 +126,7 @@ pub(super) fn offer(situation: &Situation<'_>) -> Option<String> {
     Some(format!(
         "This plan gives the lost nodes up. For one that ends with new nodes, do not approve it, \
          and {}.",
-        situation.policy.wording.add_nodes
+        situation.supervisor.wording.add_nodes
     ))
 }
 

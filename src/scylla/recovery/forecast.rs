@@ -61,7 +61,7 @@ pub(crate) fn of(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Secti
         items.extend(of_requests(cluster_facts));
     }
     items.extend(of_arbiters(plan, newest));
-    if situation.policy.keeps_places && situation.options.is_carried_out {
+    if situation.supervisor.keeps_places && situation.options.is_carried_out {
         items.extend(of_unknown_pods(plan, &survivors));
     }
 

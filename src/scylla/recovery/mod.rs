@@ -5,7 +5,7 @@
 //! The *former group 0* is the one that has lost its majority. A survivor *forgets* this group by
 //! deleting the group's id and data. Only then can the survivor join the new group 0.
 //!
-//! - A [`situation`] has all facts, and the [`policy`] of its platform. [`survivors`] reads the progress of each node.
+//! - A [`situation`] has all facts, and the supervisor of its platform. [`survivors`] reads the progress of each node.
 //! - [`planner`] is the one place that plans. [`safety`] finds each [`refusal`], and [`procedure`] chooses one of two.
 //! - [`steps`] and [`leader`] list the steps of these two. A [`jump`] adds a newer release.
 //! - A lost [`minority`] gets only the last steps of the latter, and group 0 stays.
@@ -26,7 +26,6 @@ mod minority;
 mod pairing;
 mod plan;
 mod planner;
-pub(crate) mod policy;
 mod procedure;
 pub mod refusal;
 pub mod rehearsal;

@@ -157,7 +157,7 @@ impl WithoutLeader<'_> {
             survivors,
             lost,
             &situation.names_of_the_lost(),
-            situation.policy,
+            situation.supervisor,
         );
 
         let former = situation.begun.as_ref().map(|begun| begun.group.0).or(self.former_group());

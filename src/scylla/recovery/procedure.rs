@@ -188,7 +188,7 @@ impl SafetyChecks<'_> {
             Way::Jump(target) => format!(
                 "{warning} The survivors can rejoin with {target}, which ScyllaDB does not \
                  document. For that plan, {}. Otherwise {NEW_CLUSTER}",
-                (self.situation.policy.wording.jump)(target)
+                (self.situation.supervisor.wording.jump)(target)
             ),
             _ => format!("{warning} Bring a lost voter back if you can. Otherwise {NEW_CLUSTER}"),
         }

@@ -2,7 +2,6 @@
 
 use super::{
     exposure, pairing,
-    policy::Policy,
     refusal::Refusal,
     survivors::{self, Details, RecoveryStage, Survivor},
 };
@@ -17,6 +16,7 @@ use crate::{
         },
         procedure::pods,
         release::version_upgrade::Target,
+        supervisor::Supervisor,
     },
     stored::journal::RecoveryState,
 };
@@ -36,7 +36,7 @@ pub(crate) struct Situation<'a> {
     pub cluster_facts: &'a ClusterFacts,
     /// More facts about the nodes that answered, by host id.
     pub details: BTreeMap<Uuid, Details>,
-    pub policy: &'static Policy,
+    pub supervisor: &'static Supervisor,
     /// The recovery that a program carries out.
     pub begun: Option<RecoveryState>,
 
@@ -96,7 +96,7 @@ impl<'a> Situation<'a> {
         cluster_facts: &'a ClusterFacts,
         mut details: BTreeMap<Uuid, Details>,
         lost: BTreeSet<Uuid>,
-        policy: &'static Policy,
+        supervisor: &'static Supervisor,
     ) -> Self {
         for (host, details) in &mut details {
             if let (None, Some(before), Some(now)) = (
@@ -118,7 +118,7 @@ impl<'a> Situation<'a> {
             nodes: &cluster_facts.nodes,
             cluster_facts,
             details,
-            policy,
+            supervisor,
             begun: None,
             lost,
             none_lost: false,
@@ -212,7 +212,7 @@ impl<'a> Situation<'a> {
 
         let node_of = |host: &Uuid| {
             let is_place = |name: &str| {
-                name != host.to_string() && (!self.policy.keeps_places || pods::is_pod(name))
+                name != host.to_string() && (!self.supervisor.keeps_places || pods::is_pod(name))
             };
             silent.iter().copied().find(|node| node.host_id == Some(*host) && is_place(&node.name))
         };

@@ -8,13 +8,10 @@
 //!
 //! To detect a recovered node, each recovery plan records the id of the group 0 that it replaces.
 
-use super::{
-    policy::Policy,
-    survivors::{RecoveryStage, Survivor},
-};
+use super::survivors::{RecoveryStage, Survivor};
 use crate::{
     plan::step_failure::StepFailure,
-    scylla::{findings::RESET_STATE, procedure::writes::DELETE_STATE},
+    scylla::{findings::RESET_STATE, procedure::writes::DELETE_STATE, supervisor::Supervisor},
     stored::journal::Write,
 };
 use serde::Serialize;
@@ -171,7 +168,7 @@ fn restart(
 
 pub(super) fn isolate(
     lost: &[String],
-    policy: &Policy,
+    supervisor: &Supervisor,
     has_begun: bool,
     survivors: &[Survivor<'_>],
 ) -> RecoveryStep {
@@ -181,7 +178,7 @@ pub(super) fn isolate(
                     isolate each lost node. Leave its disk as it is, so that no new node starts \
                     in its place yet."
         .to_owned();
-    note += policy.wording.isolation;
+    note += supervisor.wording.isolation;
 
     let joiners = survivors.iter().flat_map(|node| &node.facts.joiners).filter(|joiner| joiner.up);
     let joiners: BTreeSet<_> = joiners.map(|joiner| joiner.peer.to_string()).collect();
@@ -235,7 +232,7 @@ pub(super) fn recovery_state(
     survivors: &[Survivor<'_>],
     lost: &BTreeMap<Uuid, String>,
     names: &[String],
-    policy: &Policy,
+    supervisor: &Supervisor,
 ) -> Vec<RecoveryStep> {
     let versions: BTreeSet<_> =
         survivors.iter().filter_map(|node| node.facts.schema_version).collect();
@@ -252,7 +249,7 @@ pub(super) fn recovery_state(
     vec![
         isolate(
             names,
-            policy,
+            supervisor,
             survivors.iter().any(|node| node.reached != RecoveryStage::Nothing),
             survivors,
         ),

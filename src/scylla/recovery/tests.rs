@@ -3,7 +3,6 @@
 use super::{
     Procedure, RecoveryPlan,
     losses::Replication,
-    policy::Policy,
     refusal::Refusal,
     remaining::{Kubectl, Remaining},
     survivors::Details,
@@ -20,6 +19,7 @@ use crate::{
             recorded::recorded,
         },
         procedure::{commands::Commands, request::Request},
+        supervisor::SERVICE_MANAGER,
     },
     stored::journal::Completion,
     text::outline::Section,
@@ -57,7 +57,7 @@ impl Recording {
             none_lost: self.none_lost,
             seeds: self.seeds.clone(),
             obstacles: self.obstacles.clone(),
-            ..Situation::new(&NO_FACTS, self.details.clone(), self.lost.clone(), &Policy::MACHINES)
+            ..Situation::new(&NO_FACTS, self.details.clone(), self.lost.clone(), &SERVICE_MANAGER)
         }
     }
 }

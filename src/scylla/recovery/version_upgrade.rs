@@ -3,7 +3,6 @@
 
 use super::{
     Situation,
-    policy::Policy,
     refusal::Refusal,
     survivors::{Survivor, names},
 };
@@ -13,6 +12,7 @@ use crate::{
         cluster::way::{self, Way},
         facts::node::Facts,
         release::{Behavior, Release, version_upgrade::Target},
+        supervisor::Supervisor,
     },
     text::{
         listed,
@@ -77,7 +77,7 @@ pub(super) fn refusal(target: Target, survivors: &[Survivor<'_>]) -> Option<Refu
 }
 
 /// Refuses to go on without a jump, if a survivor would restart on a release that knows no leader.
-pub(super) fn forgotten(survivors: &[Survivor<'_>], policy: &Policy) -> Option<Refusal> {
+pub(super) fn forgotten(survivors: &[Survivor<'_>], supervisor: &Supervisor) -> Option<Refusal> {
     let behind = names(survivors.iter().filter(|node| !node.facts.has(Behavior::RecoveryLeader)));
     let nodes: Vec<_> = survivors.iter().map(|node| node.facts).collect();
     let target = way::nearest_target(&nodes).filter(|_| !behind.is_empty())?;
@@ -85,7 +85,7 @@ pub(super) fn forgotten(survivors: &[Survivor<'_>], policy: &Policy) -> Option<R
     let message = format!(
         "A recovery with a newer release is under way, and this survivor still needs that \
          release. To go on, {}.",
-        (policy.wording.jump)(target)
+        (supervisor.wording.jump)(target)
     );
     Some(Refusal::new(RefusalCode::AlreadyBegun, behind, message))
 }
@@ -108,7 +108,7 @@ pub(super) fn warning(situation: &Situation<'_>) -> Option<Section> {
         return None;
     }
 
-    let schema = if situation.policy.saves_schema {
+    let schema = if situation.supervisor.saves_schema {
         "The schema is saved beside the journal."
     } else {
         "Save the output of DESCRIBE SCHEMA WITH INTERNALS yourself."

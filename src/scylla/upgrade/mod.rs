@@ -4,18 +4,18 @@
 //! Each part imports only those above it:
 //!
 //! - [`reason`] has the typed reasons for which a run waits.
-//! - [`context`] has what a step sees: the observation, the state of the run, and its policy.
+//! - [`context`] has what a step sees: the observation, the state of the run, and its supervisor.
 //! - [`checks`] judge a node before its stop and after its restart.
+//! - [`restarter`] stops a node: on servers, in plain pods, or under scylla-operator.
 //! - [`wording`] turns reasons and rolls into text, for a terminal or for a status.
 //! - [`steps`] say whether they are done, and return an action or a reason.
-//! - [`policy`] says how machines, plain pods and scylla-operator stop a node.
 //! - [`drivers`] choose the steps and get their approval: for a command, a move or a rollout.
 
 mod checks;
 mod context;
 mod drivers;
-mod policy;
 mod reason;
+mod restarter;
 pub(crate) mod roll;
 mod steps;
 mod wording;
@@ -27,6 +27,6 @@ pub(super) use drivers::{
     recovery::{approved_move, recovering},
     rollout::{control::record_control, owner::other_owner},
 };
-pub(super) use policy::scylla_operator::admit;
 pub(super) use reason::wait::Wait;
+pub(super) use restarter::scylla_operator::admit;
 pub(super) use steps::{step::Step, topology::SETTLING};

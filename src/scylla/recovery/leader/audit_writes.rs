@@ -52,7 +52,7 @@ impl LeaderRecovery<'_> {
         let failure = match self.step_failure() {
             None => String::new(),
             Some(StepFailure::ReplacementFailed { host, error })
-                if self.situation.policy.keeps_places =>
+                if self.situation.supervisor.keeps_places =>
             {
                 format!("The replacement of host {host} has failed: {error}. ")
             }
@@ -104,7 +104,7 @@ impl LeaderRecovery<'_> {
 
     fn facts_with_files(&self) -> ClusterFacts {
         let mut cluster_facts = self.situation.cluster_facts.clone();
-        if !self.situation.policy.shares_settings {
+        if !self.situation.supervisor.shares_settings {
             for (name, file) in &self.situation.configurations {
                 cluster_facts
                     .files

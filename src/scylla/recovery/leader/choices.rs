@@ -67,7 +67,7 @@ impl LeaderRecovery<'_> {
             Vec::new()
         };
 
-        let is_tidied = situation.options.is_carried_out && !situation.policy.shares_settings;
+        let is_tidied = situation.options.is_carried_out && !situation.supervisor.shares_settings;
         let files = if is_tidied { Files::Of(Vec::new()) } else { Files::All };
         let mut afterwards =
             afterwards(data.as_deref(), &led, situation.options.skips_repair, &files);
@@ -109,7 +109,7 @@ impl LeaderRecovery<'_> {
 
         // A host that was to be removed can still be replaced. The reverse ends with the first replacement.
         let is_given_up = |host: &HostId| {
-            !situation.policy.keeps_places
+            !situation.supervisor.keeps_places
                 && !begun.has_begun_replacements()
                 && self.choices(owners).fates.get(host).is_some_and(|fate| !fate.is_replaced)
         };
@@ -172,7 +172,8 @@ impl LeaderRecovery<'_> {
             }
 
             // Beside a living majority, a member without a pod is what a scale-down has left.
-            let has_place = situation.policy.keeps_places && (!self.keeps_group || is_pod(&node));
+            let has_place =
+                situation.supervisor.keeps_places && (!self.keeps_group || is_pod(&node));
             let is_replaced = has_place
                 || situation.options.to_replace.contains(&host)
                 || owners.get(&host).is_some_and(|place| self.is_needed(host, place, &living));

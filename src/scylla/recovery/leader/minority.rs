@@ -32,13 +32,13 @@ impl<'a> LeaderRecovery<'a> {
     }
 
     pub(super) fn steps_for_minority(&self, led: &LeaderPlan) -> Vec<RecoveryStep> {
-        let policy = self.situation.policy;
+        let supervisor = self.situation.supervisor;
         let names: Vec<_> = led.fates.values().map(|fate| fate.node.clone()).collect();
         let has_begun = self.journal().is_some_and(RecoveryState::is_irreversible);
 
         // After an exclusion, an empty pod that tries to join would become a further member. Its
         // replacement excludes the host, too.
-        let is_one_pod = policy.keeps_places
+        let is_one_pod = supervisor.keeps_places
             && led.fates.len() == 1
             && led.fates.values().all(|fate| fate.is_replaced);
 
@@ -50,7 +50,7 @@ impl<'a> LeaderRecovery<'a> {
         changes.push(self.verification(led));
         changes.retain(|step| !step.orders.is_empty());
 
-        let mut steps = vec![isolate(&names, policy, has_begun, self.survivors)];
+        let mut steps = vec![isolate(&names, supervisor, has_begun, self.survivors)];
         let place = (StepKind::TakeSnapshots, self.snapshot_tag());
         let holders = self.all().filter(|node| !has_begun || self.has_snapshot(node));
         steps.extend(safety_snapshot::step(self.situation, holders, place, has_begun));
@@ -69,7 +69,7 @@ impl<'a> LeaderRecovery<'a> {
         let fates = plan.led.iter().flat_map(|led| &led.fates);
         let homeless = fates.filter(|(_, fate)| fate.is_replaced && !is_pod(&fate.node));
         let hosts: Vec<_> = homeless.map(|(host, _)| host.to_string()).collect();
-        if hosts.is_empty() || !self.situation.policy.keeps_places {
+        if hosts.is_empty() || !self.situation.supervisor.keeps_places {
             return None;
         }
 

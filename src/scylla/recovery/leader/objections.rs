@@ -131,7 +131,7 @@ impl LeaderRecovery<'_> {
     fn of_release(&self) -> Option<Refusal> {
         match self.jump {
             None if self.keeps_group => None,
-            None => version_upgrade::forgotten(self.survivors, self.situation.policy),
+            None => version_upgrade::forgotten(self.survivors, self.situation.supervisor),
             Some(target) if self.survivors.iter().any(|node| self.jumps(node)) => {
                 version_upgrade::refusal(target, self.survivors)
             }

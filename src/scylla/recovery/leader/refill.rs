@@ -88,7 +88,7 @@ impl LeaderRecovery<'_> {
 
     /// Whether a shared `scylla.yaml` tells this node which host it replaces.
     fn gets_key_from_file(&self, node: &str) -> bool {
-        self.situation.policy.shares_settings && pods::is_pod(node)
+        self.situation.supervisor.shares_settings && pods::is_pod(node)
     }
 
     /// Returns the orders that replace one host. The `others` are ignored meanwhile.
@@ -318,7 +318,7 @@ impl LeaderRecovery<'_> {
             self.survivors.iter().all(|node| Some(&node.facts.data_center) != place.as_ref())
         };
         if self.new_group().is_none()
-            && (self.situation.policy.keeps_places || !self.situation.options.is_carried_out)
+            && (self.situation.supervisor.keeps_places || !self.situation.options.is_carried_out)
             && self.leader.facts.peers.iter().any(|peer| is_gone(&peer.data_center))
         {
             note += " To give up the lost data centre instead, stop before this step. Lower each \

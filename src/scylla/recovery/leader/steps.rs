@@ -54,8 +54,8 @@ impl LeaderRecovery<'_> {
         };
 
         // A restart would give a pod the new release while it has its former group.
-        let policy = self.situation.policy;
-        let note = if policy.restarts_for_settings && self.jump.is_none() {
+        let supervisor = self.situation.supervisor;
+        let note = if supervisor.restarts_for_settings && self.jump.is_none() {
             "This is harmless as long as a node has its group id. Each restarts now, so \
              that it has the key after a later crash, too."
         } else {
@@ -63,7 +63,7 @@ impl LeaderRecovery<'_> {
         };
 
         let mut before =
-            vec![isolate(&names, policy, has_left, self.survivors), self.confirm(has_left)];
+            vec![isolate(&names, supervisor, has_left, self.survivors), self.confirm(has_left)];
         before.extend(self.safeguard(has_left));
         before.push(RecoveryStep::new(
             StepKind::NameLeader,
@@ -73,7 +73,7 @@ impl LeaderRecovery<'_> {
                 .map(name)
                 .chain(
                     self.all()
-                        .filter(|node| policy.restarts_for_settings && !self.jumps(node))
+                        .filter(|node| supervisor.restarts_for_settings && !self.jumps(node))
                         .map(load),
                 )
                 .collect(),
@@ -225,7 +225,7 @@ impl LeaderRecovery<'_> {
                 .file_has(node.name, LEADER_KEY, None)
                 .map(|is_absent| is_absent && self.has_joined(node));
             let remove = NodeRequest { done: in_file.unwrap_or(remove.done), ..remove };
-            if self.situation.policy.restarts_for_settings {
+            if self.situation.supervisor.restarts_for_settings {
                 [
                     remove,
                     NodeRequest {

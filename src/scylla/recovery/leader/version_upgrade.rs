@@ -61,7 +61,7 @@ impl LeaderRecovery<'_> {
         let place = (StepKind::NameLeader, self.snapshot_tag());
         let mut step = safety_snapshot::step(self.situation, self.all(), place, has_left)?;
 
-        if self.situation.policy.saves_schema
+        if self.situation.supervisor.saves_schema
             && (self.situation.options.is_carried_out || self.jump.is_some())
         {
             let begun = self.journal().filter(|begun| begun.group.0 == self.former);

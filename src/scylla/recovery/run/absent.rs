@@ -1,6 +1,6 @@
 //! Says why a survivor is silent during a recovery, and which command brings it back.
 
-use super::{context::Context, due, interrupted, pacing, report::Report, supervisor, waits};
+use super::{context::Context, due, interrupted, pacing, report::Report, waits};
 use crate::{
     crd::{DueCommand, DueKind, Phase},
     observation::{PodName, PodState},
@@ -82,7 +82,7 @@ pub(super) fn await_start(context: Context<'_>, last: &LastTask) -> Draft {
 
     // Release 0.2 let a node forget its group before its container had the key. After a crash, such a node
     // is silent until the container restarts, so that command stays due.
-    let is_still_due = supervisor::needs_person(input, node, &last.task)
+    let is_still_due = context.needs_person(node, &last.task)
         && !context.state.has(&Mark::setting(&node.name, LEADER_KEY, None))
         && pod.is_some_and(|pod| pod.state == PodState::Running && pod.since < last.at);
     if is_still_due {
@@ -134,8 +134,8 @@ pub(super) fn explained(context: Context<'_>, mut waiting: Draft) -> Draft {
     };
     let Some(node) = input.inventory.names().find(is_absent) else { return waiting };
 
-    let supervisor = supervisor::of(input, node);
-    if !supervisor.retries_starts() && context.inventory().is_outdated(node, INSPECT_EVERY) {
+    let supervisor = context.supervisor(node);
+    if !supervisor.retries_starts && context.inventory().is_outdated(node, INSPECT_EVERY) {
         waiting.report.needs.machines.insert(node.clone());
     }
 
@@ -155,7 +155,7 @@ pub(super) fn explained(context: Context<'_>, mut waiting: Draft) -> Draft {
     let why = format!(
         "The survivor fails to start: {}. Keep its data. Remove that cause, {}",
         error.trim_end_matches('.'),
-        supervisor.start_advice(input, node)
+        (supervisor.start_advice)(input, node)
     );
     waiting.report.blockers = vec![waits::would_not_start(node, why)];
 

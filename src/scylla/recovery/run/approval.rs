@@ -295,7 +295,7 @@ impl<'a> Proposal<'a> {
 
         let mut fates = plan.led.iter().flat_map(|led| led.fates.values());
         if !input.request.recovery.replace_lost_nodes
-            && situation.policy.keeps_places
+            && situation.supervisor.keeps_places
             && fates.any(|fate| fate.is_replaced)
         {
             remarks.push(Section::text(NO_SHRINKING));

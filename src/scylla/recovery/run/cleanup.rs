@@ -3,7 +3,7 @@
 use super::context::Context;
 use crate::{
     observation::PodName,
-    scylla::{facts::node::Migration, node::ScyllaNode},
+    scylla::{facts::node::Migration, node::ScyllaNode, supervisor::Supervisor},
     stored::journal::{Action, MaintenanceTask, Mark},
 };
 use std::collections::BTreeSet;
@@ -26,7 +26,8 @@ fn servers(context: Context<'_>) -> impl Iterator<Item = (&PodName, &ScyllaNode)
 /// In pods, the plan itself takes the key out of the shared file, whose seeds are names that stay.
 fn tidy_settings(context: Context<'_>) -> Option<(&PodName, MaintenanceTask)> {
     let state = context.state;
-    let led = state.led.as_ref().filter(|_| !context.policy().shares_settings)?;
+    let led =
+        state.led.as_ref().filter(|_| !Supervisor::of(context.inventory()).shares_settings)?;
 
     let is_open = |name: &PodName| {
         let node = name.name.clone();

@@ -8,10 +8,11 @@ use crate::{
         input::PlanInput,
         inventory::Inventory,
         node::ScyllaNode,
-        recovery::{policy::Policy, version_upgrade},
+        recovery::version_upgrade,
         release::version_upgrade::Target,
+        supervisor::Supervisor,
     },
-    stored::journal::RecoveryState,
+    stored::journal::{DatabaseTask, RecoveryState},
 };
 
 #[derive(Clone, Copy)]
@@ -25,8 +26,14 @@ impl<'a> Context<'a> {
         self.input.inventory
     }
 
-    pub const fn policy(self) -> &'static Policy {
-        Policy::of(self.inventory())
+    pub fn supervisor(self, node: &PodName) -> &'static Supervisor {
+        Supervisor::of_node(self.inventory(), node)
+    }
+
+    /// Whether a person must carry this task out.
+    pub fn needs_person(self, node: &PodName, task: &DatabaseTask) -> bool {
+        matches!(task, DatabaseTask::RestartPod { .. })
+            && (self.supervisor(node).restarts_by_person)(self.input, node)
     }
 
     pub fn powers(self) -> Powers {

@@ -21,7 +21,7 @@ pub(super) fn obstacles(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec
     let names = situation.names_of_the_lost();
     let pods: Vec<_> =
         names.iter().filter_map(|pod| Some((pod, due::instance(input, pod)?))).collect();
-    if pods.is_empty() || !situation.policy.has_templates {
+    if pods.is_empty() || !situation.supervisor.has_templates {
         return Vec::new();
     }
     if pods.iter().any(|(_, instance)| instance.is_managed) {

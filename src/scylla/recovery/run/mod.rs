@@ -2,7 +2,7 @@
 //! approval, it only shows the plan.
 //!
 //! Each reconcile refreshes the [`RecoveryState`], finds its [`stage`], and takes the first open one of
-//! its [`steps`]. The [`approval`] says whether a plan may be followed. A [`supervisor`] knows what
+//! its [`steps`]. The [`approval`] says whether a plan may be followed. The [`Supervisor`] knows what
 //! differs between machines, plain pods and scylla-operator.
 
 mod absent;
@@ -21,6 +21,7 @@ mod outcome;
 mod pacing;
 mod progress;
 mod repair;
+mod replacement;
 mod report;
 mod rescue;
 mod safeguard;
@@ -30,12 +31,11 @@ mod situation;
 mod stage;
 mod steps;
 mod summary;
-mod supervisor;
 mod waits;
 
 pub(in crate::scylla) use outcome::Outcome;
 
-use super::{Situation, policy::Policy, refusal::Refusal};
+use super::{Situation, refusal::Refusal};
 use crate::{
     observation::{HostId, NodeFacts},
     plan::{blocker::Blocker, finding::RefusalCode},
@@ -45,6 +45,7 @@ use crate::{
         input::{Draft, PlanInput},
         observation::{addresses, answers},
         state::State,
+        supervisor::Supervisor,
     },
     stored::journal::{Contradiction, Journal, RecoveryState},
     text::listed,
@@ -238,7 +239,7 @@ fn contradicted(input: &PlanInput<'_>, contradiction: &Contradiction) -> Refusal
          keep them running, and ask ScyllaDB's support. Only if you give up their data, switch \
          them off, and {}.",
         contradiction.answer,
-        Policy::of(input.inventory).wording.resume
+        Supervisor::of(input.inventory).wording.resume
     );
 
     Refusal::new(RefusalCode::LostNodeAlive, vec![], message)

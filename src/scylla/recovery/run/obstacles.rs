@@ -95,7 +95,7 @@ impl<'a> Restarts<'a> {
 
     /// Whether the template of this survivor can be judged now.
     fn has_template(&self, name: &PodName) -> bool {
-        self.situation.policy.has_templates && self.survives(name) && self.is_settled(name)
+        self.situation.supervisor.has_templates && self.survives(name) && self.is_settled(name)
     }
 
     fn gets_patch(&self, name: &PodName) -> bool {

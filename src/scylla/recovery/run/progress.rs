@@ -1,7 +1,7 @@
 //! Counts the work that a long step has left.
 
 use super::context::Context;
-use crate::stored::journal::Advance;
+use crate::{scylla::supervisor::Supervisor, stored::journal::Advance};
 
 pub(super) enum Count {
     /// It has nothing that can be counted.
@@ -44,7 +44,9 @@ fn advanced(context: Context<'_>, unit: String, left: usize) -> Advance {
 /// Describes a step that runs.
 pub(super) fn described(context: Context<'_>, step: &str, advance: Option<&Advance>) -> String {
     match advance {
-        Some(advance) if !context.policy().shows_progress_apart => format!("{step}: {advance}"),
+        Some(advance) if !Supervisor::of(context.inventory()).shows_progress_apart => {
+            format!("{step}: {advance}")
+        }
         _ => step.to_owned(),
     }
 }

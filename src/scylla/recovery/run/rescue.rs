@@ -1,10 +1,10 @@
 //! Brings back a survivor that has neither a group id nor `recovery_leader`. No check can prevent that: another
 //! writer may remove the key while the node stops. The same can happen to the key of a replacement.
 
-use super::{absent, context::Context, interrupted, pacing, supervisor};
+use super::{absent, context::Context, interrupted, pacing};
 use crate::{
     crd::RecoveryMode,
-    observation::{HostId, PodName},
+    observation::{HostId, PodName, Service},
     plan::blocker::Blocker,
     scylla::{
         input::{Draft, PlanInput},
@@ -23,6 +23,8 @@ const RESTART_AGAIN_AFTER: SignedDuration = SignedDuration::from_mins(1);
 const STARTS_MAX: u32 = 3;
 /// For so long, the repair of the key explains the silence of a pod.
 const REPAIR_SHOWN_FOR: SignedDuration = SignedDuration::from_mins(5);
+/// A container may keep the file of its start. It is restarted if its node is unresponsive this long after the repair.
+const STARTS_WITHIN: SignedDuration = SignedDuration::from_mins(1);
 /// A new node usually asks for its replacement within this time after it has got its disk.
 pub(super) const ASKS_WITHIN: SignedDuration = SignedDuration::from_secs(45);
 
@@ -72,7 +74,7 @@ pub(super) fn plan(context: Context<'_>, declared: &BTreeSet<Uuid>, mut waiting:
             && matches!(last.task, DatabaseTask::Configure { .. })
             && input.now.duration_since(last.at) < REPAIR_SHOWN_FOR
     };
-    if state.last.as_ref().is_some_and(is_repair) && supervisor::of(input, node).retries_starts() {
+    if state.last.as_ref().is_some_and(is_repair) && context.supervisor(node).retries_starts {
         let step = format!(
             "another writer has removed {LEADER_KEY}, which is back now. {node} must start with it"
         );
@@ -100,7 +102,7 @@ fn begin(context: Context<'_>, begun: LastTask) -> Draft {
     let input = context.input;
     let LastTask { node, task, .. } = &begun;
 
-    let mut plan = if supervisor::needs_person(input, node, task) {
+    let mut plan = if context.needs_person(node, task) {
         absent::await_start(context, &begun)
     } else {
         upgrade::recovering(input, upgrade::uncontested(input, pacing::action(node, task)))
@@ -126,7 +128,7 @@ fn begin(context: Context<'_>, begun: LastTask) -> Draft {
 
 fn remedy(context: Context<'_>, leader: HostId, node: &PodName) -> Option<DatabaseTask> {
     let Context { input, state } = context;
-    let supervisor = supervisor::of(input, node);
+    let supervisor = context.supervisor(node);
 
     let seen = context.inventory().inspection(node).filter(|seen| seen.age.is_zero())?;
     let naming =
@@ -141,7 +143,7 @@ fn remedy(context: Context<'_>, leader: HostId, node: &PodName) -> Option<Databa
     let is_overdue = matches!(last.task, DatabaseTask::RestartPod { .. })
         && last.node == *node
         && starts < STARTS_MAX
-        && (!supervisor.retries_starts() || interrupted::has_lacked_key(context, node))
+        && (!supervisor.retries_starts || interrupted::has_lacked_key(context, node))
         && input.now.duration_since(last.at) >= RESTART_AGAIN_AFTER;
     if last.task != naming && !is_overdue {
         return None;
@@ -155,8 +157,21 @@ fn remedy(context: Context<'_>, leader: HostId, node: &PodName) -> Option<Databa
     let may_start = has_founded || input.state.host_of(node) == Some(leader);
 
     let uid = input.inventory.incarnation(node)?;
-    (may_start && supervisor.needs_start(context, node, last))
-        .then_some(DatabaseTask::RestartPod { uid })
+    (may_start && needs_start(context, node, last)).then_some(DatabaseTask::RestartPod { uid })
+}
+
+/// Whether an unresponsive survivor needs a restart to get the key that this task has put back.
+fn needs_start(context: Context<'_>, node: &PodName, repair: &LastTask) -> bool {
+    let input = context.input;
+    if !context.supervisor(node).retries_starts {
+        let seen = context.inventory().inspection(node);
+        return seen.is_some_and(|seen| matches!(seen.service, Some(Service::Ended(_))));
+    }
+
+    // The kubelet may also have given a new pod the former ConfigMap.
+    let has_former_file = interrupted::has_lacked_key(context, node)
+        || input.pod(node).is_some_and(|pod| pod.since <= repair.at);
+    has_former_file && input.now.duration_since(repair.at) >= STARTS_WITHIN
 }
 
 /// Says why no replacement has begun, if its key was gone for a moment. Without the key, a new node may have founded or

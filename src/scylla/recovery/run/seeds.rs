@@ -7,7 +7,7 @@ use crate::{
     scylla::{
         facts::node::Facts,
         input::PlanInput,
-        procedure::pods::NAME_LABEL,
+        procedure::pods::{NAME_LABEL, seed_service},
         recovery::{Situation, refusal::Refusal},
     },
     text::shell_word,
@@ -89,11 +89,6 @@ fn without_address(input: &PlanInput<'_>, name: &PodName, instance: &Instance) -
     Refusal::new(RefusalCode::NoSeed, vec![name.name.clone()], message)
 }
 
-/// Returns the name of the Service that the advice makes the only seed.
-pub(super) fn service_of(set: &str) -> String {
-    format!("{set}-seed")
-}
-
 /// A Service is no node's own address. That matters for a survivor, too: ScyllaDB refuses to start as its own seed
 /// while the shared `scylla.yaml` names a host to replace.
 fn change_template(
@@ -102,7 +97,7 @@ fn change_template(
     survivor: &PodName,
 ) -> Option<Vec<String>> {
     let (sets, namespace) = (&input.request.stateful_sets, due::namespace(input));
-    let service = service_of(sets.get(seed.rack)?);
+    let service = seed_service(sets.get(seed.rack)?);
     let mut steps = vec![format!(
         "The template names this pod as a seed. With an empty disk, a seed founds a new cluster. \
          It cannot replace a node, and no node starts while its name has no address. First let a \

@@ -2,7 +2,7 @@
 
 use super::{
     context::{Context, newest_replacement},
-    due, minority, obstacles, rescue, supervisor,
+    due, minority, obstacles, rescue,
 };
 use crate::{
     observation::{Configuration, HostId, PodName},
@@ -14,8 +14,9 @@ use crate::{
         inventory::Inventory,
         observation::answers,
         procedure::writes::REPLACE_KEY,
-        recovery::{Situation, policy::Policy, situation::RecoveryOptions, survivors::Details},
+        recovery::{Situation, situation::RecoveryOptions, survivors::Details},
         release::Release,
+        supervisor::Supervisor,
     },
     stored::journal::{Mark, RecoveryState},
 };
@@ -57,7 +58,7 @@ pub(super) fn of<'a>(
         rolled_back,
         configurations: configurations(input),
         restart_hazards: restart_hazards(input),
-        ..Situation::new(cluster_facts, details(input), lost, Policy::of(inventory))
+        ..Situation::new(cluster_facts, details(input), lost, Supervisor::of(inventory))
     };
 
     situation.obstacles = if situation.keeps_group() {
@@ -104,7 +105,8 @@ fn configurations(input: &PlanInput<'_>) -> BTreeMap<String, Arc<Configuration>>
     let mut files = BTreeMap::new();
 
     for name in input.inventory.names() {
-        let is_read = input.node(name).is_some() || supervisor::of(input, name).replaces_by_file();
+        let is_read = input.node(name).is_some()
+            || Supervisor::of_node(input.inventory, name).replaces_by_file;
         if is_read
             && let Some(Ok(file)) =
                 input.inventory.inspection(name).and_then(|seen| seen.configuration.as_ref())

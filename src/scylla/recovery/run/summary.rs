@@ -7,7 +7,6 @@ use super::{
     outcome::Outcome,
     report::Report,
     steps::{self, gates},
-    supervisor,
 };
 use crate::{
     crd::RecoveryMode,
@@ -22,6 +21,7 @@ use crate::{
             steps::StepKind,
             text,
         },
+        supervisor::Supervisor,
         upgrade,
     },
     stored::journal::{
@@ -145,7 +145,7 @@ pub(super) fn end(
 
     let tasks = to_do(input, situation, &state);
     report.sections.extend(remaining::after(&state, tasks, &observation::commands(input)));
-    report.sections.extend(supervisor::of_cluster(input).to_undo(input));
+    report.sections.extend((Supervisor::of(input.inventory).to_undo)(input));
 
     next.recovery = Some(state);
     Outcome::without_recovery(next, Vec::new(), Some(report))

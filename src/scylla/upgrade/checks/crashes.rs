@@ -40,7 +40,7 @@ pub(crate) fn record_process(active: ActiveRoll<'_>, turn: &mut Turn) {
     }
 
     // The journal stores an empty UID for a node without a pod.
-    let uid = context.policy.supervisor.pod(context, turn.host).map_or("", |pod| &pod.uid);
+    let uid = context.pod(turn.host).map_or("", |pod| &pod.uid);
     let is_first_in_pod = turn.returned.as_ref().is_none_or(|(_, known)| known != uid);
     if matches!(turn.stage, TurnStage::Restarting | TurnStage::Done)
         && (is_orderly || is_first_in_pod)
@@ -63,7 +63,7 @@ fn crash_free_since(context: Context<'_>, turn: &Turn) -> Option<Timestamp> {
 pub(crate) fn fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
     let context = active.context;
     let since = turn.watched_from.or(turn.requested_at)?;
-    let pod = context.policy.supervisor.pod(context, turn.host);
+    let pod = context.pod(turn.host);
     let is_former_pod = pod.is_some_and(|pod| turn.pod.as_ref() == Some(&pod.uid));
 
     // The pod that has failed goes on crashing until it ends.

@@ -40,7 +40,7 @@ pub(crate) fn of(active: ActiveRoll<'_>, turn: &Turn) -> Effect {
         is_hidden: hidden_by(active, host).is_some(),
         ..Effect::default()
     };
-    context.policy.approval.amend(active, turn, &mut effect);
+    context.approval.amend(active, turn, &mut effect);
 
     effect
 }

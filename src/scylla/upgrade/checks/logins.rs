@@ -17,8 +17,7 @@ use uuid::Uuid;
 
 /// Whether the run must care for `system_auth` before this roll.
 pub(crate) fn are_at_stake(context: Context<'_>, goal: Goal) -> bool {
-    if !context.covers(Check::Logins) || !context.policy.approval.may_replicate_auth(context, goal)
-    {
+    if !context.covers(Check::Logins) || !context.approval.may_replicate_auth(context, goal) {
         return false;
     }
 

@@ -8,6 +8,7 @@ pub(super) mod clients;
 pub(super) mod crashes;
 pub(super) mod earlier;
 pub(super) mod effect;
+mod halts;
 pub(super) mod inspections;
 pub(super) mod limits;
 pub(super) mod logins;

@@ -49,7 +49,7 @@ pub(crate) fn not_ready(verdict: &Verdict) -> Vec<Blocker> {
 /// Returns all that prevents the move.
 pub(crate) fn unmet(context: Context<'_>) -> Vec<Blocker> {
     let mut blockers = not_ready(context.verdict);
-    blockers.extend(context.policy.supervisor.disruptions(context));
+    blockers.extend((context.supervisor.disruptions)(context.input));
 
     for (name, node) in context.answering() {
         for what in &node.under_way {

@@ -1,6 +1,6 @@
 //! Brings the state of a run up to date, and runs the checks after each restart.
 
-use super::{bake_time, clients, crashes, effect};
+use super::{bake_time, clients, crashes, effect, halts};
 use crate::{
     plan::blocker::Blocker,
     scylla::{
@@ -43,7 +43,7 @@ pub(crate) fn update(context: Context<'_>) -> (RunState, Vec<Returning>) {
     }
 
     // A rollback takes the roll that it undoes as the last run has left it.
-    if context.is_rollback() && !context.policy.approval.continues(context, job) {
+    if context.is_rollback() && !context.approval.continues(context, job) {
         return (run, Vec::new());
     }
 
@@ -66,7 +66,7 @@ fn follow(active: ActiveRoll<'_>) -> (Roll, Vec<Returning>) {
     let were_away: Batch = before.hosts_in(TurnStage::Restarting);
     for turn in &mut roll.turns {
         if turn.stage == TurnStage::Failed {
-            context.policy.supervisor.retry(active, turn);
+            halts::retry(active, turn);
         } else if turn.stage == TurnStage::Done && were_away.contains(&turn.host) {
             let missed_writes = roll::missed_writes(view, turn);
             turn.remark = missed_writes.or(job.canary.figures(turn.host));
@@ -84,7 +84,7 @@ pub(crate) fn is_current(context: Context<'_>, job: &Job) -> bool {
         Goal::Restart | Goal::Release(_) => false,
     };
 
-    !has_move_begun && context.policy.approval.continues(context, job)
+    !has_move_begun && context.approval.continues(context, job)
 }
 
 /// Says whether a node has the change, and whether that works.
@@ -93,7 +93,7 @@ fn after_restart(active: ActiveRoll<'_>, turn: &Turn) -> Effect {
 
     effect.fault = crashes::fault(active, turn);
     if effect.fault.is_none() {
-        effect.fault = active.context.policy.supervisor.release_fault(active, turn);
+        effect.fault = halts::release_fault(active, turn);
     }
     if effect.fault.is_some() {
         return effect;
@@ -118,7 +118,7 @@ pub(crate) fn wait(active: ActiveRoll<'_>) -> Wait {
             node: turn.node.clone(),
             error: turn.error.clone(),
             log: context.inspection(turn.host).and_then(|inspection| inspection.last_error.clone()),
-            remedy: context.policy.supervisor.remedy(active, turn),
+            remedy: halts::remedy(active, turn),
             alarm: turn.alarm,
         }));
     }

@@ -1,6 +1,7 @@
-//! All that a step sees: one observation, the user's request, the state of the run, and its policy.
+//! All that a step sees: one observation, the user's request, the state of the run, who
+//! supervises the nodes, and who approves.
 
-pub(super) mod contract;
+pub(super) mod approval;
 pub(super) mod migration;
 
 use super::{
@@ -8,10 +9,10 @@ use super::{
     roll::{self, Batch, lack::Returning, options::RollOptions},
 };
 use crate::{
-    observation::{Configuration, HostId, Inspection, Instance, PodName, Traffic},
+    observation::{Configuration, HostId, Inspection, Instance, Pod, PodName, Traffic},
     scylla::{
         cluster::{liveness::Liveness, view::View},
-        coverage::Check,
+        coverage::{Check, Platform},
         facts::node::Facts,
         input::PlanInput,
         inventory::{Inventory, Server},
@@ -19,12 +20,13 @@ use crate::{
         readiness::verdict::Verdict,
         release::Release,
         request::{Goal, Request, Risk},
+        supervisor::{Stop, Supervisor},
     },
     stored::journal::{
         Action, FailedAction, Job, MaintenanceTask, Roll, RunState, change_key::CHANGES_MAX,
     },
 };
-use contract::{Policy, Subject};
+use approval::{ApprovalPolicy, Subject};
 use k8s_openapi::jiff::Timestamp;
 use migration::ON_GOSSIP;
 use std::collections::BTreeSet;
@@ -38,7 +40,8 @@ pub(crate) struct Context<'a> {
     /// `None` if no node answers.
     pub view: Option<&'a View<'a>>,
     pub request: &'a Request,
-    pub policy: Policy,
+    pub supervisor: &'static Supervisor,
+    pub approval: &'static dyn ApprovalPolicy,
     pub run: &'a RunState,
     /// The nodes that restart, or are on trial.
     pub returning: &'a [Returning],
@@ -59,8 +62,19 @@ impl<'a> Context<'a> {
         self.input.now
     }
 
-    pub const fn covers(self, check: Check) -> bool {
-        self.policy.platform.covers(check)
+    /// Returns the column of this run in the table of checks.
+    pub fn platform(self) -> Platform {
+        match self.supervisor.stop {
+            Stop::ReadinessGate => Platform::ScyllaOperator,
+            Stop::Eviction if self.input.enabled_rollout().is_some() => Platform::Pods,
+            Stop::Service if self.input.request.command.is_some() => Platform::Machines,
+            // `upgrade --only-topology` restarts no server, and has the checks of a plain move.
+            Stop::Eviction | Stop::Service => Platform::PodsWithoutRollout,
+        }
+    }
+
+    pub fn covers(self, check: Check) -> bool {
+        self.platform().covers(check)
     }
 
     pub fn accepts(self, risk: Risk) -> bool {
@@ -73,7 +87,7 @@ impl<'a> Context<'a> {
 
     /// Fails until the run has the approval for this.
     pub fn approve(self, subject: Subject) -> Result<(), Wait> {
-        self.policy.approval.approve(self, subject)
+        self.approval.approve(self, subject)
     }
 
     pub const fn inventory(self) -> &'a Inventory<'a> {
@@ -87,6 +101,11 @@ impl<'a> Context<'a> {
 
         let mut servers = self.inventory().servers()?.all.iter();
         servers.find(|(_, server)| server.host == Some(HostId(host))).map(|(name, _)| name)
+    }
+
+    /// Returns `None` on servers.
+    pub fn pod(self, host: Uuid) -> Option<&'a Pod> {
+        self.input.pod(self.node(host)?)
     }
 
     pub fn nodes(self, hosts: impl IntoIterator<Item = Uuid>) -> BTreeSet<PodName> {
@@ -180,7 +199,7 @@ impl<'a> Context<'a> {
 
     /// Returns `None` if no node may be restarted.
     pub fn roll_options(self, goal: Goal) -> Option<RollOptions> {
-        if !self.policy.approval.may_restart(self) {
+        if !self.approval.may_restart(self) {
             return None;
         }
 

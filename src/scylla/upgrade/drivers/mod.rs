@@ -1,4 +1,4 @@
-//! The drivers of the steps. Each makes a request, supplies a mandate, chooses the steps, and words
+//! The drivers of the steps. Each makes a request, supplies an approval policy, chooses the steps, and words
 //! the result.
 //!
 //! - [`command`] runs `roll` and `upgrade`. A person approves its whole plan.
@@ -13,11 +13,12 @@ mod raft_move;
 pub(super) mod recovery;
 pub(super) mod rollout;
 
-use super::context::Context;
+use super::context::{Context, approval::ApprovalPolicy};
 use crate::scylla::{
     input::{Draft, PlanInput},
     observation::answers,
     readiness::verdict::Verdict,
+    supervisor::Supervisor,
 };
 
 pub(crate) fn decide(input: &PlanInput<'_>, verdict: &Verdict) -> Draft {
@@ -31,16 +32,17 @@ pub(crate) fn decide(input: &PlanInput<'_>, verdict: &Verdict) -> Draft {
 
     let cluster_facts = answers::cluster_facts(input);
     let view = answers::view(input, &cluster_facts);
-    let (request, policy) = match &input.request.command {
-        Some(options) => (command::request(input, options), command::policy()),
-        None => (object::request(input), raft_move::policy(input)),
+    let (request, approval): (_, &dyn ApprovalPolicy) = match &input.request.command {
+        Some(options) => (command::request(input, options), &command::ApprovedPlan),
+        None => (object::request(input), &raft_move::ApprovedRun),
     };
     let context = Context {
         input,
         verdict,
         view: view.as_ref(),
         request: &request,
-        policy,
+        supervisor: Supervisor::of(input.inventory),
+        approval,
         run: &input.state.run,
         returning: &[],
     };

@@ -6,6 +6,7 @@ use crate::{
     scylla::{
         input::{Draft, PlanInput},
         readiness::verdict::Verdict,
+        supervisor::Supervisor,
         upgrade::{
             context::Context,
             reason::wait::Wait,
@@ -23,7 +24,8 @@ pub(crate) fn approved_move(input: &PlanInput<'_>, verdict: &Verdict) -> Result<
         verdict,
         view: None,
         request: &object::request(input),
-        policy: raft_move::policy(input),
+        supervisor: Supervisor::of(input.inventory),
+        approval: &raft_move::ApprovedRun,
         run: &input.state.run,
         returning: &[],
     };

@@ -4,13 +4,15 @@
 use super::step::Step;
 use crate::{
     crd::Phase,
+    observation::PodState,
     scylla::{
         cluster::shortfall::alter,
         facts::placement::{AUTH, Replication},
+        supervisor::Stop,
         upgrade::{
             checks::stop,
-            context::{Context, contract::Subject},
-            reason::{pod::SetupFault, wait::Wait},
+            context::{Context, approval::Subject},
+            reason::{Pending, pod::SetupFault, wait::Wait},
         },
     },
     stored::journal::{Action, MaintenanceTask, RunState},
@@ -19,7 +21,7 @@ use crate::{
 
 /// Demands the approval of the roll, unless that could not run anyway.
 fn permit(context: Context<'_>, forecast: &Result<(), Wait>) -> Result<(), Wait> {
-    context.policy.approval.preconditions(context)?;
+    context.approval.preconditions(context)?;
     forecast.clone()?;
     context.approve(Subject::Restart)
 }
@@ -124,7 +126,12 @@ impl Step for RepairAuth<'_> {
             permit(context, &self.forecast)?;
         }
 
-        context.policy.supervisor.repair_auth(context)
+        if context.supervisor.stop != Stop::Service {
+            return repair_in_pods(context);
+        }
+
+        stop::without_repair(context)?;
+        context.on_any_node(MaintenanceTask::RepairLogins)
     }
 
     fn record(&self, _: &Result<Action, Wait>, _: &mut RunState) -> Result<Phase, Wait> {
@@ -139,4 +146,17 @@ impl Step for RepairAuth<'_> {
     fn outlook(&self) -> Option<String> {
         Some("repair system_auth, so that each of its replicas can serve logins".into())
     }
+}
+
+fn repair_in_pods(context: Context<'_>) -> Result<Action, Wait> {
+    // A pod that cannot be read may run. If it does not, the repair fails, and is repeated.
+    for name in context.all_nodes() {
+        if context.input.pod(&name).is_some_and(|pod| pod.state != PodState::Running) {
+            return Err(Wait::on(Pending::PodForRepair(name)));
+        }
+    }
+
+    // The repair needs no credentials, and must stay the same action while it runs.
+    let node = context.all_nodes().pop_first().ok_or_else(Wait::default)?;
+    Ok(Action::Maintain { node, task: MaintenanceTask::RepairLogins })
 }

@@ -7,7 +7,7 @@ use crate::{
     scylla::{
         observation::answers::with_returned_gossip_key,
         upgrade::{
-            context::{Context, contract::Subject},
+            context::{Context, approval::Subject},
             reason::wait::Wait,
         },
     },

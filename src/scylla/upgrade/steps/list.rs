@@ -13,6 +13,7 @@ use crate::scylla::{
     upgrade::{
         checks::logins,
         context::{ActiveRoll, Context},
+        restarter,
     },
 };
 
@@ -92,7 +93,7 @@ impl<'a> Steps<'a> {
             return;
         }
 
-        let forecast = context.policy.restarter.foresee(active);
+        let forecast = restarter::of(context).foresee(active);
         match logins::needed_replication(context, active.job.goal) {
             Some(replication) => {
                 self.add(ReplicateAuth::new(context, &replication, forecast.clone()));

@@ -12,6 +12,7 @@ use crate::{
             checks::{clients, earlier, limits, logins, packages, preflight, readiness, stop},
             context::{ActiveRoll, Context},
             reason::wait::Wait,
+            restarter,
             roll::{
                 self, Batch,
                 options::{Preference, RollOptions},
@@ -38,11 +39,11 @@ impl<'a> Restarts<'a> {
     pub fn of(context: Context<'a>, goal: Goal, ahead: usize) -> Option<Self> {
         let view = context.view?;
         let options = context.roll_options(goal)?;
-        let job = context.policy.approval.job(context, goal);
+        let job = context.approval.job(context, goal);
 
         let stored = context.stored_roll(&job);
         let mut roll = stored.cloned().unwrap_or_default();
-        roll::include(&mut roll, view, &context.policy.approval.hosts(context, view, &job));
+        roll::include(&mut roll, view, &context.approval.hosts(context, view, &job));
 
         // A new rollback begins with the nodes that have failed in the roll that it undoes.
         if stored.is_none() && job.undoes.is_some() {
@@ -97,7 +98,7 @@ impl<'a> Restarts<'a> {
             busy: clients::busy(active),
         };
         options.limit = limits::of(active, ahead);
-        self.context.policy.restarter.arrange(active, &mut options);
+        restarter::of(self.context).arrange(active, &mut options);
 
         options
     }
@@ -209,7 +210,7 @@ impl Step for Restarts<'_> {
     }
 
     fn next(&self) -> Result<Action, Wait> {
-        self.context.policy.restarter.next(self.active())
+        restarter::of(self.context).next(self.active())
     }
 
     fn record(&self, next: &Result<Action, Wait>, run: &mut RunState) -> Result<Phase, Wait> {

@@ -8,7 +8,7 @@ use crate::{
         findings::ANY_CHANGE,
         upgrade::{
             checks::preconditions,
-            context::{Context, contract::Subject},
+            context::{Context, approval::Subject},
             reason::wait::Wait,
         },
     },

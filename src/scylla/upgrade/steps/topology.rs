@@ -10,7 +10,7 @@ use crate::{
         release::{Release, caveats},
         upgrade::{
             checks::{inspections, preconditions},
-            context::{Context, contract::Subject},
+            context::{Context, approval::Subject},
             reason::wait::Wait,
         },
     },

@@ -37,7 +37,7 @@ impl Verify {
 }
 
 fn check_roll(context: Context<'_>, view: &View<'_>) -> Result<(), Wait> {
-    let job = &context.policy.approval.job(context, Goal::Restart);
+    let job = &context.approval.job(context, Goal::Restart);
     let Some(roll) = context.stored_roll(job) else {
         return Ok(());
     };

@@ -13,7 +13,7 @@ use crate::{
             leader::{stall, version_upgrade::address_correction},
             run::{
                 context::Context,
-                due, pacing, supervisor,
+                due, pacing,
                 waits::{self, by_a_person, running},
             },
         },
@@ -78,7 +78,7 @@ pub(super) fn before_change(
 pub(in crate::scylla::recovery::run) fn reread(context: Context<'_>) -> Result<(), Wait> {
     let input = context.input;
     let is_needed = |node: &&PodName| {
-        input.node(node).is_some() && supervisor::of(input, node).can_inspect(context, node)
+        input.node(node).is_some() && (context.supervisor(node).can_inspect)(context.state, node)
     };
 
     upgrade::reread(input, input.inventory.names().filter(is_needed).cloned().collect())
@@ -119,9 +119,7 @@ fn unsynced(context: Context<'_>, node: &PodName, task: &DatabaseTask) -> Result
         (DatabaseTask::RestartPod { .. }, Some(led)) if state.without_group.contains(node) => {
             (LEADER_KEY, led.leader)
         }
-        (DatabaseTask::Replace { host, .. }, _)
-            if supervisor::of(input, node).replaces_by_file() =>
-        {
+        (DatabaseTask::Replace { host, .. }, _) if context.supervisor(node).replaces_by_file => {
             (REPLACE_KEY, *host)
         }
         _ => return Ok(()),

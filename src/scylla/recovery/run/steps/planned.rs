@@ -18,7 +18,7 @@ use crate::{
                 context::{Context, newest_replacement},
                 due, interrupted, pacing,
                 progress::{self, Count},
-                repair, safeguard, silence, supervisor,
+                repair, replacement, safeguard, silence,
                 waits::{self, by_a_person, running},
             },
             steps::{RecoveryStep, StepKind},
@@ -176,11 +176,13 @@ impl<'a> Planned<'a> {
     /// Checks what only this kind of task needs, and adds what the plan does not know.
     fn prepared(&self, node: &PodName, task: DatabaseTask) -> Result<DatabaseTask, Wait> {
         let context = self.context;
-        let supervisor = supervisor::of(context.input, node);
+        let supervisor = context.supervisor(node);
 
         match &task {
             DatabaseTask::RestartPod { .. } if context.jumps(node) => {
-                supervisor.may_install(context, node)?;
+                if let Some(why) = (supervisor.install_failure)(context.input, node) {
+                    return Err(Wait::on(waits::would_not_start(node, why)));
+                }
             }
             // The plan has judged this very reading of its next start.
             DatabaseTask::RestartPod { .. } if self.step.kind == StepKind::EndAuditWrites => {
@@ -202,13 +204,13 @@ impl<'a> Planned<'a> {
             DatabaseTask::Replace { .. } if context.placement().is_none() => {
                 return Err(running("read which nodes have the replicas"));
             }
-            DatabaseTask::Replace { host, .. } => {
-                return Ok(supervisor.replacement(context, node, *host)?.unwrap_or(task));
+            DatabaseTask::Replace { host, .. } if supervisor.keeps_places => {
+                return replacement::in_pod(context, node, *host);
             }
             DatabaseTask::Configure { value: Some(_), .. }
                 if self.step.kind == StepKind::ReplaceHosts =>
             {
-                supervisor.before_replace_key(context, node)?;
+                replacement::before_key(context, node)?;
             }
             DatabaseTask::RemoveExcluded { host } => {
                 gates::has_room(context, *host, self.advance().as_ref())?;
@@ -247,8 +249,7 @@ impl<'a> Planned<'a> {
     }
 
     fn needs_person(&self, node: &PodName, task: &DatabaseTask) -> bool {
-        self.step.kind != StepKind::ReplaceHosts
-            && supervisor::needs_person(self.context.input, node, task)
+        self.step.kind != StepKind::ReplaceHosts && self.context.needs_person(node, task)
     }
 
     /// After a start of this program, the first reconciles know no replicas and no tables.

@@ -10,7 +10,7 @@ use crate::{
             checks::effect,
             context::{
                 ActiveRoll, Context,
-                contract::{ApprovalPolicy, Subject},
+                approval::{ApprovalPolicy, Subject},
             },
             drivers::jobs,
             reason::wait::Wait,

@@ -18,20 +18,15 @@ use crate::{
         request::Request,
         upgrade::{
             checks::{inspections, progress},
-            context::{Context, contract::Policy},
-            policy::servers,
+            context::Context,
             reason::{command::CommandObstacle, wait::Wait},
             steps::{auth::RepairAuth, list::Steps, step::Decision, topology::Rest},
             wording::terminal,
         },
     },
 };
-use approved_plan::ApprovedPlan;
+pub(super) use approved_plan::ApprovedPlan;
 use k8s_openapi::jiff::SignedDuration;
-
-pub(crate) fn policy() -> Policy {
-    servers::policy(&ApprovedPlan)
-}
 
 pub(crate) fn request(input: &PlanInput<'_>, options: &Request) -> Request {
     let mut request = options.clone().with_urgency();

@@ -135,7 +135,7 @@ fn earlier_roll(context: Context<'_>) -> Option<Section> {
 
     let is_replaced =
         is_same_command && (request.is_upgrade || job.changes.overlaps(&request.changes));
-    let (verb, remark) = if context.policy.approval.continues(context, job) {
+    let (verb, remark) = if context.approval.continues(context, job) {
         ("continues", None)
     } else if context.is_rollback() {
         ("undoes", None)

@@ -35,7 +35,7 @@ pub(crate) fn finish(context: Context<'_>, view: &View<'_>) -> Result<Option<Not
 
     // A rollback waits for no node of the roll that it undoes.
     if let RunState { job: Some(job), roll: Some(roll), .. } = context.run
-        && (!context.is_rollback() || context.policy.approval.continues(context, job))
+        && (!context.is_rollback() || context.approval.continues(context, job))
     {
         let options = &RollOptions::of(context.request, job.goal);
         let active = ActiveRoll { context, view, job, roll, options };
@@ -105,7 +105,7 @@ fn await_return(active: ActiveRoll<'_>) -> Result<(), Wait> {
 
     // Only the step of that very roll may repeat its request.
     if context.request.is_dry_run || !roll::unstopped(roll, view).is_empty() {
-        if context.policy.approval.continues(context, job) {
+        if context.approval.continues(context, job) {
             return Ok(());
         }
         return Err(Wait::refused(CommandObstacle::PendingStop));

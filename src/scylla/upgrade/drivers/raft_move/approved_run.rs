@@ -14,7 +14,7 @@ use crate::{
             checks::preconditions,
             context::{
                 ActiveRoll, Context,
-                contract::{ApprovalPolicy, Subject},
+                approval::{ApprovalPolicy, Subject},
             },
             drivers::{jobs, object},
             reason::{pod::SetupFault, wait::Wait},

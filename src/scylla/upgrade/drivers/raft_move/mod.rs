@@ -20,8 +20,7 @@ use crate::{
         request::{Goal, Risk},
         upgrade::{
             checks::{preconditions, progress},
-            context::{Context, contract::Policy},
-            policy::pods,
+            context::Context,
             reason::{Obstacle, wait::Wait},
             steps::{
                 auth::RepairAuth,
@@ -39,12 +38,7 @@ use crate::{
     },
     stored::journal::Comparison,
 };
-use approved_run::ApprovedRun;
-
-/// `upgrade --only-topology` has it, too.  It restarts no server.
-pub(crate) fn policy(input: &PlanInput<'_>) -> Policy {
-    pods::policy(input, &ApprovedRun)
-}
+pub(super) use approved_run::ApprovedRun;
 
 /// Returns the plan of an upgrade that is complete. It stays so, even if a later recovery moves the
 /// topology back to gossip.
@@ -202,7 +196,7 @@ fn whole_outlook(context: Context<'_>, steps: &Steps<'_>) -> Vec<String> {
     ));
     lines.extend(steps.outlook());
     if steps.open.iter().any(|step| !step.order().is_empty()) {
-        lines.extend(context.policy.platform.gaps(false));
+        lines.extend(context.platform().gaps(false));
     }
 
     if let Some(release) = context.releases().min() {

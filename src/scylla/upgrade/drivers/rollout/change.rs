@@ -11,12 +11,13 @@ use crate::{
         cluster::view::View,
         input::Draft,
         request::{Goal, Origin, Request},
+        supervisor::Supervisor,
         upgrade::{
             checks::{inspections::READ_AFTER, progress, readiness},
             context::Context,
             drivers::object,
-            policy::{pods, scylla_operator},
             reason::{Pending, pod::CommitFault, wait::Wait},
+            restarter::pods,
             steps::{verify::Verify, views::AwaitViews},
             wording::status,
         },
@@ -56,12 +57,8 @@ pub(crate) fn decide(
         allowed: Vec::new(),
         ..context.request.clone()
     };
-    let policy = if drift.is_managed {
-        scylla_operator::policy(&Commit)
-    } else {
-        pods::policy(context.input, &Commit)
-    };
-    let context = Context { request: &request, policy, ..context };
+    let supervisor = Supervisor::of_commit(context.input.inventory);
+    let context = Context { request: &request, supervisor, approval: &Commit, ..context };
 
     let (mut run, returning) = progress::update(context);
     run.migration.owes_views |= context.install_moves_views();

@@ -9,7 +9,7 @@ use crate::{
         upgrade::{
             context::{
                 ActiveRoll, Context,
-                contract::{ApprovalPolicy, Subject},
+                approval::{ApprovalPolicy, Subject},
             },
             drivers::{jobs, object},
             reason::{Reason, wait::Wait},

@@ -10,8 +10,8 @@ use crate::{
         upgrade::{
             checks::inspections,
             context::Context,
-            policy::scylla_operator,
             reason::{Pending, pod::SetupFault, wait::Wait},
+            restarter::scylla_operator,
             roll::{self, Batch},
         },
     },

@@ -1,11 +1,10 @@
-//! The policy of machines: systemd or the user's hooks restart a server, and may install a release
+//! Restarts the nodes on servers: systemd or the user's hooks restart each, and may install a release
 //! meanwhile.
 
-use super::{preparation, restarts_first, service_manager::ServiceManager};
+use super::{Restarter, preparation, restarts_first};
 use crate::{
     observation::{Inspection, Service},
     scylla::{
-        coverage::Platform,
         request::Risk,
         upgrade::{
             checks::{
@@ -13,10 +12,7 @@ use crate::{
                 packages, preflight,
                 stop::{self, Cleared},
             },
-            context::{
-                ActiveRoll,
-                contract::{ApprovalPolicy, Policy, Restarter},
-            },
+            context::ActiveRoll,
             reason::{Reason, command::CommandObstacle, wait::Wait},
             roll::{self, Batch, options::RollOptions},
         },
@@ -28,16 +24,7 @@ use uuid::Uuid;
 /// A node that ignores so many requests to stop ends the run.
 const REQUESTS_MAX: u8 = 5;
 
-pub(crate) fn policy(approval: &'static dyn ApprovalPolicy) -> Policy {
-    Policy {
-        restarter: &ServiceRestart,
-        supervisor: &ServiceManager,
-        approval,
-        platform: Platform::Machines,
-    }
-}
-
-struct ServiceRestart;
+pub(super) struct ServiceRestart;
 
 impl Restarter for ServiceRestart {
     fn arrange(&self, active: ActiveRoll<'_>, options: &mut RollOptions) {

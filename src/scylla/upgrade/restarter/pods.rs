@@ -1,14 +1,12 @@
-//! The policy of plain pods: the operator evicts one at a time, which the disruption budget can
+//! Restarts plain pods: the operator evicts one at a time, which the disruption budget can
 //! still refuse.
 
-use super::{kubelet::Kubelet, preparation, restarts_first};
+use super::{Restarter, preparation, restarts_first};
 use crate::{
     observation::{PodName, PodState},
     plan::finding::Code,
     scylla::{
-        coverage::Platform,
         facts::node::Facts,
-        input::PlanInput,
         observation::addresses,
         release::Release,
         request::{Goal, Target},
@@ -17,10 +15,7 @@ use crate::{
                 effect, logins, progress, readiness, space,
                 stop::{self, Cleared},
             },
-            context::{
-                ActiveRoll, Context,
-                contract::{ApprovalPolicy, Policy, Restarter, Subject},
-            },
+            context::{ActiveRoll, Context, approval::Subject},
             reason::{
                 Pending,
                 pod::{PodObstacle, SetupFault},
@@ -37,16 +32,6 @@ use uuid::Uuid;
 /// A server closes its CQL port within this time of its eviction, also after a `preStop` hook that
 /// waits for load balancers.
 const SIGNAL_WITHIN: SignedDuration = SignedDuration::from_mins(1);
-
-pub(crate) fn policy(input: &PlanInput<'_>, approval: &'static dyn ApprovalPolicy) -> Policy {
-    let platform = if input.enabled_rollout().is_some() {
-        Platform::Pods
-    } else {
-        Platform::PodsWithoutRollout
-    };
-
-    Policy { restarter: &Eviction, supervisor: &Kubelet, approval, platform }
-}
 
 /// Returns the new release, if these are the last pods that lack it, or the last with the oldest one.
 pub(crate) fn final_release(context: Context<'_>, batch: &Batch) -> Option<Target> {
@@ -85,7 +70,7 @@ pub(super) fn approve_last(context: Context<'_>, batch: &Batch) -> Result<(), Wa
     }
 }
 
-struct Eviction;
+pub(super) struct Eviction;
 
 impl Restarter for Eviction {
     fn arrange(&self, active: ActiveRoll<'_>, options: &mut RollOptions) {
@@ -181,7 +166,7 @@ impl Restarter for Eviction {
             return Err(progress::wait(active));
         }
 
-        context.policy.approval.preconditions(context)?;
+        context.approval.preconditions(context)?;
         if let Next::Prepare(batch) | Next::Stop(batch) = &next {
             permit(active, batch)?;
         }
@@ -228,7 +213,7 @@ fn with_present_file(active: ActiveRoll<'_>) -> Batch {
 /// Whether a node still serves long after its pod has begun to end. A repeated eviction drains it.
 fn has_missed_signal(active: ActiveRoll<'_>) -> bool {
     active.roll.in_stage(TurnStage::Restarting).any(|turn| {
-        let pod = active.context.policy.supervisor.pod(active.context, turn.host);
+        let pod = active.context.pod(turn.host);
         pod.is_some_and(|pod| pod.state == PodState::Ending && turn.pod.as_ref() == Some(&pod.uid))
             && turn.requested_at.is_some_and(|at| active.view.age(at) >= SIGNAL_WITHIN)
     })

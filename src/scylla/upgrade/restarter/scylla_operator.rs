@@ -1,21 +1,17 @@
-//! The policy under scylla-operator, which replaces the pods itself. It goes on only while every
+//! Paces scylla-operator, which replaces the pods itself. It goes on only while every
 //! pod is Ready, and a pod with our readiness gate is Ready only once we have admitted it.
 
-use super::{kubelet::Kubelet, pods};
+use super::{Restarter, pods};
 use crate::{
     observation::{Instance, PodName},
     scylla::{
-        coverage::Platform,
         input::{Draft, PlanInput},
         observation::answers,
         release::Release,
         request::Target,
         upgrade::{
             checks::{progress, readiness},
-            context::{
-                ActiveRoll, Context,
-                contract::{ApprovalPolicy, Policy, Restarter, Subject},
-            },
+            context::{ActiveRoll, Context, approval::Subject},
             reason::{Pending, Reason, pod::SetupFault, wait::Wait},
             roll::options::RollOptions,
         },
@@ -23,16 +19,7 @@ use crate::{
     stored::journal::{Action, Job, MaintenanceTask, TurnStage},
 };
 
-pub(crate) fn policy(approval: &'static dyn ApprovalPolicy) -> Policy {
-    Policy {
-        restarter: &ReadinessGate,
-        supervisor: &Kubelet,
-        approval,
-        platform: Platform::ScyllaOperator,
-    }
-}
-
-struct ReadinessGate;
+pub(super) struct ReadinessGate;
 
 impl Restarter for ReadinessGate {
     /// scylla-operator chooses the order.

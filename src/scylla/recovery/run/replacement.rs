@@ -1,0 +1,75 @@
+//! Begins the replacement of a lost node. A pod keeps its place, so it first needs an empty disk.
+
+use super::{
+    context::Context,
+    due,
+    waits::{self, by_a_person},
+};
+use crate::{
+    observation::{HostId, PodName, Pvc},
+    scylla::upgrade::Wait,
+    stored::journal::DatabaseTask,
+};
+use k8s_openapi::jiff::SignedDuration;
+
+/// Fails until the node may be told which host it replaces.
+pub(super) fn before_key(context: Context<'_>, node: &PodName) -> Result<(), Wait> {
+    let supervisor = context.supervisor(node);
+
+    if !supervisor.keeps_places {
+        Ok(())
+    } else if supervisor.replaces_by_file {
+        // The key comes before the empty disk, with which a seed would create a cluster of its own.
+        due::known_instance(context.input, node).map(drop)
+    } else {
+        // A pod at the bootstrap barrier then starts the replacement at once, and no person may delete it.
+        pvcs_to_delete(context, node).map(drop)
+    }
+}
+
+/// Returns the task that gives this pod a new node.
+pub(super) fn in_pod(
+    context: Context<'_>,
+    node: &PodName,
+    host: HostId,
+) -> Result<DatabaseTask, Wait> {
+    let pvcs = pvcs_to_delete(context, node)?;
+
+    // Without a PVC to delete, nothing else ends a pod that began without the lost host's id.
+    if pvcs.is_empty()
+        && let Some(pod) = context.input.pod(node)
+        && context.state.restarted.get(node) == Some(&pod.uid)
+    {
+        return Ok(DatabaseTask::RestartPod { uid: pod.uid.clone() });
+    }
+
+    Ok(DatabaseTask::Replace { host, pvcs })
+}
+
+/// Returns the approved claims of a lost pod, unless they are gone. Fails if a person must act first.
+fn pvcs_to_delete(context: Context<'_>, pod: &PodName) -> Result<Vec<Pvc>, Wait> {
+    let Context { input, state } = context;
+    let instance = due::fenced_instance(input, pod)?;
+    let mut fates = state.led.iter().flat_map(|led| led.fates.values());
+
+    let Some(fate) = fates.find(|fate| fate.pvcs.iter().any(|pvc| instance.pvcs.contains(pvc)))
+    else {
+        // Release 0.2 named no claims of a pod that it had never seen. Such a claim is older than the plan.
+        if instance.emptied_at.is_some_and(|at| at + SignedDuration::from_mins(1) < state.began_at)
+        {
+            return Err(by_a_person(
+                waits::UNAPPROVED,
+                Some(due::deletion(input, &pod.name, &instance.pvcs)),
+            ));
+        }
+        return Ok(Vec::new());
+    };
+
+    if context.powers().deletes_pvcs {
+        return Ok(fate.pvcs.clone());
+    }
+
+    let left: Vec<_> =
+        instance.pvcs.iter().filter(|pvc| fate.pvcs.contains(pvc)).cloned().collect();
+    Err(by_a_person(waits::BY_A_PERSON, Some(due::deletion(input, &pod.name, &left))))
+}
