@@ -1,8 +1,7 @@
 //! The arguments of `check` and `recovery-plan`.
 
-use crate::cli::connection::args::CheckArguments;
+use crate::cli::{connection::args::CheckArguments, recover::args::Lost};
 use clap::{ArgMatches, Args, FromArgMatches};
-use std::{collections::BTreeSet, str::FromStr};
 use uuid::Uuid;
 
 /// Arguments of `recovery-plan`.
@@ -68,22 +67,5 @@ impl Args for RecoveryPlanArguments {
 
     fn augment_args_for_update(command: clap::Command) -> clap::Command {
         TypedRecoveryPlan::augment_args_for_update(command)
-    }
-}
-
-/// The nodes that a person has declared lost. Can be empty.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Lost(pub BTreeSet<Uuid>);
-
-impl FromStr for Lost {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        if text == "none" {
-            return Ok(Self::default());
-        }
-        let ids = text.split(',').map(str::trim).filter(|id| !id.is_empty());
-        let ids = ids.map(|id| id.parse().map_err(|_| format!("'{id}' is no host id")));
-        ids.collect::<Result<_, _>>().map(Self)
     }
 }

@@ -1,10 +1,7 @@
 //! The arguments of `recover`.
 
 use crate::{
-    cli::{
-        check::args::Lost, connection::args::CheckArguments, roll::values::command,
-        servers::on_machines,
-    },
+    cli::{connection::args::CheckArguments, roll::values::command, servers::on_machines},
     scylla::request::Target,
     servers::host::hooks::Hooks,
 };
@@ -12,7 +9,7 @@ use clap::{
     Args,
     builder::{PossibleValue, PossibleValuesParser},
 };
-use std::{collections::BTreeSet, path::PathBuf};
+use std::{collections::BTreeSet, path::PathBuf, str::FromStr};
 use uuid::Uuid;
 
 pub(in crate::cli) const LITTLE_SPACE: &str = "little-space";
@@ -117,4 +114,21 @@ pub(in crate::cli) fn risks() -> PossibleValuesParser {
     PossibleValuesParser::new(
         shown.into_iter().chain([PossibleValue::new("living-majority").hide(true)]),
     )
+}
+
+/// The nodes that a person has declared lost. Can be empty.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Lost(pub BTreeSet<Uuid>);
+
+impl FromStr for Lost {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        if text == "none" {
+            return Ok(Self::default());
+        }
+        let ids = text.split(',').map(str::trim).filter(|id| !id.is_empty());
+        let ids = ids.map(|id| id.parse().map_err(|_| format!("'{id}' is no host id")));
+        ids.collect::<Result<_, _>>().map(Self)
+    }
 }

@@ -1,13 +1,15 @@
 //! Judges a recovery once before the engine runs it. A refusal then comes at once, and each route
 //! that the plan needs is tried before the question.
+//!
+//! So it asks the planner itself, with the first reading. The engine plans only under the lock, and stores
+//! its result, which would replace the journal of the last recovery even after a refusal.
 
 use super::{
-    args::{LITTLE_SPACE, NO_SNAPSHOT, RecoverArguments},
+    args::{LITTLE_SPACE, Lost, NO_SNAPSHOT, RecoverArguments},
     situation, space, version_upgrade,
 };
 use crate::{
     cli::{
-        check::args::Lost,
         connection::source::{Cluster, Source},
         driver::end::{NOT_NEEDED, RECOVERY_REFUSED},
     },

@@ -1,8 +1,8 @@
 //! Gives the planner the reading of a command, and words its refusals.
 
+use super::args::Lost;
 use crate::{
     cli::{
-        check::args::Lost,
         connection::source::Cluster,
         terminal::{self, WIDTH},
     },

@@ -8,11 +8,10 @@ pub use operator::{Webhook, measurements};
 pub use volumes::{BoundPvc, Volumes};
 
 use super::{
-    check::args::Lost,
     connection::ssh::Warnings,
     driver::{Procedure, console::Console, drive, end::COMPLETE, inherited, roll::Rolling},
     recover::{
-        args::RecoverArguments,
+        args::{Lost, RecoverArguments},
         dialogue::Terms,
         object::{declared, valid},
         procedure::Recovery,

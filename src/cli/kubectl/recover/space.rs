@@ -1,11 +1,13 @@
 //! Checks the disks of the survivors with the user's rights. The operator may run no command in a pod.
+//!
+//! The status names the removals and the snapshots only in its text, so this asks the planner for them.
 
 use crate::{
     cli::{
-        check::args::Lost,
         connection::source::Purpose,
         kubectl::{change::is_declared, check::source, place::Cluster},
         recover::{
+            args::Lost,
             situation,
             space::{of_removals, unchecked},
         },
