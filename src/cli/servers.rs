@@ -122,7 +122,7 @@ async fn ended_server(
     ));
 
     let next_step = recovery
-        .map(|state| snapshot::from_net(state, &source.commands(cluster)))
+        .map(|state| snapshot::from_safety_snapshots(state, &source.commands(cluster)))
         .unwrap_or_default();
     if !next_step.is_empty() {
         text += ".\n";

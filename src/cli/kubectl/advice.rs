@@ -182,11 +182,11 @@ fn losses(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
         let is_known =
             !host.pod_name.is_empty() && decide(object, &request(&host.pod_name), now).is_ok();
         let name = if is_known { &host.pod_name } else { &host.host_id };
-        let is_successor = |node: &NodeStatus| {
+        let is_replacement = |node: &NodeStatus| {
             node.pod_name == host.pod_name
                 && node.host_id.as_ref().is_some_and(|id| *id != host.host_id)
         };
-        let text = if object.status.iter().flat_map(|status| &status.nodes).any(is_successor) {
+        let text = if object.status.iter().flat_map(|status| &status.nodes).any(is_replacement) {
             format!(
                 "a new, empty node runs in {name}. If the data of the former node is gone, \
                  declare that node lost"
@@ -205,7 +205,7 @@ fn losses(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
 /// Suggests `confirm-alive` for hosts that are declared lost but answer. Such a declaration ends by
 /// itself, but its entry stays in the spec.
 fn mistaken_declarations(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Vec<Advice> {
-    // A recovery has removed these, so they are not silent. The status of their pods still has their ids.
+    // A recovery has removed these, so they are not unresponsive. The status of their pods still has their ids.
     let recovery = status.journal.iter().filter_map(|journal| journal.recovery_state());
     let removed: Vec<_> =
         recovery.flat_map(|last| last.settled_hosts()).map(|host| host.to_string()).collect();

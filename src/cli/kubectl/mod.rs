@@ -152,7 +152,7 @@ pub async fn run(plugin: &Plugin) -> Result<u8, Error> {
 
 /// Prints a topic of the manual, or the list of all topics. Returns the exit code.
 pub fn explain(ExplainArguments { topic, dialect }: &ExplainArguments) -> Result<u8, Error> {
-    let text = explain::for_machines(topic.as_deref(), *dialect, Layout::of_stdout());
+    let text = explain::for_servers(topic.as_deref(), *dialect, Layout::of_stdout());
     terminal::write(&text.map_err(Error::mistake)?);
     Ok(0)
 }

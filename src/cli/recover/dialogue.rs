@@ -16,7 +16,7 @@ pub(in crate::cli) trait Dialogue {
 #[derive(Clone, Copy, Default)]
 pub(in crate::cli) struct Terms {
     pub is_dry_run: bool,
-    /// Whether the plan has a jump to which nobody has consented.
+    /// Whether the plan has a version upgrade to which nobody has consented.
     pub lacks_consent: bool,
 }
 

@@ -138,13 +138,14 @@ async fn carry_out(run: Run<'_>) -> Result<End, Error> {
         events: &events,
         stored: stored.as_ref(),
     };
-    let Reviewed { lost, to_replace, is_jump, mut remarks } = match review.of(&mut cluster).await? {
-        Ok(reviewed) => reviewed,
-        Err(end) => {
-            drop(facts.map(std::fs::remove_file));
-            return Ok(end);
-        }
-    };
+    let Reviewed { lost, to_replace, changes_release, mut remarks } =
+        match review.of(&mut cluster).await? {
+            Ok(reviewed) => reviewed,
+            Err(end) => {
+                drop(facts.map(std::fs::remove_file));
+                return Ok(end);
+            }
+        };
     if lost.is_empty() {
         return Err(Error::mistake(
             "no host is lost; `group0-operator recovery-plan --lost none` says what to do",
@@ -164,7 +165,7 @@ async fn carry_out(run: Run<'_>) -> Result<End, Error> {
     let is_brief = !arguments.show_commands && arguments.cluster.output == Output::Text;
     let terms = Terms {
         is_dry_run: arguments.dry_run,
-        lacks_consent: is_jump && version_upgrade::lacks_consent(arguments, begun.as_ref()),
+        lacks_consent: changes_release && version_upgrade::lacks_consent(arguments, begun.as_ref()),
     };
 
     let object = object::declared(arguments, begun, &lost);

@@ -259,7 +259,9 @@ fn failed_safeguard(plan: &Plan, begun: &RecoveryState) -> Option<String> {
 
     let is_safeguard = match &failed.action {
         Action::Maintain { task: MaintenanceTask::Prepare(_), .. } => true,
-        Action::Maintain { task: MaintenanceTask::SaveSchema { .. }, .. } => begun.jump.is_some(),
+        Action::Maintain { task: MaintenanceTask::SaveSchema { .. }, .. } => {
+            begun.new_release.is_some()
+        }
         _ => false,
     };
 

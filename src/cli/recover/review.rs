@@ -62,7 +62,7 @@ pub(super) struct Review<'a> {
 pub(super) struct Reviewed {
     pub lost: BTreeSet<Uuid>,
     pub to_replace: BTreeSet<Uuid>,
-    pub is_jump: bool,
+    pub changes_release: bool,
     /// Further sections for its plan.
     pub remarks: Vec<Section>,
 }
@@ -79,11 +79,11 @@ impl Review<'_> {
             self.events.say(WITHOUT_JOURNAL);
         }
 
-        let jump = version_upgrade::checked(self.arguments, &situation)?;
+        let new_release = version_upgrade::checked(self.arguments, &situation)?;
         let mut reviewed = Reviewed {
             lost: situation.lost.clone(),
             to_replace: situation.options.to_replace.clone(),
-            is_jump: jump.is_some(),
+            changes_release: new_release.is_some(),
             remarks: Vec::new(),
         };
 
@@ -103,8 +103,8 @@ impl Review<'_> {
 
         let offer =
             if self.hooks.replace.is_none() { give_up::offer(&situation, &plan) } else { None };
-        match self.routes(cluster, &plan, jump).await {
-            Ok(ways) => reviewed.remarks.push(ways),
+        match self.routes(cluster, &plan, new_release).await {
+            Ok(routes_used) => reviewed.remarks.push(routes_used),
             Err(refusal) => {
                 self.events.show(vec![refusal]);
                 return Ok(Err(RECOVERY_REFUSED));
@@ -176,7 +176,7 @@ impl Review<'_> {
         &self,
         cluster: &mut Cluster,
         plan: &RecoveryPlan,
-        jump: Option<Target>,
+        new_release: Option<Target>,
     ) -> Result<Section, Section> {
         let space =
             space::of_removals(self.source, cluster, plan, self.arguments.accepts(LITTLE_SPACE))
@@ -189,13 +189,18 @@ impl Review<'_> {
             .iter()
             .filter_map(|node| Some((node, routes.get(&node.name)?)))
             .collect();
-        let jump = jump.map(|target| (target, self.installer));
+        let new_release = new_release.map(|target| (target, self.installer));
 
-        let mut ways =
-            preflight::try_routes(&self.source.settings.access, self.hooks, plan, &nodes, jump)
-                .await?;
-        ways.entries.extend(space.into_iter().map(Entry::Item));
-        Ok(ways)
+        let mut routes_used = preflight::try_routes(
+            &self.source.settings.access,
+            self.hooks,
+            plan,
+            &nodes,
+            new_release,
+        )
+        .await?;
+        routes_used.entries.extend(space.into_iter().map(Entry::Item));
+        Ok(routes_used)
     }
 
     /// Names the hosts of `--shrink` and `--remove-host` that the plan replaces all the same.

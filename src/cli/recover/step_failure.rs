@@ -19,7 +19,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The survivors may see a new node down for a moment, so a setback must last this long.
+/// The survivors may see a new node down for a moment, so a failure must last this long.
 const LASTS: Duration = Duration::from_secs(10);
 
 /// The time after which the user hears that no new node has appeared.
@@ -29,9 +29,9 @@ const APPEARS_WITHIN: SignedDuration = SignedDuration::from_secs(50);
 pub(super) struct Watch {
     /// When this run of the command has first seen the recovery.
     started_at: Option<Timestamp>,
-    /// Since when the plan reports a setback.
+    /// Since when the plan reports a failure.
     since: Option<Instant>,
-    /// When the log of the lost node's machine was last read.
+    /// When the log of the lost node's server was last read.
     read: Option<Instant>,
     /// The start of the replacement whose absence was reported.
     told: Option<Timestamp>,

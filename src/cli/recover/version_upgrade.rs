@@ -22,7 +22,7 @@ pub(super) fn installer(arguments: &RecoverArguments) -> Result<Installer, Error
     Ok(Installer { changes })
 }
 
-/// Returns the release of the jump, which may be that of a recovery that has begun. Fails if an option
+/// Returns the new release, which may be that of a recovery that has begun. Fails if an option
 /// for it is missing.
 pub(super) fn checked(
     arguments: &RecoverArguments,
@@ -32,7 +32,7 @@ pub(super) fn checked(
         return Err(Error::mistake("--install needs the release: add --to, such as --to 2026.1"));
     }
 
-    let Some(target) = situation.jump() else { return Ok(None) };
+    let Some(target) = situation.new_release() else { return Ok(None) };
     if arguments.to.is_some_and(|to| to != target) {
         return Err(Error::mistake(format!(
             "this recovery has begun with --to {target}; finish it with that release"
@@ -51,13 +51,13 @@ pub(super) fn checked(
     Ok(Some(target))
 }
 
-/// Whether the plan may only be shown, because nobody has consented to its jump.
+/// Whether the plan may only be shown, because nobody has consented to its version upgrade.
 pub(in crate::cli) fn lacks_consent(
     arguments: &RecoverArguments,
     begun: Option<&RecoveryJournal>,
 ) -> bool {
     let is_approved =
-        begun.and_then(RecoveryJournal::active).is_some_and(|state| state.jump.is_some());
+        begun.and_then(RecoveryJournal::active).is_some_and(|state| state.new_release.is_some());
     let is_wanted =
         arguments.to.is_some() || begun.is_some_and(|object| object.recovery.to_release.is_some());
 

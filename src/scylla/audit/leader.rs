@@ -31,7 +31,8 @@ pub(super) fn has_snapshots(
         !stores_rows || recovery.has_snapshot(&name.name)
     };
 
-    (request.recovery.skip_snapshot && recovery.jump.is_none()) || inventory.names().all(is_covered)
+    (request.recovery.skip_snapshot && recovery.new_release.is_none())
+        || inventory.names().all(is_covered)
 }
 
 /// Whether this action prepares an approved recovery, and changes no setting.
@@ -53,7 +54,7 @@ pub(super) fn permits_maintenance(
             let have_left = members.all(|host| !recovery.lost.contains(&HostId(host)));
             have_left && !seeds.is_empty() && seeds.iter().all(|seed| !lost.contains(seed))
         }
-        MaintenanceTask::MovePeer { present, .. } if recovery.jump.is_some() => {
+        MaintenanceTask::MovePeer { present, .. } if recovery.new_release.is_some() => {
             let leader = recovery.led.as_ref().map(|led| led.leader.0);
             let mut members = inventory.answers().flat_map(|node| &node.facts.members);
             members.any(|member| member.host_id == leader && member.peer == *present)
@@ -106,7 +107,7 @@ pub(super) fn is_harmless(
             leader.facts.excluded.contains(&host.0) || !leader.facts.has(Behavior::ExcludeNode);
         fate.filter(|_| are_clear && is_barred)
     };
-    let jumps = own.zip(recovery.jump).is_some_and(|(own, target)| {
+    let gets_new_release = own.zip(recovery.new_release).is_some_and(|(own, target)| {
         !own.facts.version.parse().is_ok_and(|release| target.is(release))
     });
     match (task, own) {
@@ -157,11 +158,13 @@ pub(super) fn is_harmless(
                 && match write {
                     Write::ForgetMembership if own.facts.group != Some(former) => false,
                     Write::ForgetMembership
-                        if !jumps && !own.facts.has(Behavior::RecoveryLeader) =>
+                        if !gets_new_release && !own.facts.has(Behavior::RecoveryLeader) =>
                     {
                         false
                     }
-                    Write::ForgetMembership if !jumps && is_in_pods && !has_key(own) => false,
+                    Write::ForgetMembership if !gets_new_release && is_in_pods && !has_key(own) => {
+                        false
+                    }
                     Write::ForgetMembership if !starts_with_key(inventory, led, node) => false,
                     Write::ForgetMembership if leads => {
                         is_furthest
@@ -175,7 +178,7 @@ pub(super) fn is_harmless(
         }
         (DatabaseTask::RestartPod { .. }, Some(own)) => match own.facts.group {
             None => (leads || is_new(leader)) && starts_with_key(inventory, led, node),
-            Some(group) if group == former => is_in_pods && !has_key(own) && !jumps,
+            Some(group) if group == former => is_in_pods && !has_key(own) && !gets_new_release,
             Some(_) => is_in_pods && have_joined && own.facts.recovery_leader.is_some(),
         },
         (DatabaseTask::Exclude { hosts }, Some(own)) => {

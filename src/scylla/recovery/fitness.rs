@@ -204,12 +204,12 @@ impl SafetyChecks<'_> {
 
         let mut violations = BTreeMap::<_, Vec<_>>::new();
         for (name, start) in view.starts().filter(|(name, _)| survives(name)) {
-            for violation in start.with_release(self.jump).violations() {
+            for violation in start.with_release(self.new_release).violations() {
                 violations.entry(violation).or_default().push(name.clone());
             }
         }
 
-        let release = self.jump.map(|target| format!(" with {target}")).unwrap_or_default();
+        let release = self.new_release.map(|target| format!(" with {target}")).unwrap_or_default();
         let mut refusals = Vec::new();
         for (violation, nodes) in violations {
             let (nodes, remedy, next_step) = if violation.needs_majority {
@@ -243,8 +243,8 @@ impl SafetyChecks<'_> {
         refusals
     }
 
-    /// Says why a survivor would refuse the release of a jump, whatever its settings.
-    pub(super) fn forbids_jump(&self) -> Option<String> {
+    /// Says why a survivor would refuse the new release, whatever its settings.
+    pub(super) fn forbids_new_release(&self) -> Option<String> {
         let view = View::of(self.situation.cluster_facts)?;
         let target = super::version_upgrade::needed(self.situation)?;
 

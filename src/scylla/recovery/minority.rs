@@ -53,7 +53,7 @@ impl Situation<'_> {
             node.details.has_tablets && !node.facts.has(Behavior::ClusterRepair)
         };
 
-        (self.jump().is_none() && self.survivors().iter().any(lacks_request)).then(|| {
+        (self.new_release().is_none() && self.survivors().iter().any(lacks_request)).then(|| {
             "Repair the tables with tablets: run nodetool repair on each node, one after the other."
                 .into()
         })

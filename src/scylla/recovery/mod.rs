@@ -7,12 +7,12 @@
 //!
 //! - A [`situation`] has all facts, and the supervisor of its platform. [`survivors`] reads the progress of each node.
 //! - [`planner`] is the one place that plans. [`safety`] finds each [`refusal`], and [`procedure`] chooses one of two.
-//! - [`steps`] and [`leader`] list the steps of these two. A [`jump`] adds a newer release.
+//! - [`steps`] and [`leader`] list the steps of these two. A [`version_upgrade`] adds a newer release.
 //! - A lost [`minority`] gets only the last steps of the latter, and group 0 stays.
 //! - [`losses`] and [`exposure`] say which data is gone.
-//! - Each survivor gets a snapshot as a [`net`]. [`dropped`] finds the rows that need it, the [`forecast`] names them,
+//! - Each survivor gets a [`safety_snapshot`]. [`dropped`] finds the rows that need it, the [`forecast`] names them,
 //!   and a step of the [`leader`] loads them.
-//! - [`snapshot`] is the way on where no procedure fits, and [`remaining`] lists the work after a recovery.
+//! - [`snapshot`] is the next step where no procedure fits, and [`remaining`] lists the work after a recovery.
 //! - [`text`] writes a plan for people, and [`run`] carries it out.
 
 mod completion;

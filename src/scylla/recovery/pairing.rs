@@ -20,11 +20,11 @@ pub(super) fn pairs<'a>(
         // Two data centres may have a rack of this name.
         let is_unique = racks.keys().filter(|(_, other)| other == rack).count() == 1;
         let is_in_rack =
-            |claimed: Option<&String>| is_unique && claimed.is_some() && claimed == *rack;
+            |named_rack: Option<&String>| is_unique && named_rack.is_some() && named_rack == *rack;
 
         // A cloud's snitch ignores the rack of a template, so the only rack needs no match.
         let takes_all = racks.len() == 1 && nodes.len() == hosts.len();
-        let fitting = nodes.iter().filter(|(_, claimed)| takes_all || is_in_rack(*claimed));
+        let fitting = nodes.iter().filter(|(_, named_rack)| takes_all || is_in_rack(*named_rack));
         let names: Vec<_> = fitting.map(|(name, _)| *name).collect();
         if names.len() == hosts.len() {
             pairs.extend(hosts.iter().copied().zip(names));

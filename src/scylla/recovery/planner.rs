@@ -33,8 +33,8 @@ impl Situation<'_> {
             return self.plan_for_minority(survivors);
         }
 
-        let jump = self.jump();
-        if let Some(recovery) = LeaderRecovery::begun(self, survivors, jump) {
+        let new_release = self.new_release();
+        if let Some(recovery) = LeaderRecovery::begun(self, survivors, new_release) {
             let objections = recovery.objections();
             return if objections.is_empty() { Ok(recovery.plan(true)) } else { Err(objections) };
         }
@@ -42,7 +42,7 @@ impl Situation<'_> {
         let members = survivors::members(survivors);
         let procedure = safety::procedure(self, survivors, &members)?;
         if procedure == Procedure::RecoveryLeader
-            && let Some(recovery) = LeaderRecovery::new(self, survivors, jump)
+            && let Some(recovery) = LeaderRecovery::new(self, survivors, new_release)
         {
             return Ok(recovery.plan(false));
         }
@@ -78,7 +78,7 @@ impl Situation<'_> {
             return self.begun.as_ref().is_some_and(RecoveryState::is_irreversible);
         }
 
-        LeaderRecovery::begun(self, &self.survivors(), self.final_jump()).is_some()
+        LeaderRecovery::begun(self, &self.survivors(), self.fixed_new_release()).is_some()
     }
 
     fn no_survivor(&self) -> Refusal {

@@ -43,7 +43,7 @@ impl SafetyChecks<'_> {
         }
 
         let has_begun = self.survivors.iter().any(|node| node.reached != RecoveryStage::Nothing);
-        if let Some(target) = self.jump {
+        if let Some(target) = self.new_release {
             let message = "A recovery with the state `recovery` is under way, which cannot change \
                            the release. Leave --to out, and remove spec.recovery.toRelease.";
             let is_under_way = |node: &Survivor<'_>| node.reached != RecoveryStage::Nothing;
@@ -88,7 +88,7 @@ impl SafetyChecks<'_> {
             let message = format!(
                 "Some tables use tablets. After a recovery through the state `recovery`, the \
                  cluster would look healthy but crash at the next CREATE TABLE. {}",
-                self.remaining_ways()
+                self.alternatives()
             );
             return Err(Refusal::new(RefusalCode::Tablets, names(self.survivors), message)
                 .leading_to(NextStep::NewCluster));
@@ -166,7 +166,7 @@ impl SafetyChecks<'_> {
 
         let message = format!(
             "The survivors run {oldest} and {newest}, which have no procedure in common. {}",
-            self.remaining_ways()
+            self.alternatives()
         );
         Some(
             Refusal::new(RefusalCode::MixedReleases, names(self.survivors), message)
@@ -175,10 +175,10 @@ impl SafetyChecks<'_> {
     }
 
     /// Names the ways for survivors that no procedure recovers on their releases, the best first.
-    fn remaining_ways(&self) -> String {
+    fn alternatives(&self) -> String {
         let nodes: Vec<_> = self.survivors.iter().map(|node| node.facts).collect();
         let warning = "Change no release yourself: such a node needs a majority to start.";
-        if let Some(obstacle) = self.forbids_jump() {
+        if let Some(obstacle) = self.forbids_new_release() {
             return format!(
                 "{obstacle} {warning} Bring a lost voter back if you can. Otherwise {NEW_CLUSTER}"
             );
@@ -188,7 +188,7 @@ impl SafetyChecks<'_> {
             Way::Jump(target) => format!(
                 "{warning} The survivors can rejoin with {target}, which ScyllaDB does not \
                  document. For that plan, {}. Otherwise {NEW_CLUSTER}",
-                (self.situation.supervisor.wording.jump)(target)
+                (self.situation.supervisor.wording.new_release)(target)
             ),
             _ => format!("{warning} Bring a lost voter back if you can. Otherwise {NEW_CLUSTER}"),
         }

@@ -87,7 +87,7 @@ fn lost_pods(
 ) -> Option<Remaining> {
     let Kubectl { program, namespace } = kubectl;
 
-    // While a member is silent, a pod that seems lost could belong to a survivor or to a joining node.
+    // While a member is unresponsive, a pod that seems lost could belong to a survivor or to a joining node.
     let answers = |host: &Uuid| survivors.iter().any(|node| node.facts.host_id == *host);
     let mut voters = survivors.iter().flat_map(|node| &node.facts.voters);
     if !survivors::members(survivors).keys().all(answers) || !voters.all(answers) {
@@ -96,8 +96,8 @@ fn lost_pods(
 
     let is_lost = |node: &&Node| {
         // A stranger may have taken writes since, or may be the true survivor.
-        let is_silent = !matches!(node.answer, Ok(_) | Err(ReadFailure::Stranger { .. }));
-        is_silent
+        let is_unresponsive = !matches!(node.answer, Ok(_) | Err(ReadFailure::Stranger { .. }));
+        is_unresponsive
             && pods::is_pod(&node.name)
             && node.host_id.is_none_or(|host| situation.lost.contains(&host))
     };

@@ -26,7 +26,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// How nodes return from recovery mode to their group 0.
-const WAY_BACK: &str = "These nodes are in recovery mode, or will enter it at their next start. \
+const ROLLBACK: &str = "These nodes are in recovery mode, or will enter it at their next start. \
                         If the cluster has never finished moving its schema to Raft, follow \
                         ScyllaDB's manual. Otherwise, to return them to their group 0, run this \
                         statement on each node: UPDATE system.scylla_local SET value = \
@@ -41,7 +41,8 @@ pub(super) fn procedure(
 ) -> Result<Procedure, Vec<Refusal>> {
     let witnesses = witnesses(situation);
     let view = View::of(&witnesses).ok_or_else(Vec::new)?;
-    let judge = SafetyChecks { situation, survivors, members, jump: situation.jump(), view };
+    let judge =
+        SafetyChecks { situation, survivors, members, new_release: situation.new_release(), view };
 
     if survivors.iter().all(|node| node.facts.is_before_raft()) {
         let message = format!(
@@ -56,7 +57,7 @@ pub(super) fn procedure(
         return Err(vec![refusal]);
     }
 
-    let mut refusals = judge.silent();
+    let mut refusals = judge.unresponsive();
     if let Some(needless) = judge.majority(refusals.is_empty()) {
         return Err(vec![needless]);
     }
@@ -107,9 +108,9 @@ pub(super) fn of_minority(situation: &Situation<'_>, survivors: &[Survivor<'_>])
     let witnesses = witnesses(situation);
     let Some(view) = View::of(&witnesses) else { return vec![no_view(Vec::new())] };
     let members = &survivors::members(survivors);
-    let judge = SafetyChecks { situation, survivors, members, jump: None, view };
+    let judge = SafetyChecks { situation, survivors, members, new_release: None, view };
 
-    let mut refusals = judge.silent();
+    let mut refusals = judge.unresponsive();
     refusals.extend(judge.unknown());
     refusals.extend(judge.alive());
     refusals.extend(judge.running());
@@ -143,7 +144,7 @@ pub(super) struct SafetyChecks<'a> {
     pub survivors: &'a [Survivor<'a>],
     pub members: &'a BTreeMap<Uuid, Location>,
     /// The release with which the survivors rejoin.
-    pub jump: Option<Target>,
+    pub new_release: Option<Target>,
     view: View<'a>,
 }
 
@@ -175,7 +176,7 @@ impl SafetyChecks<'_> {
         // The choice of the procedure has judged the releases.
         let is_judged = |code: &RefusalCode| {
             *code == RefusalCode::MixedReleases
-                || (*code == RefusalCode::Tablets && self.jump.is_some())
+                || (*code == RefusalCode::Tablets && self.new_release.is_some())
         };
 
         all.filter_map(|finding| {
@@ -200,14 +201,14 @@ impl SafetyChecks<'_> {
     /// Refuses a recovery if some members did not answer and nobody has declared them lost. Such a
     /// member may be alive behind a broken network. A member that shows a sign of life is never
     /// offered as lost.
-    fn silent(&self) -> Vec<Refusal> {
+    fn unresponsive(&self) -> Vec<Refusal> {
         let answered: BTreeSet<_> = self.survivors.iter().map(|node| node.facts.host_id).collect();
         let voters = self.survivors.iter().flat_map(|node| &node.facts.voters);
         let known: BTreeSet<_> = self.members.keys().chain(voters).copied().collect();
-        let is_silent =
+        let is_unresponsive =
             |host: &&Uuid| !answered.contains(*host) && !self.situation.lost.contains(*host);
-        let (living, silent): (Vec<_>, Vec<_>) =
-            known.iter().filter(is_silent).partition(|host| self.is_unreadable(**host));
+        let (living, unresponsive): (Vec<_>, Vec<_>) =
+            known.iter().filter(is_unresponsive).partition(|host| self.is_unreadable(**host));
 
         let without_rights: Vec<_> = self
             .situation
@@ -246,12 +247,12 @@ impl SafetyChecks<'_> {
             refusals.push(Refusal::new(RefusalCode::SurvivorUnreadable, nodes, message));
         }
 
-        let (unknown, silent): (Vec<_>, Vec<_>) =
-            silent.into_iter().partition(|host| self.is_in_doubt(**host));
+        let (unknown, unresponsive): (Vec<_>, Vec<_>) =
+            unresponsive.into_iter().partition(|host| self.is_in_doubt(**host));
         refusals.extend(self.without_view(unknown.into_iter()));
-        if !silent.is_empty() {
-            let why = reasons(&silent);
-            let ids: Vec<_> = silent.iter().map(ToString::to_string).collect();
+        if !unresponsive.is_empty() {
+            let why = reasons(&unresponsive);
+            let ids: Vec<_> = unresponsive.iter().map(ToString::to_string).collect();
             let message = format!(
                 "These members do not answer{why}, but they may be alive or able to restart.{} Try \
                  to bring them back: group 0 works again as soon as a majority of its voters is \
@@ -261,7 +262,7 @@ impl SafetyChecks<'_> {
                 self.start_warning(),
                 ids.join(",")
             );
-            let nodes = silent.iter().map(name).collect();
+            let nodes = unresponsive.iter().map(name).collect();
             refusals.push(Refusal::new(RefusalCode::NotDeclaredLost, nodes, message));
         }
 
@@ -437,7 +438,7 @@ impl SafetyChecks<'_> {
         let left = Some(quorum::count(furthest, counts)).filter(|left| left.is_majority())?;
         if !entered.is_empty() {
             let message =
-                format!("A majority of the voters is left, so no recovery is needed. {WAY_BACK}");
+                format!("A majority of the voters is left, so no recovery is needed. {ROLLBACK}");
             return Some(Refusal::new(RefusalCode::AlreadyBegun, entered, message));
         }
 
@@ -479,7 +480,7 @@ impl SafetyChecks<'_> {
         let is_majority = self.survivors.len() > self.situation.lost.len();
         (is_majority && !self.has_forgotten()).then(|| {
             let message =
-                format!("The survivors form a majority, so no recovery is needed. {WAY_BACK}");
+                format!("The survivors form a majority, so no recovery is needed. {ROLLBACK}");
             Refusal::new(RefusalCode::AlreadyBegun, names(self.survivors), message)
         })
     }

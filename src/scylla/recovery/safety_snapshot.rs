@@ -34,8 +34,8 @@ pub(super) fn step<'s>(
     (kind, tag): (StepKind, String),
     is_past: bool,
 ) -> Option<RecoveryStep> {
-    // A jump has no way back without its snapshots.
-    if situation.options.skips_snapshots && situation.jump().is_none() {
+    // A version upgrade has no rollback without its snapshots.
+    if situation.options.skips_snapshots && situation.new_release().is_none() {
         return None;
     }
 
@@ -86,7 +86,7 @@ pub(crate) fn open(plan: &RecoveryPlan) -> impl Iterator<Item = &String> {
     orders(plan).filter(|(order, _)| !order.done).map(|(order, _)| &order.node)
 }
 
-/// Returns the part of an ending about the rows that only a snapshot has.
+/// Returns the part of a final summary about the rows that only a snapshot has.
 pub(crate) fn to_load(recovery: &RecoveryState, commands: &Commands) -> Vec<Section> {
     let mut sections = Vec::new();
 
@@ -114,7 +114,7 @@ pub(crate) fn to_load(recovery: &RecoveryState, commands: &Commands) -> Vec<Sect
     sections
 }
 
-/// Returns the part of an ending that says how each snapshot is deleted.
+/// Returns the part of a final summary that says how each snapshot is deleted.
 pub(crate) fn to_delete(recovery: &RecoveryState) -> Vec<Section> {
     let loads = recovery.loads();
     let mut sections = Vec::new();

@@ -52,9 +52,9 @@ pub(crate) struct Situation<'a> {
 
     /// Reasons outside of the database that forbid a plan.
     pub obstacles: Vec<Refusal>,
-    /// The volume claims of each lost host whose pod is known.
+    /// The PVCs of each lost host whose pod is known.
     pub pvcs: BTreeMap<Uuid, Vec<Pvc>>,
-    /// The volume claims of each pod.
+    /// The PVCs of each pod.
     pub pods: BTreeMap<String, Vec<Pvc>>,
     /// The rack of each StatefulSet, where its template or its label names one.
     pub racks: BTreeMap<String, String>,
@@ -206,23 +206,26 @@ impl<'a> Situation<'a> {
     /// Returns the name of each lost host's node, or else the host's address.
     pub fn names_of_the_lost(&self) -> Vec<String> {
         let members = survivors::members(&self.survivors());
-        let is_silent =
+        let is_unresponsive =
             |node: &&Node| !matches!(node.answer, Ok(_) | Err(ReadFailure::NoMember(_)));
-        let silent: Vec<_> = self.nodes.iter().filter(is_silent).collect();
+        let unresponsive: Vec<_> = self.nodes.iter().filter(is_unresponsive).collect();
 
         let node_of = |host: &Uuid| {
             let is_place = |name: &str| {
                 name != host.to_string() && (!self.supervisor.keeps_places || pods::is_pod(name))
             };
-            silent.iter().copied().find(|node| node.host_id == Some(*host) && is_place(&node.name))
+            unresponsive
+                .iter()
+                .copied()
+                .find(|node| node.host_id == Some(*host) && is_place(&node.name))
         };
 
-        let homeless = self.lost.iter().filter(|host| node_of(host).is_none());
-        let hosts: Vec<_> = homeless.filter_map(|host| Some((*host, members.get(host)?))).collect();
+        let unplaced = self.lost.iter().filter(|host| node_of(host).is_none());
+        let hosts: Vec<_> = unplaced.filter_map(|host| Some((*host, members.get(host)?))).collect();
 
         // A plan deletes the PVC of the pod that a lost host gets here.
         let may_pair = self.begun.is_some() || !self.cluster_facts.may_hide_living_member();
-        let vacant = silent.iter().filter(|node| may_pair && node.host_id.is_none());
+        let vacant = unresponsive.iter().filter(|node| may_pair && node.host_id.is_none());
         let vacant: Vec<_> =
             vacant.map(|node| (node.name.as_str(), self.rack_of(&node.name))).collect();
         let pairs = pairing::pairs(&hosts, &vacant);

@@ -14,10 +14,10 @@ use crate::{
     },
 };
 
-/// Ends each refusal whose way on is a new cluster.
+/// Ends each refusal whose next step is a new cluster.
 pub(super) const NEW_CLUSTER: &str =
     "load snapshots of the survivors into a new cluster, as `recovery-plan` prints.";
-/// Ends each refusal whose way on is to give up a node that has rows.
+/// Ends each refusal whose next step is to give up a node that has rows.
 pub(super) const SAVE_ROWS: &str =
     "save its rows before you give it up, as `recovery-plan` prints.";
 
@@ -26,8 +26,9 @@ const FOLDER: &str = "rows";
 
 /// Returns the steps to which these objections refer.
 pub(crate) fn next_step(objections: &[Refusal], commands: &Commands) -> Vec<Section> {
-    let leading_to =
-        |way| objections.iter().filter(move |objection| objection.next_step == Some(way));
+    let leading_to = |next_step| {
+        objections.iter().filter(move |objection| objection.next_step == Some(next_step))
+    };
 
     if let Some(objection) = leading_to(NextStep::NewCluster).next() {
         return into_new_cluster(&objection.nodes, commands);
@@ -56,8 +57,8 @@ fn into_new_cluster(survivors: &[String], commands: &Commands) -> Vec<Section> {
     sections
 }
 
-/// Returns the way on for survivors that start no more, although they have the snapshots of this recovery.
-pub(crate) fn from_net(recovery: &RecoveryState, commands: &Commands) -> Vec<Section> {
+/// Returns the next step for survivors that start no more, although they have the snapshots of this recovery.
+pub(crate) fn from_safety_snapshots(recovery: &RecoveryState, commands: &Commands) -> Vec<Section> {
     let mut snapshots = recovery.snapshots();
     let own = snapshots.remove_entry(&recovery.snapshot_tag());
     let Some((tag, nodes)) = own.or_else(|| snapshots.pop_last()) else { return Vec::new() };

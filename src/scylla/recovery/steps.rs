@@ -317,7 +317,7 @@ fn cancellation(survivors: &[Survivor<'_>]) -> &'static str {
     if survivors.iter().all(Survivor::has_unfinished_move) { DELETE_STATE } else { RESET_STATE }
 }
 
-/// The way back for nodes that are in recovery mode although no node is lost.
+/// The rollback for nodes that are in recovery mode although no node is lost.
 pub(super) fn leave_recovery(survivors: &[Survivor<'_>]) -> Vec<RecoveryStep> {
     let there = |node: &&Survivor<'_>| node.reached != RecoveryStage::Nothing;
     let order = |node: &Survivor<'_>, request| NodeRequest::new(node.name, request);

@@ -336,7 +336,7 @@ fn one_lost_pod_is_replaced_while_every_member_answers() {
 }
 
 #[test]
-fn plan_and_ending_say_that_quorum_fails_without_new_nodes() {
+fn plan_and_summary_say_that_quorum_fails_without_new_nodes() {
     let before = text::brief(&plan(&situation("r0-majority-lost")).unwrap(), &[], false);
     let over = Recording { lost: LOST.into(), ..situation("r5-recovered") };
     let after = Remaining::of(&over.situation(), None, &Completion::default()).sections();

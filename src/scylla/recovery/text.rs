@@ -91,7 +91,7 @@ pub(crate) fn whole(
 
 /// Returns the plan with the commands that are still to run, for `recover` and `status.recovery.plan`.
 pub(crate) fn open(plan: &RecoveryPlan, remarks: &[Section], commands: &Commands) -> Vec<Section> {
-    // A fence that is due ends with the claims. The plain one would keep the new node out.
+    // A fence that is due ends with the PVCs. The plain one would keep the new node out.
     let is_fenced = plan.completion.is_some();
 
     whole(plan, remarks, |order| {
@@ -112,7 +112,11 @@ pub(crate) fn open(plan: &RecoveryPlan, remarks: &[Section], commands: &Commands
 }
 
 /// Returns the plan for a person who lets the program run its commands. Only the first step is that person's.
-pub(super) fn brief(plan: &RecoveryPlan, remarks: &[Section], is_jump: bool) -> Vec<Section> {
+pub(super) fn brief(
+    plan: &RecoveryPlan,
+    remarks: &[Section],
+    changes_release: bool,
+) -> Vec<Section> {
     let regroup = "The survivors form a new group 0 in these steps.";
     let purpose = match &plan.led {
         _ if plan.keeps_group() => OF_MINORITY,
@@ -129,7 +133,7 @@ pub(super) fn brief(plan: &RecoveryPlan, remarks: &[Section], is_jump: bool) -> 
             StepKind::Isolate => format!(". This step is yours. {}", step.note),
             StepKind::EndAuditWrites => format!(". {}", step.note),
             _ if Some(index) == no_return => " (the point of no return)".into(),
-            StepKind::ForgetGroup if plan.led.is_some() && !is_jump => {
+            StepKind::ForgetGroup if plan.led.is_some() && !changes_release => {
                 ". From now on, a crash of the leader takes the next step".into()
             }
             _ => String::new(),

@@ -1,5 +1,5 @@
 //! The part of a plan that gives the survivors a newer release.
-//! [`crate::scylla::cluster::way`] explains that jump.
+//! [`crate::scylla::cluster::way`] explains that version upgrade.
 
 use super::{
     Situation,
@@ -27,20 +27,20 @@ pub(crate) fn lacks(facts: &Facts, target: Target) -> bool {
 
 impl Situation<'_> {
     /// Returns the release with which the survivors rejoin, unless each keeps its own.
-    pub fn jump(&self) -> Option<Target> {
+    pub fn new_release(&self) -> Option<Target> {
         if self.keeps_group() {
             return None;
         }
 
         let is_due =
             |target: &Target| self.survivors().iter().any(|node| lacks(node.facts, *target));
-        self.final_jump().or_else(|| self.options.release.filter(is_due))
+        self.fixed_new_release().or_else(|| self.options.release.filter(is_due))
     }
 
     /// Returns the approved release, once a survivor may have forgotten its group.
-    pub(super) fn final_jump(&self) -> Option<Target> {
+    pub(super) fn fixed_new_release(&self) -> Option<Target> {
         let begun = self.begun.as_ref()?;
-        let target = begun.jump?;
+        let target = begun.new_release?;
 
         let has_left = |node: &Survivor<'_>| node.facts.group != Some(begun.group.0);
         let is_final = begun.is_irreversible()
@@ -50,7 +50,7 @@ impl Situation<'_> {
     }
 }
 
-/// Returns the release of the jump, if nothing else recovers these survivors in place.
+/// Returns the new release, if nothing else recovers these survivors in place.
 pub(super) fn needed(situation: &Situation<'_>) -> Option<Target> {
     let survivors = situation.survivors();
     let nodes: Vec<_> = survivors.iter().map(|node| node.facts).collect();
@@ -76,7 +76,7 @@ pub(super) fn refusal(target: Target, survivors: &[Survivor<'_>]) -> Option<Refu
     Some(Refusal::new(RefusalCode::UnknownRelease, vec![], format!("{objection} {remedy}")))
 }
 
-/// Refuses to go on without a jump, if a survivor would restart on a release that knows no leader.
+/// Refuses to go on without a version upgrade, if a survivor would restart on a release that knows no leader.
 pub(super) fn forgotten(survivors: &[Survivor<'_>], supervisor: &Supervisor) -> Option<Refusal> {
     let behind = names(survivors.iter().filter(|node| !node.facts.has(Behavior::RecoveryLeader)));
     let nodes: Vec<_> = survivors.iter().map(|node| node.facts).collect();
@@ -85,24 +85,27 @@ pub(super) fn forgotten(survivors: &[Survivor<'_>], supervisor: &Supervisor) -> 
     let message = format!(
         "A recovery with a newer release is under way, and this survivor still needs that \
          release. To go on, {}.",
-        (supervisor.wording.jump)(target)
+        (supervisor.wording.new_release)(target)
     );
     Some(Refusal::new(RefusalCode::AlreadyBegun, behind, message))
 }
 
 /// Returns the release of the replacements, unless all survivors run it already. The oldest one has
 /// each enabled feature, and enables no further one.
-pub(super) fn of_replacements(survivors: &[Survivor<'_>], jump: Option<Target>) -> Option<Target> {
+pub(super) fn of_replacements(
+    survivors: &[Survivor<'_>],
+    new_release: Option<Target>,
+) -> Option<Target> {
     let releases =
         || survivors.iter().filter_map(|node| node.facts.version.parse::<Release>().ok());
     let oldest = releases().min().filter(|oldest| Some(*oldest) != releases().max());
 
-    jump.or(oldest.map(Target::from))
+    new_release.or(oldest.map(Target::from))
 }
 
 /// Returns the part of a plan that a person must read before the consent.
 pub(super) fn warning(situation: &Situation<'_>) -> Option<Section> {
-    let target = situation.jump()?;
+    let target = situation.new_release()?;
     let behind = names(situation.survivors().iter().filter(|node| lacks(node.facts, target)));
     if behind.is_empty() {
         return None;

@@ -75,7 +75,7 @@ pub(crate) struct Wording {
     /// Lets a stopped recovery go on.
     pub resume: &'static str,
     /// Asks for a plan in which the survivors rejoin with this release.
-    pub jump: fn(Target) -> String,
+    pub new_release: fn(Target) -> String,
 }
 
 impl Supervisor {

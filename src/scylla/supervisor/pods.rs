@@ -28,7 +28,7 @@ pub(crate) const KUBELET: Supervisor = Supervisor {
                         policy allows. It has no effect on a pod with hostNetwork: switch its machine off.",
         add_nodes: "leave out --shrink, spec.recovery.replaceLostNodes and addNodes",
         resume: "edit a reason in spec.recovery.confirmDead",
-        jump: |target| {
+        new_release: |target| {
             format!(
                 "commit the image of {target} to each StatefulSet, with the updateStrategy OnDelete, \
                      and delete no pod. Then run `kubectl group0 recover --to {target}`"

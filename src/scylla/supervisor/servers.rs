@@ -28,7 +28,7 @@ pub(crate) const SERVICE_MANAGER: Supervisor = Supervisor {
         isolation: "",
         add_nodes: "run `recover` without --shrink",
         resume: "run this command again",
-        jump: |target| format!("run `recover` with --to {target} and --install"),
+        new_release: |target| format!("run `recover` with --to {target} and --install"),
     },
 
     // Nothing shows what a tool such as Puppet will do. The plan asks the user to suspend it.

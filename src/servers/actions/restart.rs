@@ -79,7 +79,7 @@ impl Execution<'_> {
 
     /// Returns the install for the restart of a survivor, unless it is known to have the release.
     fn survivor_install(&self) -> Result<Option<String>, Failure> {
-        let Some(target) = self.journal.recovery().and_then(|state| state.jump) else {
+        let Some(target) = self.journal.recovery().and_then(|state| state.new_release) else {
             return Ok(None);
         };
 

@@ -161,7 +161,7 @@ fn explain_on(
 
 /// Explains a topic as `group0-operator explain` does, whose user may have no Kubernetes. A finding is
 /// ScyllaDB's unless `--dialect` says otherwise, and has no runbook with `kubectl` behind it.
-pub(super) fn for_machines(
+pub(super) fn for_servers(
     topic: Option<&str>,
     dialect: Option<Dialect>,
     layout: Layout,
@@ -345,13 +345,13 @@ mod tests {
     }
 
     #[test]
-    fn a_user_on_machines_gets_no_kubectl() {
+    fn a_user_on_servers_gets_no_kubectl() {
         let names: Vec<_> =
             crate::plan::finding::Code::ALL.iter().copied().map(|name| name.to_string()).collect();
         assert!(topics().is_superset(&names.iter().cloned().collect()));
 
         for topic in names.iter().map(|name| Some(name.as_str())).chain([None, Some("qwzx")]) {
-            let text = for_machines(topic, None, LAYOUT).unwrap_or_else(|error| error);
+            let text = for_servers(topic, None, LAYOUT).unwrap_or_else(|error| error);
             assert!(!text.contains("kubectl"), "{text}");
         }
     }
@@ -363,7 +363,7 @@ mod tests {
             assert!(in_pods.contains("kubectl group0 recover"), "{in_pods}");
             assert!(!in_pods.contains("--ssh"), "{in_pods}");
         }
-        assert!(for_machines(Some("RecoveryRefused"), None, LAYOUT).unwrap().contains("--ssh"));
+        assert!(for_servers(Some("RecoveryRefused"), None, LAYOUT).unwrap().contains("--ssh"));
 
         let refusal = Blocker::StopRefused { why: String::new() };
         assert_eq!(refusal.how_to(), Some("scylladb/upgrade-kubernetes"));

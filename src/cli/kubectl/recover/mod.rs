@@ -211,7 +211,7 @@ impl Run<'_> {
             }
 
             Next::Declare(patch) => self.declare(&patch).await?,
-            Next::Jump(target) => self.ask_for_release(target).await?,
+            Next::AskForRelease(target) => self.ask_for_release(target).await?,
             Next::Approve if self.has_asked => {
                 return Ok(
                     self.end("The plan has changed. Run this command again to read it.", REFUSED)

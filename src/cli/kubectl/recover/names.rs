@@ -43,14 +43,14 @@ pub(super) fn hosts(named: &[String], status: &Group0UpgradeStatus) -> Result<Ve
         status.nodes.iter().any(|node| node.pod_name == *pod)
             && status.members.iter().all(|member| member.pod_name.as_ref() != Some(pod))
     };
-    let homeless = members_in(None);
+    let without_pod = members_in(None);
 
     let host = |name: &String| match members_in(Some(name))[..] {
         [host] => Ok(host.to_owned()),
-        [] if is_vacant(name) && !homeless.is_empty() => Err(format!(
+        [] if is_vacant(name) && !without_pod.is_empty() => Err(format!(
             "--lost {name}: nothing shows which host has run in this pod. These hosts are down, and \
              have no known pod: {}. Give --lost the ids of those that are permanently lost",
-            homeless.join(",")
+            without_pod.join(",")
         )),
         [] => Ok(name.clone()),
         ref several => Err(format!(

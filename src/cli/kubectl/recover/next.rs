@@ -16,7 +16,7 @@ pub(super) enum Next {
     /// Changes `spec`, so that the operator makes a plan. No node is changed before the approval.
     Declare(Value),
     /// Asks for a plan in which the survivors rejoin with this release.
-    Jump(Target),
+    AskForRelease(Target),
     Approve,
     /// Restarts a container, prepares that, or loads a snapshot, with the user's permissions.
     Restart(DueCommand),
@@ -57,7 +57,9 @@ pub(super) fn with_release(next: Next, object: &Group0Upgrade, wanted: Option<Ta
     let is_new = |target: &Target| spec.to_release != Some(target.to_string());
 
     match wanted.filter(is_new) {
-        Some(target) if next.is_planned() && !spec.confirm_dead.is_empty() => Next::Jump(target),
+        Some(target) if next.is_planned() && !spec.confirm_dead.is_empty() => {
+            Next::AskForRelease(target)
+        }
         _ => next,
     }
 }
@@ -150,7 +152,7 @@ pub(super) fn after_declaration(status: &Group0UpgradeStatus) -> Next {
     }
 }
 
-/// During a recovery, survivors and new nodes are silent, too. So only a host id declares a further loss.
+/// During a recovery, survivors and new nodes are unresponsive, too. So only a host id declares a further loss.
 pub(super) fn declaration(
     object: &Group0Upgrade,
     status: &Group0UpgradeStatus,
@@ -218,7 +220,7 @@ mod tests {
     };
     use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
 
-    /// Returns a recovery under way, in which host `a` in `db-0` is silent.
+    /// Returns a recovery under way, in which host `a` in `db-0` is unresponsive.
     fn under_way() -> Group0Upgrade {
         let recovery = json!({"planHash": "v2-", "group": uuid::Uuid::nil(), "lost": [], "beganAt": Timestamp::UNIX_EPOCH});
         let journal = Journal {

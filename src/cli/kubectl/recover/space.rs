@@ -18,7 +18,7 @@ use crate::{
     text::{listed, outline::Section},
 };
 
-/// Returns sentences for the plan, or a refusal. As on machines, unread disks refuse nothing.
+/// Returns sentences for the plan, or a refusal. As on servers, unread disks refuse nothing.
 pub(super) async fn check(
     cluster: &Cluster,
     object: &Group0Upgrade,

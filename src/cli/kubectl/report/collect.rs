@@ -91,17 +91,18 @@ pub async fn collect(
     let operators = operators.map(|list| list.items).map_err(|error| api_error_text(&error));
     let pods = own.pods.as_deref().unwrap_or_default();
     let operating = operators.as_deref().unwrap_or_default();
-    let machines = hide_machines(cluster, pods, operating, &mut found.redactor).await;
+    let kubernetes_nodes =
+        hide_kubernetes_nodes(cluster, pods, operating, &mut found.redactor).await;
 
     let (now, layout) = (Timestamp::now(), Layout { width: WIDTH, colours: Colours::Off });
     found.text("status.txt", Ok(screen::text(&View::new(object, now), now, layout)));
     found.objects("group0upgrade.yaml", &Ok(vec![object]), fields::UPGRADE);
-    found.objects("kubernetes-nodes.yaml", &machines, fields::NODE);
+    found.objects("kubernetes-nodes.yaml", &kubernetes_nodes, fields::NODE);
     found.objects("pods.yaml", &own.pods, fields::POD);
     found.objects("operator-pods.yaml", &operators, fields::POD);
     found.objects("statefulsets.yaml", &own.sets, fields::STATEFUL_SET);
     found.objects("poddisruptionbudgets.yaml", &own.budgets, fields::BUDGET);
-    found.objects("persistentvolumeclaims.yaml", &own.pvcs, fields::CLAIM);
+    found.objects("persistentvolumeclaims.yaml", &own.pvcs, fields::PVC);
     found.objects("events.yaml", &own.events, fields::EVENT);
 
     let mut texts =
@@ -116,15 +117,15 @@ pub async fn collect(
 }
 
 /// Teaches the redactor the names of all Kubernetes nodes. Returns those that run the cluster's pods.
-async fn hide_machines(
+async fn hide_kubernetes_nodes(
     cluster: &Cluster,
     pods: &[Pod],
     operators: &[Pod],
     redactor: &mut Redactor,
 ) -> Listed<Node> {
-    let machine = |pod: &Pod| pod.spec.as_ref()?.node_name.clone();
-    let used: BTreeSet<_> = pods.iter().filter_map(machine).collect();
-    for name in used.iter().cloned().chain(operators.iter().filter_map(machine)) {
+    let kubernetes_node = |pod: &Pod| pod.spec.as_ref()?.node_name.clone();
+    let used: BTreeSet<_> = pods.iter().filter_map(kubernetes_node).collect();
+    for name in used.iter().cloned().chain(operators.iter().filter_map(kubernetes_node)) {
         redactor.hide(&name);
     }
     let nodes = Api::<Node>::all(cluster.client.clone()).list(&ListParams::default()).await;

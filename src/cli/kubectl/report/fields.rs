@@ -42,7 +42,7 @@ pub const STATEFUL_SET: Fields = &[
 pub const BUDGET: Fields =
     &["spec minAvailable|maxUnavailable|unhealthyPodEvictionPolicy", "status"];
 
-pub const CLAIM: Fields =
+pub const PVC: Fields =
     &["spec accessModes|resources|storageClassName|volumeName", "status phase|capacity"];
 
 pub const EVENT: Fields = &[

@@ -48,7 +48,7 @@ impl Objects {
         let pvcs =
             list(cluster, |pvc: &PersistentVolumeClaim| is_numbered(&pvc.name_any(), &prefixes))
                 .await;
-        // By name, because the pod or the claim of an event may be gone.
+        // By name, because the pod or the PVC of an event may be gone.
         let events = list(cluster, |event: &Event| {
             let Some(object) = &event.regarding else { return false };
             let name = object.name.clone().unwrap_or_default();
@@ -68,7 +68,7 @@ impl Objects {
     }
 }
 
-/// The names of a StatefulSet's claims, without the ordinal of the pod.
+/// The names of a StatefulSet's PVCs, without the ordinal of the pod.
 fn pvc_prefixes(set: &StatefulSet) -> impl Iterator<Item = String> {
     let templates = set.spec.iter().flat_map(|spec| spec.volume_claim_templates.iter().flatten());
     templates.map(|template| format!("{}-{}", template.name_any(), set.name_any()))

@@ -1,4 +1,4 @@
-//! Replaces addresses and machine names in a report with placeholders, and applies [`secrets`]. The
+//! Replaces addresses and the names of Kubernetes nodes in a report with placeholders, and applies [`secrets`]. The
 //! same address always gets the same placeholder, so that readers can still tell nodes apart.
 
 use super::secrets;
@@ -26,16 +26,16 @@ static DASHED: LazyLock<Regex> =
 #[derive(Debug, Default)]
 pub struct Redactor {
     addresses: BTreeMap<IpAddr, String>,
-    machines: BTreeMap<String, String>,
+    kubernetes_nodes: BTreeMap<String, String>,
     left_out: usize,
 }
 
 impl Redactor {
-    /// Adds the name of a machine, which later texts must not contain.
-    pub fn hide(&mut self, machine: &str) {
-        let next = format!("machine-{}", self.machines.len() + 1);
-        if !machine.is_empty() && machine.parse::<IpAddr>().is_err() {
-            self.machines.entry(machine.to_owned()).or_insert(next);
+    /// Adds the name of a Kubernetes node, which later texts must not contain.
+    pub fn hide(&mut self, kubernetes_node: &str) {
+        let next = format!("machine-{}", self.kubernetes_nodes.len() + 1);
+        if !kubernetes_node.is_empty() && kubernetes_node.parse::<IpAddr>().is_err() {
+            self.kubernetes_nodes.entry(kubernetes_node.to_owned()).or_insert(next);
         }
     }
 
@@ -45,7 +45,7 @@ impl Redactor {
             "replaced by placeholders: {} addresses and {} names of machines; left out: {} texts \
              that look like passwords or keys",
             self.addresses.len(),
-            self.machines.len(),
+            self.kubernetes_nodes.len(),
             self.left_out
         )
     }
@@ -60,9 +60,9 @@ impl Redactor {
         }
     }
 
-    /// Returns the text without IP addresses, names of machines, and secrets that have a sign.
+    /// Returns the text without IP addresses, names of Kubernetes nodes, and secrets that have a sign.
     pub fn text(&mut self, text: &str) -> String {
-        let (text, left_out) = secrets::leave_out(&self.without_machines(text));
+        let (text, left_out) = secrets::leave_out(&self.without_kubernetes_nodes(text));
         self.left_out += left_out;
         let text = self.without_addresses(&text);
         let replace = |found: &regex::Captures<'_>| match found[0].replace('-', ".").parse() {
@@ -73,8 +73,8 @@ impl Redactor {
     }
 
     /// Replaces whole names only. The domain after a name belongs to it.
-    fn without_machines(&self, text: &str) -> String {
-        let mut names: Vec<_> = self.machines.iter().collect();
+    fn without_kubernetes_nodes(&self, text: &str) -> String {
+        let mut names: Vec<_> = self.kubernetes_nodes.iter().collect();
         names.sort_by_key(|(name, _)| std::cmp::Reverse(name.len()));
         let is_of_name = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
         let mut text = text.to_owned();
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn whole_names_of_machines_are_replaced_with_their_domains() {
+    fn whole_names_of_kubernetes_nodes_are_replaced_with_their_domains() {
         let mut redactor = Redactor::default();
         redactor.hide("db");
         redactor.hide("rack1-a");

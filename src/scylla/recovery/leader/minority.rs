@@ -28,7 +28,7 @@ impl<'a> LeaderRecovery<'a> {
         let leader = approved.and_then(|led| find(survivors, led.leader.0)).or(oldest)?;
 
         let former = leader.facts.group?;
-        Some(Self { situation, survivors, leader, former, jump: None, keeps_group: true })
+        Some(Self { situation, survivors, leader, former, new_release: None, keeps_group: true })
     }
 
     pub(super) fn steps_for_minority(&self, led: &LeaderPlan) -> Vec<RecoveryStep> {
@@ -67,8 +67,8 @@ impl<'a> LeaderRecovery<'a> {
     /// Refuses a plan that needs a new node for a host without a pod.
     pub fn lacking_place(&self, plan: &RecoveryPlan) -> Option<Refusal> {
         let fates = plan.led.iter().flat_map(|led| &led.fates);
-        let homeless = fates.filter(|(_, fate)| fate.is_replaced && !is_pod(&fate.node));
-        let hosts: Vec<_> = homeless.map(|(host, _)| host.to_string()).collect();
+        let unplaced = fates.filter(|(_, fate)| fate.is_replaced && !is_pod(&fate.node));
+        let hosts: Vec<_> = unplaced.map(|(host, _)| host.to_string()).collect();
         if hosts.is_empty() || !self.situation.supervisor.keeps_places {
             return None;
         }

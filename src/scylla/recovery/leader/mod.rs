@@ -89,13 +89,13 @@ pub(super) struct LeaderRecovery<'a> {
     /// The former group 0. Nil if no survivor has a trace of it left.
     former: Uuid,
     /// The release with which the survivors rejoin, unless each keeps its own.
-    jump: Option<Target>,
+    new_release: Option<Target>,
     /// Whether the majority lives. The former group then stays, and the leader only takes the requests.
     keeps_group: bool,
 }
 
 /// A member that is not lost, but does not answer.
-struct Silent {
+struct UnresponsiveMember {
     host: Uuid,
     /// Its address, or else its id.
     name: String,
@@ -106,7 +106,7 @@ impl<'a> LeaderRecovery<'a> {
     pub fn new(
         situation: &'a Situation<'a>,
         survivors: &'a [Survivor<'a>],
-        jump: Option<Target>,
+        new_release: Option<Target>,
     ) -> Option<Self> {
         let leader = choose(survivors)?;
         Some(Self {
@@ -114,7 +114,7 @@ impl<'a> LeaderRecovery<'a> {
             survivors,
             leader,
             former: leader.facts.group?,
-            jump,
+            new_release,
             keeps_group: false,
         })
     }
@@ -123,7 +123,7 @@ impl<'a> LeaderRecovery<'a> {
     pub fn begun(
         situation: &'a Situation<'a>,
         survivors: &'a [Survivor<'a>],
-        jump: Option<Target>,
+        new_release: Option<Target>,
     ) -> Option<Self> {
         if let Some(begun) = &situation.begun
             && let Some(led) = &begun.led
@@ -138,26 +138,26 @@ impl<'a> LeaderRecovery<'a> {
                 survivors,
                 leader,
                 former,
-                jump,
+                new_release,
                 keeps_group: false,
             });
         }
 
-        Self::without_journal(situation, survivors, jump)
+        Self::without_journal(situation, survivors, new_release)
     }
 
     /// Finds such a recovery in the answers alone.
     fn without_journal(
         situation: &'a Situation<'a>,
         survivors: &'a [Survivor<'a>],
-        jump: Option<Target>,
+        new_release: Option<Target>,
     ) -> Option<Self> {
         let is_on_raft = |node: &Survivor<'_>| {
             node.facts.stored_topology == Migration::Raft
                 && (node.facts.schema == Migration::Raft || node.facts.has_interrupted_join())
         };
-        let knows_leader =
-            jump.is_some() || survivors.iter().any(|node| node.facts.has(Behavior::RecoveryLeader));
+        let knows_leader = new_release.is_some()
+            || survivors.iter().any(|node| node.facts.has(Behavior::RecoveryLeader));
         if situation.lost.is_empty() || !knows_leader || !survivors.iter().all(is_on_raft) {
             return None;
         }
@@ -192,7 +192,7 @@ impl<'a> LeaderRecovery<'a> {
             survivors,
             leader,
             former: former.unwrap_or_default(),
-            jump,
+            new_release,
             keeps_group: false,
         })
     }
@@ -226,8 +226,8 @@ impl<'a> LeaderRecovery<'a> {
             && self.leader.facts.in_group().any(|host| *host == node.facts.host_id)
     }
 
-    fn silent(&self) -> Vec<Silent> {
-        let mut silent = Vec::new();
+    fn unresponsive(&self) -> Vec<UnresponsiveMember> {
+        let mut unresponsive = Vec::new();
 
         for member in &self.leader.facts.members {
             if let Some(host) = member.host_id
@@ -239,11 +239,11 @@ impl<'a> LeaderRecovery<'a> {
                 } else {
                     member.peer.to_string()
                 };
-                silent.push(Silent { host, name });
+                unresponsive.push(UnresponsiveMember { host, name });
             }
         }
 
-        silent
+        unresponsive
     }
 }
 

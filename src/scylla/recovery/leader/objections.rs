@@ -1,6 +1,6 @@
 //! The reasons for which a recovery with `recovery_leader` that has begun must not go on now.
 
-use super::{LeaderRecovery, NOT_SEEN_DOWN, Silent, steps};
+use super::{LeaderRecovery, NOT_SEEN_DOWN, UnresponsiveMember, steps};
 use crate::{
     plan::finding::RefusalCode,
     scylla::{
@@ -46,7 +46,7 @@ impl LeaderRecovery<'_> {
     }
 
     /// Returns a further sentence, as long as the leader can get its former group back.
-    fn way_back(&self) -> String {
+    fn rollback_advice(&self) -> String {
         match self.leader.facts.group {
             None => format!(" {}", steps::undo(self.former)),
             Some(_) => String::new(),
@@ -66,7 +66,7 @@ impl LeaderRecovery<'_> {
         let message = format!(
             "This host is declared lost, but answers or is seen up. It would take writes that \
              the cluster never sees. Switch it off, and keep it off.{}",
-            self.way_back()
+            self.rollback_advice()
         );
         unless_empty(Refusal::new(RefusalCode::LostNodeAlive, hosts, message))
     }
@@ -82,7 +82,7 @@ impl LeaderRecovery<'_> {
         };
         let mut objection =
             no_view(self.situation.lost.iter().filter(is_unknown).map(Uuid::to_string).collect());
-        objection.message += &self.way_back();
+        objection.message += &self.rollback_advice();
 
         unless_empty(objection)
     }
@@ -97,9 +97,9 @@ impl LeaderRecovery<'_> {
         unless_empty(Refusal::new(RefusalCode::GroupsDiffer, nodes, message))
     }
 
-    /// Names the silent survivors that the others see down, or else those that they do not.
+    /// Names the unresponsive survivors that the others see down, or else those that they do not.
     fn absent(&self, views: &Views, are_down: bool) -> Option<Refusal> {
-        // A replacement is silent for hours. It is in the new group 0, or about to join it.
+        // A replacement is unresponsive for hours. It is in the new group 0, or about to join it.
         let facts = self.leader.facts;
         let is_replacement = |host: Uuid| {
             let joins = |member: &Member| {
@@ -112,11 +112,12 @@ impl LeaderRecovery<'_> {
             is_in_new_group || facts.members.iter().any(joins)
         };
 
-        let away = self.silent().into_iter().filter(|member| {
+        let away = self.unresponsive().into_iter().filter(|member| {
             !is_replacement(member.host)
                 && (views.liveness(member.host) == Liveness::Dead) == are_down
         });
-        let nodes = away.map(|Silent { host, name }| format!("{host} ({name})")).collect();
+        let nodes =
+            away.map(|UnresponsiveMember { host, name }| format!("{host} ({name})")).collect();
 
         let message = if are_down {
             "A recovery is under way, and this survivor is down. Start it. If it has forgotten its \
@@ -129,10 +130,10 @@ impl LeaderRecovery<'_> {
     }
 
     fn of_release(&self) -> Option<Refusal> {
-        match self.jump {
+        match self.new_release {
             None if self.keeps_group => None,
             None => version_upgrade::forgotten(self.survivors, self.situation.supervisor),
-            Some(target) if self.survivors.iter().any(|node| self.jumps(node)) => {
+            Some(target) if self.survivors.iter().any(|node| self.gets_new_release(node)) => {
                 version_upgrade::refusal(target, self.survivors)
             }
             Some(_) => None,

@@ -1,7 +1,7 @@
 //! The steps that give the data its replicas back: replacements, removals and the repair. They take
 //! hours, so each has its progress, and a sign that it has failed.
 
-use super::{LeaderRecovery, Silent, stall};
+use super::{LeaderRecovery, UnresponsiveMember, stall};
 use crate::{
     observation::HostId,
     plan::step_failure::StepFailure,
@@ -66,7 +66,7 @@ impl LeaderRecovery<'_> {
         }
         replacements.extend(self.without_replace_key(led));
 
-        let release = match version_upgrade::of_replacements(self.survivors, self.jump) {
+        let release = match version_upgrade::of_replacements(self.survivors, self.new_release) {
             Some(target) => format!(" with nodes of {target}"),
             None => String::new(),
         };
@@ -175,7 +175,7 @@ impl LeaderRecovery<'_> {
     }
 
     /// Returns the reading that shows the end of a replacement. If its new node was lost, too, tablets name
-    /// the first host until that node has a successor.
+    /// the first host until that node has a replacement.
     fn rebuilt(&self, host: Uuid, led: &LeaderPlan) -> NodeRequest {
         let facts = self.leader.facts;
         let is_orphaned = !self.is_member(host)
@@ -198,15 +198,15 @@ impl LeaderRecovery<'_> {
         }
     }
 
-    /// Returns the silent members for which the next replacement waits.
-    fn awaited(&self) -> Vec<Silent> {
-        let mut silent = self.silent();
-        if !silent.is_empty() {
+    /// Returns the unresponsive members for which the next replacement waits.
+    fn awaited(&self) -> Vec<UnresponsiveMember> {
+        let mut unresponsive = self.unresponsive();
+        if !unresponsive.is_empty() {
             let stalled = self.stalled();
-            silent.retain(|member| !stalled.contains(&member.host));
+            unresponsive.retain(|member| !stalled.contains(&member.host));
         }
 
-        silent
+        unresponsive
     }
 
     /// Only the views of the survivors show that a new node has ended. ScyllaDB rolls one back by itself
@@ -229,7 +229,7 @@ impl LeaderRecovery<'_> {
             is_new && views.liveness(host) == Liveness::Dead && facts.members.iter().any(has_joined)
         };
         if is_rebuilding
-            && let Some(Silent { host, name }) =
+            && let Some(UnresponsiveMember { host, name }) =
                 awaited.iter().find(|member| has_ended(member.host))
         {
             return Some(StepFailure::ReplacementEnded { host: HostId(*host), node: name.clone() });

@@ -55,7 +55,7 @@ impl LeaderRecovery<'_> {
 
         // A restart would give a pod the new release while it has its former group.
         let supervisor = self.situation.supervisor;
-        let note = if supervisor.restarts_for_settings && self.jump.is_none() {
+        let note = if supervisor.restarts_for_settings && self.new_release.is_none() {
             "This is harmless as long as a node has its group id. Each restarts now, so \
              that it has the key after a later crash, too."
         } else {
@@ -73,7 +73,9 @@ impl LeaderRecovery<'_> {
                 .map(name)
                 .chain(
                     self.all()
-                        .filter(|node| supervisor.restarts_for_settings && !self.jumps(node))
+                        .filter(|node| {
+                            supervisor.restarts_for_settings && !self.gets_new_release(node)
+                        })
                         .map(load),
                 )
                 .collect(),
@@ -238,7 +240,7 @@ impl LeaderRecovery<'_> {
             }
         };
 
-        let after_crash = if self.jumps(leader) {
+        let after_crash = if self.gets_new_release(leader) {
             "After a crash, its former release serves rows, and the recovery goes on."
         } else {
             "From now on any start of the leader creates the new group 0, also one after a crash."
@@ -312,7 +314,8 @@ impl LeaderRecovery<'_> {
     }
 
     pub(super) fn verification(&self, led: &LeaderPlan) -> RecoveryStep {
-        let is_whole = self.silent().is_empty() && self.all().all(|node| self.compare(node).done);
+        let is_whole =
+            self.unresponsive().is_empty() && self.all().all(|node| self.compare(node).done);
         let is_over = is_whole && self.situation.lost.iter().all(|host| self.is_gone(*host));
 
         RecoveryStep::new(

@@ -1,4 +1,4 @@
-//! The steps that a jump adds to the procedure with `recovery_leader`, or changes in it.
+//! The steps that a version upgrade adds to the procedure with `recovery_leader`, or changes in it.
 
 use super::LeaderRecovery;
 use crate::{
@@ -32,13 +32,13 @@ pub(in crate::scylla::recovery) fn address_correction(
 
 impl LeaderRecovery<'_> {
     /// Whether this survivor gets another release in its restart.
-    pub(super) fn jumps(&self, node: &Survivor<'_>) -> bool {
-        self.jump.is_some_and(|target| version_upgrade::lacks(node.facts, target))
+    pub(super) fn gets_new_release(&self, node: &Survivor<'_>) -> bool {
+        self.new_release.is_some_and(|target| version_upgrade::lacks(node.facts, target))
     }
 
     /// Whether the leader has this behavior once it has founded the new group.
     pub(super) fn leader_has(&self, behavior: Behavior) -> bool {
-        match self.jump {
+        match self.new_release {
             Some(target) => target.release() >= behavior.since(),
             None => self.leader.facts.has(behavior),
         }
@@ -49,20 +49,22 @@ impl LeaderRecovery<'_> {
         &self,
         mut nodes: impl Iterator<Item = &'s Survivor<'s>>,
     ) -> String {
-        match self.jump {
-            Some(target) if nodes.any(|node| self.jumps(node)) => format!(" with {target}"),
+        match self.new_release {
+            Some(target) if nodes.any(|node| self.gets_new_release(node)) => {
+                format!(" with {target}")
+            }
             _ => String::new(),
         }
     }
 
-    /// Returns the step with the snapshots. On machines it saves the schema, too, which a new cluster
+    /// Returns the step with the snapshots. On servers it saves the schema, too, which a new cluster
     /// would need.
     pub(super) fn safeguard(&self, has_left: bool) -> Option<RecoveryStep> {
         let place = (StepKind::NameLeader, self.snapshot_tag());
         let mut step = safety_snapshot::step(self.situation, self.all(), place, has_left)?;
 
         if self.situation.supervisor.saves_schema
-            && (self.situation.options.is_carried_out || self.jump.is_some())
+            && (self.situation.options.is_carried_out || self.new_release.is_some())
         {
             let begun = self.journal().filter(|begun| begun.group.0 == self.former);
             let was_tried = |begun: &RecoveryState| {
@@ -76,9 +78,9 @@ impl LeaderRecovery<'_> {
             step.orders.insert(0, describe);
         }
 
-        if let Some(target) = self.jump {
+        if let Some(target) = self.new_release {
             // The step also fetches the packages, which an earlier plan has not done.
-            let is_new = self.journal().is_none_or(|begun| begun.jump != Some(target));
+            let is_new = self.journal().is_none_or(|begun| begun.new_release != Some(target));
             for order in step.orders.iter_mut().filter(|_| is_new) {
                 order.done = has_left;
             }

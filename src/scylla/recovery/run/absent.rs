@@ -1,4 +1,4 @@
-//! Says why a survivor is silent during a recovery, and which command brings it back.
+//! Says why a survivor is unresponsive during a recovery, and which command brings it back.
 
 use super::{context::Context, due, interrupted, pacing, report::Report, waits};
 use crate::{
@@ -25,14 +25,15 @@ use k8s_openapi::jiff::SignedDuration;
 const RESTART_PATIENCE: SignedDuration = SignedDuration::from_hours(1);
 /// For this time after a restart, an answer that lacks tables counts as a connection that the server has closed.
 const CLOSING: SignedDuration = SignedDuration::from_mins(1);
-/// The time between two inspections of the machine of a silent survivor.
+/// The time between two inspections of the server of an unresponsive survivor.
 pub(super) const INSPECT_EVERY: SignedDuration = SignedDuration::from_secs(5);
 /// A pod that ends for longer is reported.
 const SLOW_STOP: SignedDuration = SignedDuration::from_secs(15);
 /// The words with which a server refuses to start.
 const REFUSALS: [&str; 2] = ["Startup failed", "Bad configuration"];
 
-const STRANDED: &str = "a survivor cannot start by itself. Run the command in status.recovery.due";
+const CANNOT_START: &str =
+    "a survivor cannot start by itself. Run the command in status.recovery.due";
 
 /// Returns the wait for a survivor that has just been restarted, until it answers. A node that shuts
 /// down can answer in part, and `is_unread` then.
@@ -50,7 +51,7 @@ pub(super) fn restarting(context: Context<'_>, is_unread: bool) -> Option<Draft>
     let is_closing = input.now.duration_since(last.at) < CLOSING
         && input.node(&last.node).is_some_and(|node| !node.facts.unread.is_empty());
 
-    let is_absent = is_unread || is_ending || is_closing || context.is_silent(&last.node);
+    let is_absent = is_unread || is_ending || is_closing || context.is_unresponsive(&last.node);
     is_absent.then(|| await_start(context, last))
 }
 
@@ -70,7 +71,7 @@ pub(super) fn first_reading(context: Context<'_>) -> Option<Draft> {
     Some(context.input.wait(Phase::Recovering, vec![Blocker::RecoveryStepRunning { step }]))
 }
 
-/// Says why a restarted survivor is silent, with the command that lets it start, if one is known.
+/// Says why a restarted survivor is unresponsive, with the command that lets it start, if one is known.
 pub(super) fn await_start(context: Context<'_>, last: &LastTask) -> Draft {
     let input = context.input;
     let node = &last.node;
@@ -81,7 +82,7 @@ pub(super) fn await_start(context: Context<'_>, last: &LastTask) -> Draft {
     }
 
     // Release 0.2 let a node forget its group before its container had the key. After a crash, such a node
-    // is silent until the container restarts, so that command stays due.
+    // is unresponsive until the container restarts, so that command stays due.
     let is_still_due = context.needs_person(node, &last.task)
         && !context.state.has(&Mark::setting(&node.name, LEADER_KEY, None))
         && pod.is_some_and(|pod| pod.state == PodState::Running && pod.since < last.at);
@@ -144,7 +145,7 @@ pub(super) fn explained(context: Context<'_>, mut waiting: Draft) -> Draft {
         return waiting;
     }
 
-    // The rescue cures a start that has lacked its key.
+    // The rescue fixes a start that has lacked its key.
     let is_refusal = |error: &&String| {
         REFUSALS.iter().any(|words| error.contains(words)) && !error.contains(interrupted::NO_GROUP)
     };
@@ -160,7 +161,7 @@ pub(super) fn explained(context: Context<'_>, mut waiting: Draft) -> Draft {
     waiting.report.blockers = vec![waits::would_not_start(node, why)];
 
     let mut report = Report::new(StepKind::AwaitSurvivors.name(), Some(state));
-    report.sections = snapshot::from_net(state, &observation::commands(input));
+    report.sections = snapshot::from_safety_snapshots(state, &observation::commands(input));
     report.due =
         waiting.report.database_recovery.take().map(|former| former.due).unwrap_or_default();
     report.attach(&mut waiting);
@@ -176,7 +177,7 @@ pub(super) fn restarts_first(context: Context<'_>) -> Option<Draft> {
             .inventory
             .names()
             .filter(|other| other.rack == pod.rack && other.ordinal < pod.ordinal);
-        earlier.any(|other| context.is_silent(other))
+        earlier.any(|other| context.is_unresponsive(other))
     };
 
     for (pod, instance) in context.inventory().instances() {
@@ -189,7 +190,7 @@ pub(super) fn restarts_first(context: Context<'_>) -> Option<Draft> {
                 pod: pod.name.clone(),
                 command: command.clone(),
             };
-            return Some(awaiting_command(context, STRANDED, Some(due)));
+            return Some(awaiting_command(context, CANNOT_START, Some(due)));
         }
     }
 

@@ -92,7 +92,7 @@ struct Proposal<'a> {
     plan: &'a RecoveryPlan,
     active: Option<&'a RecoveryState>,
     lost: BTreeSet<HostId>,
-    jump: Option<Target>,
+    new_release: Option<Target>,
     /// The former group 0. `None` if every survivor has forgotten it.
     group: Option<GroupId>,
     /// The active recovery, if it has this plan and is past its first deletion. Its hash then stays,
@@ -188,8 +188,9 @@ pub(super) fn follow(
             input.wait(Phase::Recovering, vec![Blocker::RecoveryStepRunning { step: step.into() }])
         }
         Standing::Unapproved => {
-            let changes =
-                proposal.active.and_then(|state| changes::between(state, plan, proposal.jump));
+            let changes = proposal
+                .active
+                .and_then(|state| changes::between(state, plan, proposal.new_release));
             report.sections.splice(0..0, changes.clone());
             proposal.question(&remarks, changes)
         }
@@ -208,7 +209,7 @@ impl<'a> Proposal<'a> {
     fn new(input: &'a PlanInput<'a>, situation: &'a Situation<'a>, plan: &'a RecoveryPlan) -> Self {
         let active = situation.begun.as_ref();
         let lost: BTreeSet<_> = situation.lost.iter().copied().map(HostId).collect();
-        let jump = situation.jump();
+        let new_release = situation.new_release();
 
         // Without a leader, only the journal still knows the group that the survivors have forgotten.
         let group = match active {
@@ -217,16 +218,19 @@ impl<'a> Proposal<'a> {
         };
 
         let has_plan = |state: &&RecoveryState| {
-            state.led.is_some() && state.led == plan.led && state.lost == lost && state.jump == jump
+            state.led.is_some()
+                && state.led == plan.led
+                && state.lost == lost
+                && state.new_release == new_release
         };
         let frozen = active.filter(|state| has_plan(state) && situation.has_begun_with_leader());
         let hash = match (frozen, group) {
             (Some(state), _) => state.plan_hash.clone(),
-            (None, Some(group)) => hash::of(group, &lost, plan, jump, situation.consent),
+            (None, Some(group)) => hash::of(group, &lost, plan, new_release, situation.consent),
             (None, None) => String::new(),
         };
 
-        Self { input, situation, plan, active, lost, jump, group, frozen, hash }
+        Self { input, situation, plan, active, lost, new_release, group, frozen, hash }
     }
 
     /// Returns the active recovery, if it was approved with this very plan.
@@ -308,7 +312,10 @@ impl<'a> Proposal<'a> {
         self.plan.led.as_ref()?;
 
         let founds_group = !self.plan.keeps_group();
-        if founds_group && self.jump.is_none() && self.situation.answers().any(is_left_to_person) {
+        if founds_group
+            && self.new_release.is_none()
+            && self.situation.answers().any(is_left_to_person)
+        {
             return Some(OLDER_RELEASE);
         }
 
@@ -372,7 +379,7 @@ impl<'a> Proposal<'a> {
         let Self { input, plan, active, .. } = *self;
         let fates = || plan.led.iter().flat_map(|led| led.fates.values());
 
-        // The commands name only the claims that the approval covers.
+        // The commands name only the PVCs that the approval covers.
         let mut commands = observation::commands(input);
         let names = |fate: &Fate| fate.pvcs.iter().map(|pvc| pvc.name.clone()).collect();
         commands.0.pvcs = fates().map(|fate| (fate.node.clone(), names(fate))).collect();
@@ -411,7 +418,7 @@ impl<'a> Proposal<'a> {
         let mut asking = self.input.wait(Phase::Recovering, vec![Blocker::AwaitingApproval { of }]);
         asking.report.terminal.brief = Some(match changes {
             Some(changes) => Brief::Changes(vec![changes, text::summary(self.plan)]),
-            None => Brief::Steps(text::brief(self.plan, remarks, self.jump.is_some())),
+            None => Brief::Steps(text::brief(self.plan, remarks, self.new_release.is_some())),
         });
         asking
     }
@@ -425,7 +432,7 @@ impl<'a> Proposal<'a> {
         };
 
         let mut state = begun.clone();
-        state.jump = state.jump.or(self.jump);
+        state.new_release = state.new_release.or(self.new_release);
         steps::of_plan(self.input, self.plan, state)
     }
 
@@ -434,7 +441,7 @@ impl<'a> Proposal<'a> {
         let Self { input, plan, .. } = *self;
 
         let mut state = RecoveryState::new(self.hash.clone(), group, self.lost.clone(), input.now);
-        state.jump = self.jump;
+        state.new_release = self.new_release;
         state.led.clone_from(&plan.led);
         state.completion.clone_from(&plan.completion);
         state.loss = plan.data.as_deref().map(exposure::bounded);

@@ -34,7 +34,7 @@ pub(super) fn between(
             .push(format!("Host {} leads, because host {} {reason}.", now.leader, before.leader));
     }
 
-    if approved.jump != release {
+    if approved.new_release != release {
         changes.push(match release {
             Some(target) => format!("The survivors rejoin with {target}, as you now ask."),
             None => {

@@ -63,17 +63,17 @@ impl<'a> Context<'a> {
 
     /// Whether this node has served during the recovery, is still needed, and does not answer.
     pub fn is_missed(self, node: &PodName) -> bool {
-        self.is_silent(node)
+        self.is_unresponsive(node)
             && self.surviving_host(node).is_some_and(|host| self.state.served.contains(&host))
     }
 
-    pub fn is_silent(self, node: &PodName) -> bool {
+    pub fn is_unresponsive(self, node: &PodName) -> bool {
         self.inventory().answer(node).is_some_and(|answer| self.input.fresh(answer).is_err())
     }
 
     /// Whether this node answers, and gets another release in its next restart.
-    pub fn jumps(self, node: &PodName) -> bool {
-        lacks_release(self.input, self.state.jump, node)
+    pub fn gets_new_release(self, node: &PodName) -> bool {
+        lacks_release(self.input, self.state.new_release, node)
     }
 }
 

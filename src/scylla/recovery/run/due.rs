@@ -25,7 +25,7 @@ pub(super) fn instance<'a>(input: &'a PlanInput<'_>, pod: &str) -> Option<&'a In
     input.inventory.instances().find(|(name, _)| name.name == pod).map(|(_, instance)| instance)
 }
 
-/// Fails until the claims of this pod are read.
+/// Fails until the PVCs of this pod are read.
 pub(super) fn known_instance<'a>(
     input: &'a PlanInput<'_>,
     pod: &PodName,
@@ -33,14 +33,14 @@ pub(super) fn known_instance<'a>(
     instance(input, &pod.name).ok_or_else(|| running(format!("read the PVCs of {pod}")))
 }
 
-/// Also fails while this lost pod cannot end, because its machine does not answer.
+/// Also fails while this lost pod cannot end, because its Kubernetes node does not answer.
 pub(super) fn fenced_instance<'a>(
     input: &'a PlanInput<'_>,
     pod: &PodName,
 ) -> Result<&'a Instance, Wait> {
     match fence(input, &pod.name) {
         Some(command) if command.kind == DueKind::DeleteNode => {
-            Err(by_a_person(waits::ON_A_DEAD_MACHINE, Some(command)))
+            Err(by_a_person(waits::ON_A_DEAD_KUBERNETES_NODE, Some(command)))
         }
         _ => known_instance(input, pod),
     }
@@ -66,7 +66,7 @@ fn fence(input: &PlanInput<'_>, pod: &str) -> Option<DueCommand> {
     Some(DueCommand { kind, pod: pod.into(), command })
 }
 
-/// The same for several pods. Those on one machine need its command only once.
+/// The same for several pods. Those on one Kubernetes node need its command only once.
 pub(super) fn fences<'a>(
     input: &PlanInput<'_>,
     pods: impl Iterator<Item = &'a str>,
@@ -97,7 +97,7 @@ pub(super) fn restart(input: &PlanInput<'_>, order: &NodeRequest) -> Option<DueC
     Some(DueCommand { kind, pod: order.node.clone(), command })
 }
 
-/// The operator deletes the pod afterwards, which frees the claims.
+/// The operator deletes the pod afterwards, which frees the PVCs.
 pub(super) fn deletion(input: &PlanInput<'_>, pod: &str, pvcs: &[Pvc]) -> DueCommand {
     let names = pvcs.iter().flat_map(|pvc| [" ".into(), shell_word(&format!("pvc/{}", pvc.name))]);
     let names: String = names.collect();
@@ -111,7 +111,7 @@ pub(super) fn deletion_with_pod(input: &PlanInput<'_>, pod: &str, pvcs: &[Pvc]) 
     DueCommand { command: format!("{} pod/{pod}", due.command), ..due }
 }
 
-/// Returns the way on after a step has failed.
+/// Returns the next step after a step has failed.
 pub(super) fn after(input: &PlanInput<'_>, step_failure: &StepFailure) -> Option<DueCommand> {
     match step_failure {
         StepFailure::ReplacementEnded { host, node } => {

@@ -14,14 +14,14 @@ use crate::{
 use std::collections::BTreeSet;
 
 /// Returns the mark of the consent, and SHA-256 in hexadecimal. It covers the former group 0 and the lost hosts. With a leader it
-/// also covers that leader, the fate and the claims of each lost host, the loss, and the release of a
-/// jump. Without one it covers the new nodes, if any are wanted. It stays the same while the plan is
+/// also covers that leader, the fate and the PVCs of each lost host, the loss, and the release of a
+/// version upgrade. Without one it covers the new nodes, if any are wanted. It stays the same while the plan is
 /// carried out.
 pub(super) fn of(
     group: GroupId,
     lost: &BTreeSet<HostId>,
     plan: &RecoveryPlan,
-    jump: Option<Target>,
+    new_release: Option<Target>,
     consent: Consent,
 ) -> String {
     let lost: Vec<_> = lost.iter().map(ToString::to_string).collect();
@@ -38,7 +38,7 @@ pub(super) fn of(
         }
         (None, _) => String::new(),
     };
-    let release = jump.map(|target| format!(" to {target}")).unwrap_or_default();
+    let release = new_release.map(|target| format!(" to {target}")).unwrap_or_default();
 
     let text = format!("group {} without {}{choices}{release}", group.0, lost.join(" "));
     consent.plan_hash(&approval_hash(&text))
@@ -72,12 +72,12 @@ mod tests {
     const COMPLETION: &str =
         r#"{"pods":{"db-2":[{"name":"data-db-2","uid":"u"}]},"nodes":{"dc":1}}"#;
 
-    fn hash(plan: &RecoveryPlan, jump: Option<Target>) -> String {
+    fn hash(plan: &RecoveryPlan, new_release: Option<Target>) -> String {
         of(
             GroupId(Uuid::from_u128(1)),
             &[HostId(Uuid::from_u128(3))].into(),
             plan,
-            jump,
+            new_release,
             Consent::ByField,
         )
     }

@@ -12,7 +12,7 @@ use crate::{
     },
 };
 
-/// Whether the pod's successor gets a later patch level. A node in recovery mode starts that without
+/// Whether the replacement pod gets a later patch level. A node in recovery mode starts that without
 /// a majority.
 pub(super) fn gets_patch(input: &PlanInput<'_>, name: &PodName) -> bool {
     let instance = input.inventory.instance(name).filter(|instance| instance.image.changes);
@@ -24,7 +24,7 @@ pub(super) fn gets_patch(input: &PlanInput<'_>, name: &PodName) -> bool {
     })
 }
 
-/// Says why the template of a survivor's pod does not fit. Without a jump, that is a new release.
+/// Says why the template of a survivor's pod does not fit. Without a version upgrade, that is a new release.
 pub(super) fn of_pod(
     input: &PlanInput<'_>,
     target: Option<Target>,
@@ -85,7 +85,7 @@ pub(super) fn of_owner(
 
     let fix = upgrade::other_owner(input.inventory.layout(name)?, running, target.release())?;
 
-    // The cure names the new image, because only that one knows its user.
+    // The fix names the new image, because only that one knows its user.
     let has_image = instance.image.next_target().is_some_and(|next| next.series == target.series);
     let message = if has_image {
         format!("With {target}, {fix}")

@@ -51,7 +51,7 @@ pub(super) fn refusal(input: &PlanInput<'_>, step: &RecoveryStep, node: &str) ->
     }
 }
 
-/// Returns the cure for a survivor whose start fails each time.
+/// Returns the fix for a survivor whose start fails each time.
 pub(super) fn failed_start(context: Context<'_>, node: &PodName) -> Option<Blocker> {
     let recovery = context.state;
     let error = start_error(context.inventory().inspection(node)?)?;
@@ -69,7 +69,7 @@ pub(super) fn failed_start(context: Context<'_>, node: &PodName) -> Option<Block
             in_maintenance_mode(&deletion)
         )
     } else if error.contains(NO_QUORUM) && error.contains(&recovery.group.to_string()) {
-        recovery.jump?;
+        recovery.new_release?;
         TOO_EARLY.into()
     } else {
         return None;

@@ -1,9 +1,9 @@
-//! Carries a recovery out, for the operator and for `recover` on machines. Without a person's
+//! Carries a recovery out, for the operator and for `recover` on servers. Without a person's
 //! approval, it only shows the plan.
 //!
 //! Each reconcile refreshes the [`RecoveryState`], finds its [`stage`], and takes the first open one of
 //! its [`steps`]. The [`approval`] says whether a plan may be followed. The [`Supervisor`] knows what
-//! differs between machines, plain pods and scylla-operator.
+//! differs between servers, plain pods and scylla-operator.
 
 mod absent;
 mod approval;
@@ -26,11 +26,11 @@ mod report;
 mod rescue;
 mod safeguard;
 mod seeds;
-mod silence;
 mod situation;
 mod stage;
 mod steps;
 mod summary;
+mod unresponsive;
 mod waits;
 
 pub(in crate::scylla) use outcome::Outcome;
@@ -63,7 +63,7 @@ pub(in crate::scylla) fn decide(whole: &PlanInput<'_>) -> Outcome {
     let stored = input.state.recovery.clone();
     let declared = declared_hosts(input);
 
-    // The survey still shows which silent pods run a stranger.
+    // The facts still show which unresponsive pods run a stranger.
     if let Some(ended) = stored.as_ref().filter(|state| has_settled(state, &declared)) {
         let cluster_facts = answers::cluster_facts(whole);
         return summary::end(
@@ -261,7 +261,7 @@ fn refused(
         if let Some(waiting) = waiting.or_else(|| absent::first_reading(context)) {
             return Outcome::Recover(waiting);
         }
-        if let Some(step) = silence::instead_of(context, &objections) {
+        if let Some(step) = unresponsive::instead_of(context, &objections) {
             return Outcome::waiting(input, vec![Blocker::RecoveryStepRunning { step }]);
         }
     }

@@ -63,8 +63,8 @@ pub(super) fn of(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec<Refusa
 struct Restarts<'a> {
     input: &'a PlanInput<'a>,
     situation: &'a Situation<'a>,
-    jump: Option<Target>,
-    /// The jump that a refusal offers. Its obstacles come with that refusal.
+    new_release: Option<Target>,
+    /// The version upgrade that a refusal offers. Its obstacles come with that refusal.
     offered: Option<Target>,
     /// Whether the procedure has a leader.
     is_led: bool,
@@ -72,15 +72,21 @@ struct Restarts<'a> {
 
 impl<'a> Restarts<'a> {
     fn new(input: &'a PlanInput<'a>, situation: &'a Situation<'a>) -> Self {
-        let jump = situation.jump();
+        let new_release = situation.new_release();
         let offered = version_upgrade::needed(situation);
 
-        // scylla-operator permits no jump.
-        let may_jump = offered.is_some() && !input.inventory.is_managed();
+        // scylla-operator permits no version upgrade.
+        let may_change_release = offered.is_some() && !input.inventory.is_managed();
         let needs_leader =
             impediments::needs_leader(input.inventory.answers().map(|node| &node.facts));
 
-        Self { input, situation, jump, offered, is_led: jump.is_some() || may_jump || needs_leader }
+        Self {
+            input,
+            situation,
+            new_release,
+            offered,
+            is_led: new_release.is_some() || may_change_release || needs_leader,
+        }
     }
 
     fn survives(&self, name: &PodName) -> bool {
@@ -107,7 +113,7 @@ impl<'a> Restarts<'a> {
             return None;
         }
 
-        images::of_pod(self.input, self.jump, name)
+        images::of_pod(self.input, self.new_release, name)
     }
 
     fn pod(&self, name: &PodName) -> RestartedPod {
@@ -115,10 +121,10 @@ impl<'a> Restarts<'a> {
         let instance = input.inventory.instance(name);
         let known = input.set_of(name).zip(input.pod(name));
 
-        // The consent to a jump covers the whole template, which may need another user.
+        // The consent to a version upgrade covers the whole template, which may need another user.
         let is_excused = self.wrong_image(name).is_some()
             || self.gets_patch(name)
-            || context::lacks_release(input, self.jump, name)
+            || context::lacks_release(input, self.new_release, name)
             || instance.is_some_and(|instance| instance.differs_only_in_seeds);
         // With a leader, a person may restart the container in a pod of scylla-operator.
         let stays = self.is_led && instance.is_some_and(|instance| instance.is_managed);
@@ -139,7 +145,7 @@ impl<'a> Restarts<'a> {
         let mut refusals = BTreeMap::new();
 
         for name in self.input.inventory.names() {
-            let of_owner = match self.jump.or(self.offered) {
+            let of_owner = match self.new_release.or(self.offered) {
                 Some(target) if self.has_template(name) => {
                     images::of_owner(self.input, target, name)
                 }

@@ -46,7 +46,7 @@ pub(super) fn in_pod(
     Ok(DatabaseTask::Replace { host, pvcs })
 }
 
-/// Returns the approved claims of a lost pod, unless they are gone. Fails if a person must act first.
+/// Returns the approved PVCs of a lost pod, unless they are gone. Fails if a person must act first.
 fn pvcs_to_delete(context: Context<'_>, pod: &PodName) -> Result<Vec<Pvc>, Wait> {
     let Context { input, state } = context;
     let instance = due::fenced_instance(input, pod)?;
@@ -54,7 +54,7 @@ fn pvcs_to_delete(context: Context<'_>, pod: &PodName) -> Result<Vec<Pvc>, Wait>
 
     let Some(fate) = fates.find(|fate| fate.pvcs.iter().any(|pvc| instance.pvcs.contains(pvc)))
     else {
-        // Release 0.2 named no claims of a pod that it had never seen. Such a claim is older than the plan.
+        // Release 0.2 named no PVCs of a pod that it had never seen. Such a PVC is older than the plan.
         if instance.emptied_at.is_some_and(|at| at + SignedDuration::from_mins(1) < state.began_at)
         {
             return Err(by_a_person(

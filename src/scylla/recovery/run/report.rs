@@ -9,7 +9,7 @@ use k8s_openapi::jiff::Timestamp;
 pub(in crate::scylla) struct Report {
     /// The name of the present step.
     pub step: &'static str,
-    /// The plan, a way on, or the ending.
+    /// The plan, a next step, or the final summary.
     pub sections: Vec<Section>,
     /// The hash by which a person approves the plan. `None` if nobody can.
     pub hash: Option<String>,

@@ -21,7 +21,7 @@ use uuid::Uuid;
 const RESTART_AGAIN_AFTER: SignedDuration = SignedDuration::from_mins(1);
 /// A server that has ended after so many starts has another problem, or a person keeps it off.
 const STARTS_MAX: u32 = 3;
-/// For so long, the repair of the key explains the silence of a pod.
+/// For so long, the repair of the key explains why a pod is unresponsive.
 const REPAIR_SHOWN_FOR: SignedDuration = SignedDuration::from_mins(5);
 /// A container may keep the file of its start. It is restarted if its node is unresponsive this long after the repair.
 const STARTS_WITHIN: SignedDuration = SignedDuration::from_mins(1);

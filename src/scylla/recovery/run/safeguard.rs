@@ -31,7 +31,7 @@ pub(super) fn action(context: Context<'_>, node: &PodName, request: &Request) ->
 
     let task = match request {
         Request::Snapshot { tag, keyspaces } if *tag == state.snapshot_tag() => {
-            let release = if context.jumps(node) { state.jump } else { None };
+            let release = if context.gets_new_release(node) { state.new_release } else { None };
 
             MaintenanceTask::Prepare(Box::new(Preparation {
                 tag: tag.clone(),

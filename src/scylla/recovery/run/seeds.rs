@@ -30,7 +30,7 @@ pub(super) fn refusals(
     let survivors: Vec<_> = input.inventory.names().filter(|pod| !is_lost(pod)).collect();
     let Some(survivor) = survivors.first() else { return Vec::new() };
 
-    // The advice deletes data, so it needs every silent member to be declared lost.
+    // The advice deletes data, so it needs every unresponsive member to be declared lost.
     let mut members = situation.answers().flat_map(Facts::member_ids);
     if members.any(|host| situation.lost.contains(&host) == answering.contains(&host)) {
         return Vec::new();

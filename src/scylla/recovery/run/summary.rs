@@ -93,7 +93,7 @@ pub(super) fn complete(input: &PlanInput<'_>, situation: &Situation<'_>) -> Outc
         ));
     }
 
-    // The ending leaves out what the journal calls done. It reads the topology from the nodes.
+    // The final summary leaves out what the journal calls done. It reads the topology from the nodes.
     if let Some(work) = &mut ended.completion {
         let done =
             if goes_on { completion::wanted(Some(work), situation) } else { Completion::default() };

@@ -16,7 +16,7 @@ pub(super) const UNAPPROVED: &str = "a lost pod has a PVC that the approved plan
                           the disk of a lost node, run the command in status.recovery.due";
 pub(super) const NO_POD: &str =
     "nothing shows the pod of the next lost host, so replace it as status.recovery.plan says";
-pub(super) const ON_A_DEAD_MACHINE: &str = "a lost pod ends only with its Node. Switch that machine off \
+pub(super) const ON_A_DEAD_KUBERNETES_NODE: &str = "a lost pod ends only with its Node. Switch that machine off \
                                  permanently, and run the command in status.recovery.due";
 pub(super) const BY_A_PERSON: &str = "a lost pod needs an empty disk. Run the command in \
                            status.recovery.due, or set spec.recovery.deleteLostClaims to true";
@@ -30,7 +30,7 @@ pub(super) fn by_a_person(why: &'static str, command: Option<DueCommand>) -> Wai
     Wait::on(Blocker::RecoveryNeedsCommand { why }).until(command)
 }
 
-/// A person must choose the way on.
+/// A person must choose the next step.
 pub(super) fn failed(step_failure: StepFailure) -> Wait {
     Wait::on(Blocker::RecoveryStepFailed { step_failure })
 }

@@ -43,7 +43,7 @@ pub(crate) struct Context<'a> {
     pub supervisor: &'static Supervisor,
     pub approval: &'static dyn ApprovalPolicy,
     pub run: &'a RunState,
-    /// The nodes that restart, or are on trial.
+    /// The nodes that restart, or are in their bake time.
     pub returning: &'a [Returning],
 }
 

@@ -100,7 +100,7 @@ impl Restarter for Eviction {
                 .collect();
         }
 
-        // A pod that has never joined gives no answer before the cure of an earlier one.
+        // A pod that has never joined gives no answer before the fix of an earlier one.
         let is_excused = |name: &PodName| {
             context.input.node(name).is_some() || readiness::awaits_predecessor(context, name)
         };

@@ -79,8 +79,8 @@ fn hinted_peers(active: ActiveRoll<'_>, host: Uuid) -> Vec<std::net::IpAddr> {
     }
 
     let next = packages::release_for(context, job, host).and_then(|release| release.parse().ok());
-    let jump = roll::release(view, host).zip(next);
-    if !jump.is_some_and(|(from, to)| caveats::changes_hints(from, to)) {
+    let change = roll::release(view, host).zip(next);
+    if !change.is_some_and(|(from, to)| caveats::changes_hints(from, to)) {
         return Vec::new();
     }
 

@@ -20,7 +20,7 @@ fn open_turns(active: ActiveRoll<'_>) -> impl Iterator<Item = &Turn> {
     active.roll.turns.iter().filter(|turn| turn.awaits_stop())
 }
 
-pub(crate) fn on_machines(active: ActiveRoll<'_>) -> Batch {
+pub(crate) fn on_servers(active: ActiveRoll<'_>) -> Batch {
     let hosts = down(active, active.job.installs(), |host| needs_fix_on_server(active, host));
     if hosts.is_empty() { suspect_of_rollback(active).into_iter().collect() } else { hosts }
 }
@@ -46,7 +46,7 @@ pub(crate) fn in_pods(active: ActiveRoll<'_>) -> Batch {
     suspect.into_iter().filter(|host| first_unready.is_none_or(|first| first == host)).collect()
 }
 
-/// Returns the nodes that do not serve, and that the change may cure: in a rollback, after a
+/// Returns the nodes that do not serve, and that the change may fix: in a rollback, after a
 /// preparation that has drained them, or by the rule of their platform. If a restart
 /// `replaces_server`, it is also another attempt for a node that has failed.
 fn down(active: ActiveRoll<'_>, replaces_server: bool, needs_fix: impl Fn(Uuid) -> bool) -> Batch {

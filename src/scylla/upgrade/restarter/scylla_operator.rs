@@ -30,7 +30,7 @@ impl Restarter for ReadinessGate {
         Ok(())
     }
 
-    /// Admits a pod that has passed its trial.
+    /// Admits a pod that has passed its bake time.
     fn next(&self, active: ActiveRoll<'_>) -> Result<Action, Wait> {
         let ActiveRoll { context, roll, .. } = active;
         let mut admissions: Vec<_> = roll

@@ -28,7 +28,7 @@ pub(super) struct ServiceRestart;
 
 impl Restarter for ServiceRestart {
     fn arrange(&self, active: ActiveRoll<'_>, options: &mut RollOptions) {
-        options.restarts_first = restarts_first::on_machines(active);
+        options.restarts_first = restarts_first::on_servers(active);
 
         // One request installs one release, and these nodes return to different patch levels.
         if active.job.undoes.is_some() && !active.job.former_releases.is_empty() {
@@ -92,7 +92,7 @@ fn restart(active: ActiveRoll<'_>, batch: &Batch) -> Result<Action, Wait> {
 fn require_idle_servers(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
     let ActiveRoll { context, job, roll, options, .. } = active;
 
-    // A stranded node may be in a start. It only needs a machine on which no other stop runs.
+    // A node that restarts first may be in a start. It only needs a server on which no other stop runs.
     let restarts_first = context.nodes(options.restarts_first.iter().copied());
     let locked = restarts_first.iter().filter(|node| {
         context
@@ -111,7 +111,7 @@ fn require_idle_servers(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wai
         .into_result()
 }
 
-/// Returns the state that the machine must still have at the stop.
+/// Returns the state that the server must still have at the stop.
 fn precondition(active: ActiveRoll<'_>, host: Uuid) -> String {
     let must_restart_first = active.options.restarts_first.contains(&host);
 

@@ -7,8 +7,8 @@ use crate::{
 };
 use std::collections::BTreeSet;
 
-/// Begins the stored form of the jump.
-const JUMP: &str = "release ";
+/// Begins the stored form of the version upgrade.
+const NEW_RELEASE: &str = "release ";
 
 impl Journal {
     /// Returns the last recovery, which may have ended.
@@ -71,10 +71,10 @@ impl RecoveryState {
             None => RecoveryPhase::Reversible,
         };
 
-        let jump: Option<Target> =
-            done.iter().find_map(|text| text.strip_prefix(JUMP)?.parse().ok());
-        if let Some(target) = jump {
-            done.remove(&format!("{JUMP}{target}"));
+        let new_release: Option<Target> =
+            done.iter().find_map(|text| text.strip_prefix(NEW_RELEASE)?.parse().ok());
+        if let Some(target) = new_release {
+            done.remove(&format!("{NEW_RELEASE}{target}"));
         }
 
         Self {
@@ -89,7 +89,7 @@ impl RecoveryState {
             began_at,
             group,
             lost,
-            jump,
+            new_release,
             led,
             completion,
             loss,
@@ -115,7 +115,7 @@ impl RecoveryState {
             began_at,
             group,
             lost,
-            jump,
+            new_release,
             led,
             mut completion,
             loss,
@@ -137,7 +137,7 @@ impl RecoveryState {
         }
 
         let mut done: BTreeSet<_> = marks.iter().map(Mark::to_string).collect();
-        done.extend(jump.map(|target| format!("{JUMP}{target}")));
+        done.extend(new_release.map(|target| format!("{NEW_RELEASE}{target}")));
 
         DatabaseRecovery {
             repaired: repaired

@@ -34,7 +34,7 @@ pub(crate) struct RecoveryState {
     pub group: GroupId,
     pub lost: BTreeSet<HostId>,
     /// The release with which the survivors rejoin, unless each keeps its own.
-    pub jump: Option<Target>,
+    pub new_release: Option<Target>,
     pub led: Option<LeaderPlan>,
     pub completion: Option<Completion>,
     pub loss: Option<Vec<TableLoss>>,
@@ -63,7 +63,7 @@ impl RecoveryState {
             began_at: now,
             group,
             lost,
-            jump: None,
+            new_release: None,
             led: None,
             completion: None,
             loss: None,
@@ -113,9 +113,10 @@ impl RecoveryState {
         self.served.clone_from(&former.served);
         self.retries = former.retries;
 
-        // The step with the snapshots also fetches the packages of a new jump.
-        let repeats_snapshots =
-            self.jump.is_some() && self.jump != former.jump && !former.is_irreversible();
+        // The step with the snapshots also fetches the packages of a new version upgrade.
+        let repeats_snapshots = self.new_release.is_some()
+            && self.new_release != former.new_release
+            && !former.is_irreversible();
         let still_holds = |mark: &&Mark| match mark {
             Mark::Snapshot { .. } => !repeats_snapshots,
             Mark::InMajority(_)

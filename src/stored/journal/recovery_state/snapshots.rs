@@ -54,7 +54,7 @@ impl RecoveryState {
 
     /// Returns the nodes that have each snapshot, by its tag. The loss of a new group 0 adds a tag.
     pub fn snapshots(&self) -> BTreeMap<String, Vec<&str>> {
-        let of_former_release = self.jump.map(|target| format!("before-{target}"));
+        let of_former_release = self.new_release.map(|target| format!("before-{target}"));
         let mut nodes = BTreeMap::<_, Vec<_>>::new();
 
         for mark in &self.marks {

@@ -105,9 +105,9 @@ impl RecoveryState {
                 self.note(Mark::Snapshot { tag: Some(work.tag.clone()), node: node.into() });
             }
             (MaintenanceTask::SaveSchema { .. }, Ok(())) => self.note(Mark::SavedSchema),
-            // Only a jump may leave no server that can describe the schema later.
+            // Only a version upgrade may leave no server that can describe the schema later.
             (MaintenanceTask::SaveSchema { .. }, Err(Failure::Refused(_)))
-                if self.jump.is_none() =>
+                if self.new_release.is_none() =>
             {
                 self.note(Mark::UnsavedSchema);
             }

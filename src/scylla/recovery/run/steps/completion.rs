@@ -25,7 +25,7 @@ use crate::{
                 progress::Count,
                 repair,
                 report::Report,
-                silence,
+                unresponsive,
                 waits::{self, by_a_person, running},
             },
             steps::StepKind,
@@ -45,7 +45,7 @@ use std::collections::BTreeSet;
 
 /// A repair that fails more often is left to a person. Group 0 works without it.
 const REPEATS_MAX: u32 = 2;
-/// Only a person removes these obstacles of the move, so the recovery goes on without it, and its ending says so.
+/// Only a person removes these obstacles of the move, so the recovery goes on without it, and its final summary says so.
 const LASTING: [Code; 3] =
     [Code::GossipForced, Code::TooFewAuthNodes, Code::TooFewDistributedNodes];
 const OWN_SEED: &str = "a pod without a member is a seed, and would found a new cluster with an empty \
@@ -112,7 +112,7 @@ fn repair_error<'a>(input: &PlanInput<'a>) -> Option<&'a String> {
         .then_some(&failed.error)
 }
 
-/// Names the nodes that are silent, or still join.
+/// Names the nodes that are unresponsive, or still join.
 fn absent(survivors: &[Survivor<'_>]) -> Option<String> {
     if survivors.is_empty() {
         return Some("the survivors".into());
@@ -187,7 +187,7 @@ impl Step<RecoveryState> for Completing<'_> {
             return Err(running("give the repair up"));
         }
         if let Some(nodes) = &cluster.absent {
-            let advice = if silence::has_further_loss(cluster.context) {
+            let advice = if unresponsive::has_further_loss(cluster.context) {
                 "Start the node that is down. If it is lost, too, declare that"
             } else {
                 "Let a new node finish its join"
@@ -267,7 +267,7 @@ impl Cluster<'_> {
 
 /// The new nodes.
 impl Cluster<'_> {
-    /// Returns the first pod that still needs its node, with the claims that may be deleted. Pods may start only in
+    /// Returns the first pod that still needs its node, with the PVCs that may be deleted. Pods may start only in
     /// the order of their ordinals. One that its StatefulSet no longer has needs nothing.
     fn vacant_pod(&self) -> Option<(&PodName, &Vec<Pvc>)> {
         let mut pods =
@@ -287,7 +287,7 @@ impl Cluster<'_> {
 
     fn add_node(&self) -> Result<Action, Wait> {
         let input = self.context.input;
-        let Some((pod, approved)) = self.vacant_pod() else { return Err(self.await_machine()) };
+        let Some((pod, approved)) = self.vacant_pod() else { return Err(self.await_new_server()) };
         let instance = due::fenced_instance(input, pod)?;
 
         upgrade::reread(input, [pod.clone()].into())?;
@@ -300,7 +300,7 @@ impl Cluster<'_> {
             return Err(by_a_person(OWN_SEED, None));
         }
 
-        // A kill between the two deletions leaves a pod that holds its claims. The task leaves a later pod alone.
+        // A kill between the two deletions leaves a pod that holds its PVCs. The task leaves a later pod alone.
         let pvcs: Vec<_> =
             approved.iter().filter(|pvc| instance.pvcs.contains(pvc)).cloned().collect();
         let is_former =
@@ -326,7 +326,7 @@ impl Cluster<'_> {
         Err(by_a_person(waits::BY_A_PERSON, Some(due::deletion_with_pod(input, &pod.name, &pvcs))))
     }
 
-    fn await_machine(&self) -> Wait {
+    fn await_new_server(&self) -> Wait {
         let addresses =
             survivors::members(self.survivors).into_values().map(|member| member.address);
         let seeds = addresses.take(3).collect::<Vec<_>>().join(",");

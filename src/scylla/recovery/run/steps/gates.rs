@@ -175,7 +175,7 @@ pub(super) fn leader_address(
     }
 
     // A new pod would get the new release.
-    let remedy = if context.jumps(node) { "check its network" } else { "restart it" };
+    let remedy = if context.gets_new_release(node) { "check its network" } else { "restart it" };
     Err(running(format!("{node} must learn the leader's new address. If that lasts, {remedy}")))
 }
 

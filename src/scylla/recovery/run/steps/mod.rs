@@ -90,7 +90,7 @@ pub(super) fn of_plan(
     }
     if let [Action::RecoverDatabase { node, task: DatabaseTask::RestartPod { .. } }] =
         &planned.actions[..]
-        && context.jumps(node)
+        && context.gets_new_release(node)
     {
         *planned.state.changes.entry(change_key::of_install(node)).or_default() += 1;
     }

@@ -18,7 +18,7 @@ use crate::{
                 context::{Context, newest_replacement},
                 due, interrupted, pacing,
                 progress::{self, Count},
-                repair, replacement, safeguard, silence,
+                repair, replacement, safeguard, unresponsive,
                 waits::{self, by_a_person, running},
             },
             steps::{RecoveryStep, StepKind},
@@ -179,7 +179,7 @@ impl<'a> Planned<'a> {
         let supervisor = context.supervisor(node);
 
         match &task {
-            DatabaseTask::RestartPod { .. } if context.jumps(node) => {
+            DatabaseTask::RestartPod { .. } if context.gets_new_release(node) => {
                 if let Some(why) = (supervisor.install_failure)(context.input, node) {
                     return Err(Wait::on(waits::would_not_start(node, why)));
                 }
@@ -284,8 +284,11 @@ impl<'a> Planned<'a> {
         if !is_restarting
             && let Some(node) = context.input.inventory.names().find(|node| context.is_missed(node))
         {
-            if !context.surviving_host(node).is_some_and(|host| silence::is_down(context, host)) {
-                return running(silence::awaited(context, &[node]));
+            if !context
+                .surviving_host(node)
+                .is_some_and(|host| unresponsive::is_down(context, host))
+            {
+                return running(unresponsive::awaited(context, &[node]));
             }
             return running(format!(
                 "{node} has served during this recovery, and is down now. Start it. If it \
@@ -309,7 +312,7 @@ impl<'a> Planned<'a> {
 
 /// Recording the task.
 impl Planned<'_> {
-    /// Leaves a restart to a person. Its record lets the status explain the silence of the node.
+    /// Leaves a restart to a person. Its record lets the status explain why the node is unresponsive.
     fn hand_over(&self, begun: LastTask, state: &mut RecoveryState) -> Wait {
         let input = self.context.input;
 
@@ -360,7 +363,7 @@ impl Planned<'_> {
         state.last = Some(begun);
     }
 
-    /// Remembers the pods that a later observation must tell from their successors.
+    /// Remembers the pods that a later observation must tell from their replacements.
     fn note_restart(&self, node: &PodName, task: &DatabaseTask, state: &mut RecoveryState) {
         if self.step.kind == StepKind::EndAuditWrites {
             let vitals = self.context.input.node(node).and_then(|it| it.samples.vitals.as_ref());

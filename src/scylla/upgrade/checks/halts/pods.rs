@@ -84,7 +84,7 @@ pub(super) fn retry(active: ActiveRoll<'_>, turn: &mut Turn) {
 fn moved_tag(active: ActiveRoll<'_>, turn: &Turn) -> Option<ReleaseChange> {
     let ActiveRoll { context, view, job, .. } = active;
 
-    // The process that is to stop may still answer, and its restart may be the cure.
+    // The process that is to stop may still answer, and its restart may be the fix.
     if active.process(turn.host) == turn.process {
         return None;
     }

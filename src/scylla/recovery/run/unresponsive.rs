@@ -24,7 +24,7 @@ pub(super) fn has_further_loss(context: Context<'_>) -> bool {
     hosts.any(|host| !context.state.lost.contains(host) && is_down(context, *host))
 }
 
-/// Describes the wait for these silent survivors, none of which is down.
+/// Describes the wait for these unresponsive survivors, none of which is down.
 pub(super) fn awaited(context: Context<'_>, nodes: &[&PodName]) -> String {
     let input = context.input;
     let names: Vec<_> = nodes.iter().map(|node| &node.name).collect();
@@ -42,10 +42,10 @@ pub(super) fn awaited(context: Context<'_>, nodes: &[&PodName]) -> String {
 pub(super) fn instead_of(context: Context<'_>, refusals: &[Refusal]) -> Option<String> {
     let inventory = context.input.inventory;
     let is_missed =
-        |node: &&PodName| context.is_silent(node) && context.surviving_host(node).is_some();
+        |node: &&PodName| context.is_unresponsive(node) && context.surviving_host(node).is_some();
     let missed: Vec<_> = inventory.names().filter(is_missed).collect();
 
-    let is_of_silence = |refusal: &Refusal| {
+    let is_of_unresponsive_node = |refusal: &Refusal| {
         matches!(
             refusal.code,
             RefusalCode::NoSurvivor
@@ -55,7 +55,7 @@ pub(super) fn instead_of(context: Context<'_>, refusals: &[Refusal]) -> Option<S
     };
     // No wait ends a refused login.
     let passes = !missed.is_empty()
-        && refusals.iter().all(is_of_silence)
+        && refusals.iter().all(is_of_unresponsive_node)
         && !missed.iter().any(|node| inventory.refuses(node))
         && !has_further_loss(context);
 
