@@ -1,82 +1,114 @@
 //! Counts the clients before the first stop.
 
 use super::{
-    errors::{CLEAR, HARMFUL, any, is_of_statement},
-    sample::{Count, Pace, Role, Sum},
+    LATER_COUNT,
+    errors::{CLEAR_EVIDENCE, HARMFUL_RISE},
+    sample::{Count, Pace, Role},
     share::{real, to_millionths},
+    sum::Sum,
 };
-use crate::stored::journal::canary::{BakeTime, Canary, Harm, Tally, Verdict};
+use crate::{
+    observation::Traffic,
+    stored::journal::canary::{BakeTime, Canary, Harm, Tally, Verdict},
+};
+use k8s_openapi::jiff::SignedDuration;
 
-/// The requests of a baseline without errors, and of one with some.
-const REQUESTS: [u64; 2] = [300, 2_000];
+const REQUESTS_WITHOUT_ERRORS: u64 = 300;
+const REQUESTS_WITH_ERRORS: u64 = 2_000;
 const REQUESTS_OF_EACH_NODE: u64 = 30;
-/// A higher share of the servers' errors may be a burst, which would hide harm. So the count goes on for a while.
+
+/// A higher share of server errors may be a burst, which would hide harm. So the count goes on for
+/// a while.
 const USUAL_ERRORS: f64 = 0.01;
 
-/// Adds one count to the baseline. It passes once it is large enough.
+/// Adds the `latest` count to the baseline. The baseline passes once it is large enough.
 pub(super) fn add(
     canary: &mut Canary,
     bake_time: &mut BakeTime,
-    (nodes, count): (&[Count<'_>], &Tally),
+    nodes: &[Count<'_>],
+    latest: &Tally,
     pace: Pace,
 ) -> Verdict {
-    let [sum, last] = [&bake_time.tally, count].map(|it| Sum::of(it.values()).failed(any));
-    if sum.evidence_above(last) >= CLEAR && sum.ratio() > last.ratio() + USUAL_ERRORS {
-        bake_time.tally.clone_from(count);
+    let failed = Sum::of(bake_time.tally.values()).failed();
+    let failed_lately = Sum::of(latest.values()).failed();
+
+    // A burst of errors has ended, so the baseline begins again.
+    if failed.evidence_above(failed_lately) >= CLEAR_EVIDENCE
+        && failed.ratio() > failed_lately.ratio() + USUAL_ERRORS
+    {
+        bake_time.tally.clone_from(latest);
     }
-    (canary.before, canary.before_at) =
-        (without_early_errors(&bake_time.tally, nodes), Some(bake_time.counted_at));
-    let needed =
-        REQUESTS[usize::from(sum.part > 0.0)].max(REQUESTS_OF_EACH_NODE * nodes.len() as u64);
-    let of_servers = Sum::of(bake_time.tally.values()).failed(|it| !is_of_statement(it));
-    let time = if of_servers.whole < real(needed) {
-        pace.unit() * 24
-    } else if of_servers.ratio() > USUAL_ERRORS {
-        pace.unit() * 4
-    } else {
-        pace.unit().min(super::COUNT_FOR[1])
-    };
+    canary.before = without_early_errors(&bake_time.tally, nodes);
+    canary.before_at = Some(bake_time.counted_at);
 
     // The errors of a node that has just started may fade, as those of a cold cache do. Only a
     // count with enough requests shows that.
-    let is_small = |node: &Count<'_>| {
-        count.get(&node.host).is_none_or(|own| own.requests < REQUESTS_OF_EACH_NODE)
-    };
-    let lacks_requests = nodes.iter().any(|node| node.role == Role::Changed && is_small(node));
-    let early_harm =
-        early_harm(canary, if lacks_requests { &bake_time.tally } else { count }, nodes);
-    let time = if early_harm.is_some() { time.max(pace.unit() * 4) } else { time };
-    if bake_time.counted_at.duration_since(bake_time.began_at) < time {
+    let lacks_requests = with_role(nodes, Role::Changed).any(|node| {
+        latest.get(&node.host).is_none_or(|traffic| traffic.requests < REQUESTS_OF_EACH_NODE)
+    });
+    let judged = if lacks_requests { &bake_time.tally } else { latest };
+    let early_harm = early_harm(canary, judged, nodes);
+
+    let mut duration = duration(&bake_time.tally, nodes, failed.part > 0.0, pace);
+    if early_harm.is_some() {
+        duration = duration.max(pace.unit() * 4);
+    }
+    if bake_time.counted_at.duration_since(bake_time.began_at) < duration {
         return Verdict::Wait("their requests are counted before the next change".into());
     }
 
-    let Some((text, harm)) = early_harm else {
-        // Only requests show that a harm has gone.
-        if canary.seen.is_some() && last.whole == 0.0 {
-            return Verdict::Fail(
-                "the clients have got errors on a changed node, and have left".into(),
-            );
-        }
-        return Verdict::Pass;
-    };
-    canary.seen = Some(harm);
-    Verdict::Fail(text)
+    if let Some((text, harm)) = early_harm {
+        canary.seen = Some(harm);
+        return Verdict::Fail(text);
+    }
+
+    // Only requests show that a harm has gone.
+    if canary.seen.is_some() && failed_lately.whole == 0.0 {
+        return Verdict::Fail("the clients have got errors on a changed node, and have left".into());
+    }
+
+    Verdict::Pass
+}
+
+fn with_role<'a>(nodes: &'a [Count<'a>], role: Role) -> impl Iterator<Item = &'a Count<'a>> {
+    nodes.iter().filter(move |node| node.role == role)
+}
+
+/// Returns for how long a baseline with these requests is counted.
+fn duration(tally: &Tally, nodes: &[Count<'_>], has_errors: bool, pace: Pace) -> SignedDuration {
+    let of_cluster = if has_errors { REQUESTS_WITH_ERRORS } else { REQUESTS_WITHOUT_ERRORS };
+    let needed = of_cluster.max(REQUESTS_OF_EACH_NODE * nodes.len() as u64);
+    let server_errors = Sum::of(tally.values()).server_errors();
+
+    if server_errors.whole < real(needed) {
+        pace.unit() * 24
+    } else if server_errors.ratio() > USUAL_ERRORS {
+        pace.unit() * 4
+    } else {
+        pace.unit().min(LATER_COUNT)
+    }
 }
 
 /// Finds a node that has the change already, and clearly more errors than the untouched ones.
-fn early_harm(canary: &Canary, count: &Tally, nodes: &[Count<'_>]) -> Option<(String, Harm)> {
-    let with_role = |role: Role| nodes.iter().filter(move |node| node.role == role);
-    let untouched = Sum::of(with_role(Role::Untouched).filter_map(|node| count.get(&node.host)));
-    let usual = untouched.failed(any);
+fn early_harm(canary: &Canary, tally: &Tally, nodes: &[Count<'_>]) -> Option<(String, Harm)> {
+    let untouched = with_role(nodes, Role::Untouched).filter_map(|node| tally.get(&node.host));
+    let usual = Sum::of(untouched).failed();
     if usual.whole == 0.0 || !canary.accepted.errors.is_empty() {
         return None;
     }
 
-    with_role(Role::Changed).find_map(|node| {
-        let own = Sum::of(count.get(&node.host));
-        let failed = own.failed(any);
-        if failed.ratio() < usual.ratio() + HARMFUL || failed.evidence_above(usual) < CLEAR {
-            return None;
+    for node in with_role(nodes, Role::Changed) {
+        let sum = Sum::of(tally.get(&node.host));
+        let failed = sum.failed();
+        if failed.ratio() < usual.ratio() + HARMFUL_RISE
+            || failed.evidence_above(usual) < CLEAR_EVIDENCE
+        {
+            continue;
+        }
+
+        let mut harm = Harm::default();
+        for (kind, count) in sum.errors {
+            harm.errors.insert(kind.into(), to_millionths(count / sum.requests));
         }
 
         let text = format!(
@@ -84,24 +116,29 @@ fn early_harm(canary: &Canary, count: &Tally, nodes: &[Count<'_>]) -> Option<(St
              untouched nodes, {usual}",
             node.name
         );
-        let share = |(kind, count): (&&str, &f64)| {
-            ((*kind).to_owned(), to_millionths(count / own.requests))
-        };
-        Some((text, Harm { errors: own.errors.iter().map(share).collect(), ..Harm::default() }))
-    })
+        return Some((text, harm));
+    }
+
+    None
 }
 
-/// A node that has the change already may suffer from it. It gets the share of errors of the untouched nodes.
+/// A node that has the change already may suffer from it. So it gets the share of errors of the
+/// untouched nodes.
 fn without_early_errors(tally: &Tally, nodes: &[Count<'_>]) -> Tally {
-    let (untouched, early): (Vec<_>, Vec<_>) =
-        nodes.iter().partition(|it| it.role == Role::Untouched);
-    let mut sum = crate::observation::Traffic::default();
-    untouched.iter().filter_map(|it| tally.get(&it.host)).for_each(|it| sum.add(it));
-    let mut tally = tally.clone();
-    for node in early {
-        let Some(own) = tally.get_mut(&node.host) else { continue };
-        let scaled = |count: &u64| count.saturating_mul(own.requests) / sum.requests.max(1);
-        own.errors = sum.errors.iter().map(|(kind, count)| (kind.clone(), scaled(count))).collect();
+    let mut untouched = Traffic::default();
+    for traffic in with_role(nodes, Role::Untouched).filter_map(|node| tally.get(&node.host)) {
+        untouched.add(traffic);
     }
+
+    let mut tally = tally.clone();
+    for node in nodes.iter().filter(|node| node.role != Role::Untouched) {
+        let Some(traffic) = tally.get_mut(&node.host) else { continue };
+
+        traffic.errors.clone_from(&untouched.errors);
+        for count in traffic.errors.values_mut() {
+            *count = count.saturating_mul(traffic.requests) / untouched.requests.max(1);
+        }
+    }
+
     tally
 }

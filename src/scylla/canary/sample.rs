@@ -1,6 +1,6 @@
-//! The counts of one trial beside the baseline, and the result of one comparison.
+//! The counts of one bake time beside the baseline, and the result of one comparison.
 
-use super::share::{Share, real};
+use super::{share::real, sum::Sum};
 use crate::{
     observation::Traffic,
     stored::journal::canary::{Canary, Group, Harm, Tally},
@@ -11,7 +11,8 @@ use uuid::Uuid;
 
 /// A data centre with fewer requests a minute has no clients.
 pub(crate) const PER_MINUTE_MIN: u64 = 30;
-/// Neither has a node with fewer requests in the baseline, or with less than a tenth of an even share.
+
+/// A node with fewer requests in the baseline has no clients.
 const REQUESTS_MIN: f64 = 3.0;
 
 /// One count of one node.
@@ -39,12 +40,12 @@ pub(crate) enum Role {
 pub(crate) struct Pace {
     /// The time without harm that the first node of a data centre needs, and any node after harm.
     pub canary: SignedDuration,
-    /// For how long the node on trial was away.
+    /// For how long the baking node was away.
     pub outage: SignedDuration,
 }
 
 impl Pace {
-    /// The other times of the watch are multiples of this one.
+    /// The other times of the analysis are multiples of this one.
     pub(super) fn unit(self) -> SignedDuration {
         self.canary.clamp(SignedDuration::from_secs(2), SignedDuration::from_mins(2))
     }
@@ -52,15 +53,15 @@ impl Pace {
 
 pub(super) enum Reading {
     /// The counts rule harm out.
-    Sound,
-    /// They are too few for that, and show none.
-    Thin,
-    /// They point at harm, which chance can still explain.
-    Doubtful,
-    Bad(Sign),
+    Healthy,
+    /// The counts show no harm, but cannot rule it out.
+    TooFewRequests,
+    /// The counts point at harm, which chance can still explain.
+    Suspicious,
+    Harmful(Symptom),
 }
 
-pub(super) struct Sign {
+pub(super) struct Symptom {
     pub text: String,
     /// From 0 to 1.
     pub size: f64,
@@ -69,56 +70,54 @@ pub(super) struct Sign {
     pub harm: Harm,
 }
 
-/// The counts of some nodes in one tally.
-#[derive(Clone, Default)]
-pub(super) struct Sum<'a> {
-    pub requests: f64,
-    pub errors: BTreeMap<&'a str, f64>,
-    /// A node that has missed a count has its mean rate here.
-    pub per_minute: f64,
-    /// The number of nodes that were counted.
-    pub nodes: usize,
-}
-
-impl<'a> Sum<'a> {
-    pub fn of(all: impl IntoIterator<Item = &'a Traffic>) -> Self {
-        let mut sum = Self::default();
-        for it in all {
-            sum.nodes += 1;
-            sum.requests += real(it.requests);
-            sum.per_minute += real(it.requests) * 60_000.0 / real(it.millis.max(1));
-            for (kind, count) in &it.errors {
-                *sum.errors.entry(kind).or_default() += real(*count);
-            }
-        }
-        sum
-    }
-
-    /// Returns the share of the requests that have failed in these ways.
-    pub fn failed(&self, counts: impl Fn(&str) -> bool) -> Share {
-        Share::new(
-            self.errors.iter().filter(|it| counts(it.0)).fold(0.0, |sum, it| sum + it.1),
-            self.requests,
-        )
-    }
-}
-
-/// Some nodes in the trial, and in the baseline.
+/// Some nodes in the bake time, and in the baseline.
 #[derive(Clone)]
-pub(super) struct Pair<'a> {
+pub(super) struct Comparison<'a> {
     pub now: Sum<'a>,
     pub before: Sum<'a>,
-    /// The requests a minute now and before, of the nodes that both tallies have.
-    pub rates: Option<[f64; 2]>,
+    /// `None` unless a node was counted both times.
+    pub rates: Option<Rates>,
 }
 
-/// A data centre.
-pub(super) struct Place<'a> {
+/// The requests a minute of the nodes that were counted both times.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Rates {
+    pub now: f64,
+    pub before: f64,
+}
+
+impl<'a> Comparison<'a> {
+    fn of<'n>(
+        tally: &'a Tally,
+        baseline: &'a Tally,
+        nodes: impl IntoIterator<Item = &'n Count<'n>>,
+    ) -> Self {
+        let judged = nodes.into_iter().filter(|node| node.role != Role::Stale);
+        let hosts: Vec<_> = judged.map(|node| node.host).collect();
+
+        let mut rates = None::<Rates>;
+        for host in &hosts {
+            if let (Some(now), Some(before)) = (tally.get(host), baseline.get(host)) {
+                let rates = rates.get_or_insert_default();
+                rates.now += Sum::of([now]).per_minute;
+                rates.before += Sum::of([before]).per_minute;
+            }
+        }
+
+        Self {
+            now: Sum::of(hosts.iter().filter_map(|host| tally.get(host))),
+            before: Sum::of(hosts.iter().filter_map(|host| baseline.get(host))),
+            rates,
+        }
+    }
+}
+
+pub(super) struct DataCenter<'a> {
     pub name: &'a str,
     pub nodes: Vec<&'a Count<'a>>,
-    pub whole: Pair<'a>,
-    pub untouched: Pair<'a>,
-    pub changed: Pair<'a>,
+    pub whole: Comparison<'a>,
+    pub untouched: Comparison<'a>,
+    pub changed: Comparison<'a>,
 }
 
 pub(super) struct Sample<'a> {
@@ -126,49 +125,37 @@ pub(super) struct Sample<'a> {
     tally: &'a Tally,
     pub pace: Pace,
     pub now: Timestamp,
-    /// The counted time of the trial, and that of the baseline.
-    pub lengths: [SignedDuration; 2],
+    /// The time that the tally covers.
+    pub duration: SignedDuration,
+    pub baseline_duration: SignedDuration,
     pub baseline: Sum<'a>,
-    pub untouched: Pair<'a>,
-    places: Vec<Place<'a>>,
+    /// The untouched nodes of all data centres.
+    pub untouched: Comparison<'a>,
+    data_centers: Vec<DataCenter<'a>>,
 }
 
-/// A group with its counts.
+/// A group of nodes that is judged, with its counts.
 pub(super) struct Subject<'a> {
     pub group: Group,
-    pub place: &'a Place<'a>,
-    pub own: Pair<'a>,
+    pub data_center: &'a DataCenter<'a>,
+    pub counts: Comparison<'a>,
     /// Its name in a sentence.
     pub name: String,
     pub role: Role,
-    pub has_clients: bool,
 }
 
-fn length(tally: &Tally) -> SignedDuration {
-    SignedDuration::from_millis(
-        tally.values().map(|it| it.millis.cast_signed()).max().unwrap_or_default(),
-    )
+fn duration(tally: &Tally) -> SignedDuration {
+    let longest = tally.values().map(|traffic| traffic.millis.cast_signed()).max();
+    SignedDuration::from_millis(longest.unwrap_or(0))
 }
 
-pub(super) fn by_place<'a>(nodes: &'a [Count<'a>]) -> BTreeMap<&'a str, Vec<&'a Count<'a>>> {
-    let mut places = BTreeMap::<_, Vec<_>>::new();
-    for it in nodes {
-        places.entry(it.data_center).or_default().push(it);
+pub(super) fn by_data_center<'a>(nodes: &'a [Count<'a>]) -> BTreeMap<&'a str, Vec<&'a Count<'a>>> {
+    let mut data_centers = BTreeMap::<_, Vec<_>>::new();
+    for node in nodes {
+        data_centers.entry(node.data_center).or_default().push(node);
     }
-    places
-}
 
-impl<'a> Pair<'a> {
-    fn of(tallies: [&'a Tally; 2], nodes: &[&Count<'_>], has: impl Fn(Role) -> bool) -> Self {
-        let chosen = nodes.iter().filter(|it| it.role != Role::Stale && has(it.role));
-        let counts: Vec<_> = chosen.map(|node| tallies.map(|it| it.get(&node.host))).collect();
-        let [now, before] = [0, 1].map(|side| Sum::of(counts.iter().filter_map(|it| it[side])));
-        let in_both = || counts.iter().filter_map(|[now, before]| Some([(*now)?, (*before)?]));
-        let rates = in_both()
-            .next()
-            .map(|_| [0, 1].map(|side| Sum::of(in_both().map(|it| it[side])).per_minute));
-        Self { now, before, rates }
-    }
+    data_centers
 }
 
 impl<'a> Sample<'a> {
@@ -176,77 +163,101 @@ impl<'a> Sample<'a> {
         canary: &'a Canary,
         tally: &'a Tally,
         nodes: &'a [Count<'a>],
-        (pace, now): (Pace, Timestamp),
+        pace: Pace,
+        now: Timestamp,
     ) -> Self {
-        let both = [tally, &canary.before];
-        let untouched = |nodes: &[&Count<'_>]| Pair::of(both, nodes, |it| it == Role::Untouched);
-        let summed = |(name, nodes): (_, Vec<_>)| Place {
-            whole: Pair::of(both, &nodes, |_| true),
-            changed: Pair::of(both, &nodes, |it| it != Role::Untouched),
-            untouched: untouched(&nodes),
-            name,
-            nodes,
-        };
+        let baseline = &canary.before;
+
+        let mut data_centers = Vec::new();
+        for (name, nodes) in by_data_center(nodes) {
+            let (untouched, changed): (Vec<_>, Vec<_>) =
+                nodes.iter().copied().partition(|node| node.role == Role::Untouched);
+
+            data_centers.push(DataCenter {
+                name,
+                whole: Comparison::of(tally, baseline, nodes.iter().copied()),
+                untouched: Comparison::of(tally, baseline, untouched),
+                changed: Comparison::of(tally, baseline, changed),
+                nodes,
+            });
+        }
+
+        let untouched = nodes.iter().filter(|node| node.role == Role::Untouched);
         Self {
-            lengths: both.map(length),
-            baseline: Sum::of(canary.before.values()),
-            untouched: untouched(&Vec::from_iter(nodes)),
-            places: by_place(nodes).into_iter().map(summed).collect(),
             canary,
             tally,
             pace,
             now,
+            duration: duration(tally),
+            baseline_duration: duration(baseline),
+            baseline: Sum::of(baseline.values()),
+            untouched: Comparison::of(tally, baseline, untouched),
+            data_centers,
         }
     }
 
-    /// Whether this time is too recent for the course of a day to explain a difference. No halt expires so.
+    /// Whether this time is too recent for the course of a day to explain a difference. After a
+    /// halt every time is, so that no halt expires.
     pub fn is_recent(&self, at: Option<Timestamp>) -> bool {
         self.canary.seen.is_some()
             || at.is_some_and(|at| self.now.duration_since(at) < SignedDuration::from_hours(1))
     }
 
-    /// Returns all groups, the nodes on trial first.
+    /// Returns all groups, the baking nodes first.
     pub fn subjects(&self) -> Vec<Subject<'_>> {
-        let mut all = Vec::new();
-        for place @ Place { name, whole, .. } in &self.places {
-            let least =
-                REQUESTS_MIN.max(whole.before.requests / real(place.nodes.len() as u64 * 10));
-            let mut add = |group, name, own: Pair<'a>, role| {
-                let has_clients =
-                    whole.before.per_minute >= real(PER_MINUTE_MIN) && own.before.requests >= least;
-                all.push(Subject { group, place, own, name, role, has_clients });
+        let mut subjects = Vec::new();
+
+        for data_center in &self.data_centers {
+            let DataCenter { name, nodes, whole, untouched, changed } = data_center;
+            let mut add = |group, name, counts, role| {
+                subjects.push(Subject { group, data_center, counts, name, role });
             };
-            let key = || (*name).to_owned();
-            add(
-                Group::Changed(key()),
-                format!("the changed nodes of {name}"),
-                place.changed.clone(),
-                Role::Changed,
-            );
-            add(
-                Group::Untouched(key()),
-                format!("the untouched nodes of {name}"),
-                place.untouched.clone(),
-                Role::Untouched,
-            );
-            add(Group::Whole(key()), format!("the nodes of {name}"), whole.clone(), Role::Changed);
-            for node in &place.nodes {
-                add(
-                    Group::Node(node.host),
-                    node.name.into(),
-                    Pair::of([self.tally, &self.canary.before], &[node], |_| true),
-                    node.role,
-                );
+
+            let group = Group::Changed((*name).into());
+            add(group, format!("the changed nodes of {name}"), changed.clone(), Role::Changed);
+
+            let group = Group::Untouched((*name).into());
+            add(group, format!("the untouched nodes of {name}"), untouched.clone(), Role::Untouched);
+
+            let group = Group::Whole((*name).into());
+            add(group, format!("the nodes of {name}"), whole.clone(), Role::Changed);
+
+            for node in nodes {
+                let counts = Comparison::of(self.tally, &self.canary.before, [*node]);
+                add(Group::Node(node.host), node.name.into(), counts, node.role);
             }
         }
-        all.sort_by_key(|it| !it.is_baking());
-        all
+
+        subjects.sort_by_key(|subject| !subject.is_baking());
+        subjects
     }
 }
 
-impl Subject<'_> {
+impl<'a> Subject<'a> {
     pub fn is_baking(&self) -> bool {
         self.role == Role::Baking
+    }
+
+    pub const fn is_whole_data_center(&self) -> bool {
+        matches!(self.group, Group::Whole(_))
+    }
+
+    /// Whether its data centre had clients in the baseline, and it got a tenth of an even share.
+    pub fn has_clients(&self) -> bool {
+        let DataCenter { whole, nodes, .. } = self.data_center;
+        let tenth_of_even_share = whole.before.requests / real(nodes.len() as u64 * 10);
+
+        whole.before.per_minute >= real(PER_MINUTE_MIN)
+            && self.counts.before.requests >= REQUESTS_MIN.max(tenth_of_even_share)
+    }
+
+    /// Returns the nodes of its data centre that are on the other side of the change.
+    pub fn control_group(&self) -> &'a Comparison<'a> {
+        if self.role == Role::Untouched {
+            &self.data_center.changed
+        } else {
+            &self.data_center.untouched
+        }
     }
 
     pub fn clients(&self) -> String {
