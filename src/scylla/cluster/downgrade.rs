@@ -82,7 +82,7 @@ impl Downgrade {
 /// Returns the oldest release that runs, with the number of features that its nodes report.
 pub(crate) fn features_of_oldest(view: &View<'_>) -> Option<(Release, usize)> {
     let release = |version: &str| version.parse::<Release>().ok();
-    let oldest = view.facts().filter_map(|facts| release(&facts.version)).min()?;
+    let oldest = view.oldest_release()?;
 
     let nodes = view.facts().filter(|facts| release(&facts.version) == Some(oldest));
     let count =

@@ -1,13 +1,16 @@
 //! Decides the state of each member, from its own answer and from the views of the others.
 
 use super::liveness::{Liveness, Views};
-use crate::scylla::facts::{
-    answer::{Node, ReadFailure},
-    cluster::{Barrier, ClusterFacts, Probe, Vitals},
-    disks::Disk,
-    node::{Facts, Member as Listed, Migration},
-    placement::Location,
-    states::{Mode, Standing, TabletWork, Work},
+use crate::{
+    scylla::facts::{
+        answer::{Node, ReadFailure},
+        cluster::{Barrier, ClusterFacts, Probe, Vitals},
+        disks::Disk,
+        node::{Facts, Member as Listed, Migration},
+        placement::Location,
+        states::{Mode, Standing, TabletWork, Work},
+    },
+    text::listed,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::Serialize;
@@ -108,9 +111,20 @@ pub(crate) struct Member {
 }
 
 impl Member {
+    pub const fn answers(&self) -> bool {
+        self.failure.is_none()
+    }
+
+    pub fn has_full_disk(&self) -> bool {
+        self.disk.is_some_and(Disk::is_full)
+    }
+
     pub fn location(&self) -> Location {
-        let (data_center, rack) = (Some(self.data_center.clone()), Some(self.rack.clone()));
-        Location { address: self.node.clone(), data_center, rack }
+        Location {
+            address: self.node.clone(),
+            data_center: Some(self.data_center.clone()),
+            rack: Some(self.rack.clone()),
+        }
     }
 
     /// Returns the name by which a printed command means it.
@@ -119,121 +133,152 @@ impl Member {
     }
 }
 
-/// Returns all members, in the order of their places and names.
+/// Lists the names of these members for a sentence.
+pub(crate) fn names(members: &[&Member]) -> String {
+    listed(&members.iter().map(|member| &member.node).collect::<Vec<_>>())
+}
+
+/// Returns all members, in the order of their data centres, racks and names.
 pub(super) fn of(cluster_facts: &ClusterFacts, reference: &Facts, views: &Views) -> Vec<Member> {
-    let judge = Judge::new(cluster_facts, reference, views);
-    let listed = reference.members.iter().filter_map(|it| Some((it.host_id?, it)));
-    let listed: BTreeMap<_, _> = listed.collect();
-    let mut members: Vec<_> = listed.into_iter().map(|(host, it)| judge.member(host, it)).collect();
-    members.sort_by_cached_key(|it| {
-        let address = it.node.parse::<std::net::IpAddr>().ok();
-        (it.data_center.clone(), it.rack.clone(), address, it.node.len(), it.node.clone())
+    let classifier = Classifier::new(cluster_facts, reference, views);
+    let entries: BTreeMap<_, _> =
+        reference.members.iter().filter_map(|entry| Some((entry.host_id?, entry))).collect();
+
+    let mut members: Vec<_> =
+        entries.into_iter().map(|(host, entry)| classifier.member(host, entry)).collect();
+    members.sort_by_cached_key(|Member { data_center, rack, node, .. }| {
+        // The length puts db-9 before db-10.
+        let address = node.parse::<std::net::IpAddr>().ok();
+        (data_center.clone(), rack.clone(), address, node.len(), node.clone())
     });
     members
 }
 
-struct Judge<'a> {
+/// Returns the data centre and the rack of each host. A node's own word counts most.
+fn places<'a>(
     cluster_facts: &'a ClusterFacts,
     reference: &'a Facts,
-    nodes: BTreeMap<Uuid, &'a Node>,
-    /// The pods that do not answer, and whose hosts are not known.
-    anonymous: Vec<&'a Node>,
-    /// Whether one of these pods is left for one member.
-    has_one_pair: bool,
-    places: BTreeMap<Uuid, (Option<&'a str>, Option<&'a str>)>,
+) -> BTreeMap<Uuid, (&'a str, Option<&'a str>)> {
+    let mut places = BTreeMap::new();
+
+    let joining = cluster_facts.activity.iter().flat_map(|activity| &activity.joining);
+    for (host, (data_center, rack)) in joining {
+        places.insert(*host, (data_center.as_str(), Some(rack.as_str())));
+    }
+    for peer in &reference.peers {
+        if let (Some(host), Some(data_center)) = (peer.host_id, &peer.data_center) {
+            places.insert(host, (data_center, peer.rack.as_deref()));
+        }
+    }
+    for facts in cluster_facts.facts() {
+        places.insert(facts.host_id, (&facts.data_center, facts.rack.as_deref()));
+    }
+
+    places
+}
+
+/// The facts that the states of all members depend on.
+struct Classifier<'a> {
+    cluster_facts: &'a ClusterFacts,
+    reference: &'a Facts,
     views: &'a Views,
+    nodes: BTreeMap<Uuid, &'a Node>,
+    /// The first pod that does not answer, and whose host is not known.
+    anonymous: Option<&'a Node>,
+    /// Whether that is the only such pod, and one member is left for it.
+    has_one_pair: bool,
+    places: BTreeMap<Uuid, (&'a str, Option<&'a str>)>,
     leader: Option<Uuid>,
     /// The newest change of the reference's group that a node had applied in the first sample.
     applied_before: Option<Timestamp>,
     committed: Option<i64>,
 }
 
-impl<'a> Judge<'a> {
+impl<'a> Classifier<'a> {
     fn new(cluster_facts: &'a ClusterFacts, reference: &'a Facts, views: &'a Views) -> Self {
         let nodes: BTreeMap<_, _> =
             cluster_facts.nodes.iter().filter_map(|node| Some((node.host_id?, node))).collect();
 
-        let peers = reference.peers.iter().filter_map(|it| {
-            Some((it.host_id?, (Some(it.data_center.as_deref()?), it.rack.as_deref())))
-        });
-        let joining = cluster_facts.activity.iter().flat_map(|it| &it.joining);
-        let joining = joining.map(|(host, (dc, rack))| (*host, (Some(&**dc), Some(&**rack))));
-        let own = cluster_facts
-            .facts()
-            .map(|it| (it.host_id, (Some(&*it.data_center), it.rack.as_deref())));
-        let in_group =
-            |all: &'a BTreeMap<Uuid, Vitals>| all.values().filter(|it| it.group == reference.group);
-        let is_silent = |node: &&Node| {
+        let is_anonymous = |node: &&Node| {
             let is_foreign =
                 matches!(node.answer, Err(ReadFailure::Stranger { .. } | ReadFailure::NoMember(_)));
             node.host_id.is_none() && !is_foreign
         };
-        let of_reference = nodes.get(&reference.host_id).and_then(|node| node.api.leader);
-        let told = cluster_facts.nodes.iter().filter_map(|node| node.api.leader);
-        let anonymous: Vec<_> = cluster_facts.nodes.iter().filter(is_silent).collect();
-        let unmatched = reference.member_ids().filter(|it| !nodes.contains_key(it)).count();
+        let anonymous: Vec<_> = cluster_facts.nodes.iter().filter(is_anonymous).collect();
+        let unmatched = reference.member_ids().filter(|host| !nodes.contains_key(host)).count();
+        let has_one_pair =
+            anonymous.len() == 1 && unmatched == 1 && !cluster_facts.may_hide_living_member();
+
+        // The nil id says that a node knows no leader.
+        let leader = match nodes.get(&reference.host_id).and_then(|node| node.api.leader) {
+            Some(leader) if !leader.is_nil() => Some(leader),
+            _ => cluster_facts.nodes.iter().filter_map(|node| node.api.leader).max(),
+        };
+
+        let is_in_group = |vitals: &&Vitals| vitals.group == reference.group;
+        let before = cluster_facts.earlier.values().filter(is_in_group);
+        let now = cluster_facts.vitals.values().filter(is_in_group);
+
         Self {
-            has_one_pair: anonymous.len() == 1
-                && unmatched == 1
-                && !cluster_facts.may_hide_living_member(),
-            anonymous,
-            places: joining.chain(peers).chain(own).collect(),
-            leader: of_reference.filter(|it| !it.is_nil()).or_else(|| told.max()),
-            applied_before: in_group(&cluster_facts.earlier).filter_map(Vitals::changed).max(),
-            committed: in_group(&cluster_facts.vitals).filter_map(|it| it.commit_index).max(),
             cluster_facts,
             reference,
-            nodes,
             views,
+            nodes,
+            anonymous: anonymous.into_iter().min_by_key(|node| &node.name),
+            has_one_pair,
+            places: places(cluster_facts, reference),
+            leader,
+            applied_before: before.filter_map(Vitals::changed).max(),
+            committed: now.filter_map(|vitals| vitals.commit_index).max(),
         }
     }
 
-    fn member(&self, host: Uuid, listed: &Listed) -> Member {
-        let node =
-            self.nodes.get(&host).or(self.anonymous.iter().min_by_key(|it| &it.name)).copied();
-        let is_name_guessed = self.has_one_pair && !self.nodes.contains_key(&host);
-        let named = if is_name_guessed { node } else { self.nodes.get(&host).copied() };
-        let address = (!listed.peer.is_unspecified()).then(|| listed.peer.to_string());
-        let (data_center, rack) = self.places.get(&host).copied().unwrap_or_default();
-        let probed = match named.and_then(|it| self.cluster_facts.probes.get(&it.name)) {
-            Some(Probe::Runs { mode, .. }) => Some(Mode::read(mode)),
-            _ => None,
+    fn member(&self, host: Uuid, entry: &Listed) -> Member {
+        let cluster_facts = self.cluster_facts;
+
+        // A member without a node shares the failure of an anonymous pod. It gets the pod's name
+        // only if no other pairing is possible.
+        let known = self.nodes.get(&host).copied();
+        let answer = known.or(self.anonymous).map(|node| &node.answer);
+        let is_name_guessed = known.is_none() && self.has_one_pair;
+        let node = if is_name_guessed { self.anonymous } else { known };
+
+        let name = match node {
+            Some(node) => node.name.clone(),
+            None if entry.peer.is_unspecified() => host.to_string(),
+            None => entry.peer.to_string(),
         };
-        let news = self
-            .cluster_facts
-            .vitals
-            .values()
-            .filter_map(|it| it.stopped.get(&host).or(it.heard.get(&host)));
-        let vitals =
-            self.cluster_facts.vitals.get(&host).filter(|it| it.group == self.reference.group);
-        let beats = self.cluster_facts.pulses.get(&host).is_some_and(|pulse| pulse.is_alive);
+        let (data_center, rack) = self.places.get(&host).copied().unwrap_or((UNKNOWN_PLACE, None));
+        let failure = match answer {
+            Some(answer) => answer.as_ref().err().cloned(),
+            None => Some(ReadFailure::Other("it was not asked".into())),
+        };
+        let has_heartbeat = cluster_facts.pulses.get(&host).is_some_and(|pulse| pulse.is_alive);
+
         let mut member = Member {
             host_id: host,
-            node: named.map(|it| it.name.clone()).or(address).unwrap_or_else(|| host.to_string()),
-            data_center: data_center.unwrap_or(UNKNOWN_PLACE).to_owned(),
-            rack: rack.unwrap_or(UNKNOWN_PLACE).to_owned(),
+            node: name,
+            data_center: data_center.into(),
+            rack: rack.unwrap_or(UNKNOWN_PLACE).into(),
             state: State::Joining,
             voter: self.reference.voters.contains(&host),
             leader: self.leader.map(|leader| leader == host),
-            lag: vitals.and_then(|it| Some(self.committed?.saturating_sub(it.commit_index?))),
-            liveness: if beats { Liveness::Alive } else { self.views.liveness(host) },
+            lag: self.lag(host),
+            liveness: if has_heartbeat { Liveness::Alive } else { self.views.liveness(host) },
             is_name_guessed,
             unseen_by: self.views.unseen_by(host),
-            mode: named.and_then(|it| it.api.mode()).or(probed),
+            mode: node.and_then(|node| self.mode(node)),
             is_witness: self.views.is_witness(host),
             has_failed_to_join: false,
-            // A peer that has restarted since reports its own start.
-            heard: news.min().copied(),
-            disk: self.cluster_facts.disks.known().and_then(|all| all.get(&host).copied()),
-            failure: node.map_or_else(
-                || Some(ReadFailure::Other("it was not asked".into())),
-                |node| node.answer.as_ref().err().cloned(),
-            ),
+            heard: self.last_heard(host),
+            disk: cluster_facts.disks.known().and_then(|disks| disks.get(&host).copied()),
+            failure,
         };
-        let standing = self.standing(listed, member.mode);
-        member.state = match node.map(|node| &node.answer) {
+
+        let standing = self.standing(entry, member.mode);
+        member.state = match answer {
             Some(Ok(facts)) => self.of_answering(facts, standing),
-            Some(Err(why)) => self.of_silent(&member, why, standing),
+            Some(Err(failure)) => self.of_unresponsive(&member, failure, standing),
             // It has become a member since the nodes were sought.
             None => State::Joining,
         };
@@ -241,134 +286,210 @@ impl<'a> Judge<'a> {
         member
     }
 
+    fn lag(&self, host: Uuid) -> Option<i64> {
+        let vitals = self.cluster_facts.vitals.get(&host)?;
+        if vitals.group != self.reference.group {
+            return None;
+        }
+
+        Some(self.committed?.saturating_sub(vitals.commit_index?))
+    }
+
+    fn mode(&self, node: &Node) -> Option<Mode> {
+        match (node.api.mode(), self.cluster_facts.probes.get(&node.name)) {
+            (None, Some(Probe::Runs { mode, .. })) => Some(Mode::read(mode)),
+            (mode, _) => mode,
+        }
+    }
+
+    /// The earliest report counts, because a peer that has restarted since reports its own start.
+    fn last_heard(&self, host: Uuid) -> Option<Timestamp> {
+        let peers = self.cluster_facts.vitals.values();
+        peers.filter_map(|peer| peer.stopped.get(&host).or(peer.heard.get(&host))).min().copied()
+    }
+
     fn has_failed(&self, joiner: &Member) -> bool {
         let mut requests =
             self.cluster_facts.activity.iter().flat_map(|activity| &activity.requests);
         let is_rolled_back =
-            requests.any(|it| it.host == Some(joiner.host_id) && it.error.is_some());
+            requests.any(|request| request.host == Some(joiner.host_id) && request.error.is_some());
         let is_down = joiner.liveness == Liveness::Dead
             && joiner.mode.is_none()
             && joiner.heard.is_some()
             && !self.is_within(joiner.heard, JOINER_SILENT_MAX);
 
-        joiner.failure.is_some() && (is_rolled_back || is_down)
+        !joiner.answers() && (is_rolled_back || is_down)
     }
 
-    fn standing(&self, listed: &Listed, mode: Option<Mode>) -> Standing {
-        let lists = || self.cluster_facts.vitals.values().filter_map(|it| it.changing.known());
-        if mode == Some(Mode::Leaving) || lists().any(|[_, leaving]| leaving.contains(&listed.peer))
-        {
+    fn standing(&self, entry: &Listed, mode: Option<Mode>) -> Standing {
+        let changes =
+            || self.cluster_facts.vitals.values().filter_map(|vitals| vitals.changing.known());
+        let is_leaving = changes().any(|[_, leaving]| leaving.contains(&entry.peer));
+
+        if is_leaving || mode == Some(Mode::Leaving) {
             Standing::Leaving
-        } else if lists().any(|[joining, _]| joining.contains(&listed.peer)) {
+        } else if changes().any(|[joining, _]| joining.contains(&entry.peer)) {
             Standing::Joining
         } else {
-            listed.standing()
+            entry.standing()
         }
     }
 
     fn of_answering(&self, facts: &Facts, standing: Standing) -> State {
-        let now = self.cluster_facts.vitals.get(&facts.host_id);
-        let before = self.cluster_facts.earlier.get(&facts.host_id);
-        let is_behind = now.zip(before).is_some_and(|(now, before)| {
-            now.history == before.history
-                && now.changed().is_some_and(|changed| Some(changed) < self.applied_before)
-                && now.barrier.known() != Some(&Barrier::Passed)
-        });
-        let is_outside = (facts.schema == Migration::Recovery && facts.voters.is_empty())
-            || (self.reference.schema == Migration::Raft
-                && (facts.group != self.reference.group
-                    || facts.voters.is_empty() != self.reference.voters.is_empty()));
-        match now.and_then(|it| it.barrier.known()) {
-            _ if is_outside && facts.unread.is_empty() => State::Outside,
-            Some(Barrier::Stopped(_)) => State::Halted,
-            _ if is_behind => State::Behind,
-            _ if standing == Standing::Leaving => State::Leaving,
-            _ if standing == Standing::Joining => State::Joining,
+        let reference = self.reference;
+        let is_in_recovery_mode = facts.schema == Migration::Recovery && facts.voters.is_empty();
+        let has_other_group = facts.group != reference.group
+            || facts.voters.is_empty() != reference.voters.is_empty();
+        let is_outside =
+            is_in_recovery_mode || (reference.schema == Migration::Raft && has_other_group);
+        if is_outside && facts.unread.is_empty() {
+            return State::Outside;
+        }
+
+        if let Some(now) = self.cluster_facts.vitals.get(&facts.host_id) {
+            if let Some(Barrier::Stopped(_)) = now.barrier.known() {
+                return State::Halted;
+            }
+            if self.is_behind(facts.host_id, now) {
+                return State::Behind;
+            }
+        }
+
+        match standing {
+            Standing::Leaving => State::Leaving,
+            Standing::Joining => State::Joining,
             _ => State::Up,
         }
+    }
+
+    /// Whether a node has applied nothing between the samples, although it lacked a change in the
+    /// first one.
+    fn is_behind(&self, host: Uuid, now: &Vitals) -> bool {
+        self.cluster_facts.earlier.get(&host).is_some_and(|before| before.history == now.history)
+            && now.changed().is_some_and(|changed| Some(changed) < self.applied_before)
+            && now.barrier.known() != Some(&Barrier::Passed)
     }
 
     fn is_within(&self, at: Option<Timestamp>, limit: SignedDuration) -> bool {
         at.is_some_and(|at| self.cluster_facts.at.duration_since(at) < limit)
     }
 
-    fn of_silent(&self, member: &Member, why: &ReadFailure, standing: Standing) -> State {
+    fn of_unresponsive(&self, member: &Member, failure: &ReadFailure, standing: Standing) -> State {
         let host = member.host_id;
-        let liveness = member.liveness;
-        match (why, standing) {
-            _ if self.views.liveness(host) != Liveness::Alive
-                && self.is_excluded(host, standing) =>
-            {
-                State::Excluded
-            }
+        if self.views.liveness(host) != Liveness::Alive && self.is_excluded(host, standing) {
+            return State::Excluded;
+        }
+
+        match (failure, standing) {
             (ReadFailure::Other(_), Standing::Joining) => State::Joining,
             (ReadFailure::Other(_), Standing::Leaving) => State::Leaving,
-            (ReadFailure::Other(_), _) => self.of_unreachable(member, liveness, standing),
-            _ if liveness == Liveness::Dead => State::Down,
+            (ReadFailure::Other(_), _) => self.of_unreachable(member, standing),
+            _ if member.liveness == Liveness::Dead => State::Down,
             _ => State::Unreadable,
         }
     }
 
-    fn of_unreachable(&self, member: &Member, liveness: Liveness, standing: Standing) -> State {
-        let (cluster_facts, host) = (self.cluster_facts, member.host_id);
+    fn of_unreachable(&self, member: &Member, standing: Standing) -> State {
+        let cluster_facts = self.cluster_facts;
+        let host = member.host_id;
+        let is_dead = member.liveness == Liveness::Dead;
         let probe = cluster_facts.probes.get(&member.node);
-        let (since, serves_cql) = match probe {
-            Some(Probe::Runs { since, serves_cql, .. }) => (*since, *serves_cql),
-            _ => (None, None),
-        };
-        let stopped =
-            cluster_facts.vitals.values().filter_map(|it| it.stopped.get(&host)).min().copied();
-        let was_up = cluster_facts
-            .earlier
-            .values()
-            .any(|it| it.down.as_ref().is_some_and(|down| !down.contains(&host)));
-        // The process of a node that crashes in each start is always young, so the absence counts.
-        let began = since.unwrap_or(cluster_facts.at);
-        let is_prompt = liveness == Liveness::Alive
-            || member.heard.is_none_or(|at| began.duration_since(at) < RESTART_MAX);
-        // The cause of a crash, such as a full disk, often holds the next start up, too.
-        let has_crashed = liveness == Liveness::Dead
-            && member.heard.is_some()
-            && stopped.is_none()
-            && standing != Standing::Shutdown;
-        let start_max = if has_crashed { RESTART_MAX } else { START_MAX };
+        let is_silent = probe == Some(&Probe::Silent);
+
+        match member.mode {
+            Some(Mode::Bootstrapping) => return State::Joining,
+            Some(Mode::Maintenance) => return State::Down,
+            _ => {}
+        }
+
+        // Kubernetes shows that no start will help.
+        let has_crashed = cluster_facts.crash(&member.node).is_some();
+        let has_new_pvc = || !cluster_facts.emptied_pods(&member.node, member.heard).is_empty();
+        if is_dead && (has_crashed || has_new_pvc()) {
+            return State::Down;
+        }
+
+        if self.is_starting(member, standing) {
+            return State::Restarting;
+        }
+        if is_dead && is_silent {
+            return State::Frozen;
+        }
+
         // A node that still joins has not opened its CQL port yet, and sends heartbeats.
-        let has_fallen_silent = probe == Some(&Probe::Silent)
+        let has_fallen_silent = is_silent
             || cluster_facts.earlier.contains_key(&host)
-            || (probe.is_none() && cluster_facts.pulses.get(&host).is_some_and(|it| !it.is_alive));
-        match (member.mode, liveness) {
-            (Some(Mode::Bootstrapping), _) => State::Joining,
-            (Some(Mode::Maintenance), _) => State::Down,
-            (_, Liveness::Dead) if cluster_facts.crash(&member.node).is_some() => State::Down,
-            (_, Liveness::Dead)
-                if !cluster_facts.emptied_pods(&member.node, member.heard).is_empty() =>
-            {
-                State::Down
-            }
-            (Some(Mode::Starting), _) if is_prompt && self.is_within(Some(began), start_max) => {
-                State::Restarting
-            }
-            (_, Liveness::Dead) if probe == Some(&Probe::Silent) => State::Frozen,
-            (_, Liveness::Alive | Liveness::Unknown)
-                if self.is_new(host, liveness) && !has_fallen_silent =>
-            {
-                State::Joining
-            }
-            (Some(Mode::Normal), _) if is_prompt && self.is_within(since, RESTART_MAX) => {
-                State::Restarting
-            }
-            _ if self.is_within(stopped, RESTART_MAX) => State::Restarting,
-            _ if stopped.is_none() && standing == Standing::Shutdown && was_up => State::Restarting,
-            (_, Liveness::Dead) => State::Down,
-            (_, Liveness::Unknown) => State::Unknown,
+            || (probe.is_none() && cluster_facts.has_stopped_beating(host));
+        if !is_dead && !has_fallen_silent && self.is_new(member) {
+            return State::Joining;
+        }
+        if self.has_just_started(member) || self.has_just_stopped(host, standing) {
+            return State::Restarting;
+        }
+
+        match member.liveness {
+            Liveness::Dead => State::Down,
+            Liveness::Unknown => State::Unknown,
             // It may have died seconds ago, which its peers notice later.
-            (None, _) if cluster_facts.pulses.get(&host).is_some_and(|it| !it.is_alive) => {
+            _ if member.mode.is_none() && cluster_facts.has_stopped_beating(host) => {
                 State::Unreadable
             }
-            _ if probe != Some(&Probe::Silent) && self.has_restarted(host) => State::Restarting,
-            _ if serves_cql == Some(false) => State::Closed,
-            _ => State::Unreadable,
+            _ if !is_silent && self.has_restarted(host) => State::Restarting,
+            _ if matches!(probe, Some(Probe::Runs { serves_cql: Some(false), .. })) => {
+                State::Closed
+            }
+            Liveness::Alive => State::Unreadable,
         }
+    }
+
+    fn process_start(&self, member: &Member) -> Option<Timestamp> {
+        match self.cluster_facts.probes.get(&member.node) {
+            Some(Probe::Runs { since, .. }) => *since,
+            _ => None,
+        }
+    }
+
+    /// Whether its process has followed soon after its last sign of life. The process of a node that
+    /// crashes in each start is always young, so the absence counts.
+    fn is_prompt(&self, member: &Member) -> bool {
+        let began = self.process_start(member).unwrap_or(self.cluster_facts.at);
+
+        member.liveness == Liveness::Alive
+            || member.heard.is_none_or(|at| began.duration_since(at) < RESTART_MAX)
+    }
+
+    fn is_starting(&self, member: &Member, standing: Standing) -> bool {
+        if member.mode != Some(Mode::Starting) || !self.is_prompt(member) {
+            return false;
+        }
+
+        // The cause of a crash, such as a full disk, often holds the next start up, too.
+        let has_crashed = member.liveness == Liveness::Dead
+            && member.heard.is_some()
+            && self.cluster_facts.stopped_at(member.host_id).is_none()
+            && standing != Standing::Shutdown;
+        let limit = if has_crashed { RESTART_MAX } else { START_MAX };
+
+        let began = self.process_start(member);
+        began.is_none() || self.is_within(began, limit)
+    }
+
+    /// A node has the mode `NORMAL` shortly before it opens its CQL port.
+    fn has_just_started(&self, member: &Member) -> bool {
+        member.mode == Some(Mode::Normal)
+            && self.is_prompt(member)
+            && self.is_within(self.process_start(member), RESTART_MAX)
+    }
+
+    fn has_just_stopped(&self, host: Uuid, standing: Standing) -> bool {
+        let stopped = self.cluster_facts.stopped_at(host);
+        if stopped.is_some() {
+            return self.is_within(stopped, RESTART_MAX);
+        }
+
+        // Without the time of its stop, the first sample must show it up.
+        let mut before = self.cluster_facts.earlier.values();
+        standing == Standing::Shutdown && before.any(|peer| peer.sees_down(host) == Some(false))
     }
 
     /// Whether this host is excluded, or in the topology but not in a group 0 that was recovered.
@@ -378,21 +499,24 @@ impl<'a> Judge<'a> {
             && facts.in_topology.contains(&host)
             && !facts.voters.is_empty()
             && facts.in_group().all(|other| *other != host);
+
         is_left_out || (facts.excluded.contains(&host) && standing != Standing::Leaving)
     }
 
     /// Whether this host has just become a member, or still receives its first tablets.
-    fn is_new(&self, host: Uuid, liveness: Liveness) -> bool {
+    fn is_new(&self, member: &Member) -> bool {
+        let host = Some(member.host_id);
         let Some(activity) = &self.cluster_facts.activity else { return false };
-        let Some(request) = activity.requests.iter().find(|it| it.host == Some(host)) else {
+        let Some(request) = activity.requests.iter().find(|request| request.host == host) else {
             return false;
         };
+
         let is_recent = |limit| request.ended.is_none() || self.is_within(request.ended, limit);
-        let is_rebuilt = activity
-            .moves
-            .iter()
-            .any(|it| it.target == Some(host) && TabletWork::read(&it.kind) == TabletWork::Rebuild);
-        match (Work::read(&request.kind), liveness) {
+        let is_rebuilt = activity.moves.iter().any(|tablet| {
+            tablet.target == host && TabletWork::read(&tablet.kind) == TabletWork::Rebuild
+        });
+
+        match (Work::read(&request.kind), member.liveness) {
             (Work::Replace, Liveness::Alive) => is_rebuilt || is_recent(START_MAX),
             (Work::Join | Work::Replace, _) => is_recent(JOINED_MAX),
             _ => false,
@@ -401,16 +525,15 @@ impl<'a> Judge<'a> {
 
     /// Whether a host that lives has just started, or has just closed its CQL port.
     fn has_restarted(&self, host: Uuid) -> bool {
-        let cluster_facts = self.cluster_facts;
-        let started = cluster_facts.pulses.get(&host).and_then(|pulse| pulse.started);
-        let is_down = |it: &Vitals| Some(it.down.as_ref()?.contains(&host));
-        // Peers that merely disagree show no start.
-        let is_back = |(peer, before)| {
-            is_down(before) == Some(true)
-                && cluster_facts.vitals.get(peer).and_then(is_down) == Some(false)
-        };
-        cluster_facts.earlier.contains_key(&host)
-            || cluster_facts.earlier.iter().any(is_back)
-            || self.is_within(started, RESTART_MAX)
+        let ClusterFacts { vitals, earlier, pulses, .. } = self.cluster_facts;
+        let started = pulses.get(&host).and_then(|pulse| pulse.started);
+
+        // One peer must have changed its view. Peers that merely disagree show no start.
+        let is_back = earlier.iter().any(|(peer, before)| {
+            before.sees_down(host) == Some(true)
+                && vitals.get(peer).and_then(|now| now.sees_down(host)) == Some(false)
+        });
+
+        earlier.contains_key(&host) || is_back || self.is_within(started, RESTART_MAX)
     }
 }

@@ -15,7 +15,7 @@ use crate::{
 };
 use k8s_openapi::jiff::Timestamp;
 use serde::Serialize;
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, net::IpAddr};
 use uuid::Uuid;
 
 /// An operation that runs or waits for its turn.
@@ -47,57 +47,75 @@ impl View<'_> {
     }
 
     pub fn operations(&self) -> Vec<Operation> {
-        let new = |kind: &str, host: Option<Uuid>, since| {
-            let of = host.map(|host| format!(" of {}", self.name(host))).unwrap_or_default();
-            Operation { kind: kind.into(), host, description: kind.replace('_', " ") + &of, since }
-        };
-        let open =
-            self.requests().filter(|request| request.ended.is_none() && !request.is_abandoned);
-        let mut all: Vec<_> = open.map(|it| new(&it.kind, it.host, Some(it.began))).collect();
-        // Before the topology is on Raft there are no requests. A request also ends before its node
-        // has opened its CQL port.
-        for (state, kind) in [(State::Joining, "join"), (State::Leaving, "leave")] {
-            for Member { host_id, .. } in self.in_state(state) {
-                if all.iter().all(|known| known.host != Some(*host_id)) {
-                    let request = self
-                        .requests()
-                        .find(|it| it.host == Some(*host_id) && state == State::Joining);
-                    let kind = request.map_or(kind, |request| &request.kind);
-                    all.push(new(kind, Some(*host_id), request.map(|request| request.began)));
-                }
+        let mut operations = Vec::new();
+
+        for request in self.requests() {
+            if request.ended.is_none() && !request.is_abandoned {
+                operations.push(self.operation(&request.kind, request.host, Some(request.began)));
             }
         }
-        for address in self.unlisted_changes() {
-            all.push(Operation {
-                description: format!("join or leave of {address}"),
-                ..new("join", None, None)
+
+        // Before the topology is on Raft there are no requests. A request also ends before its node
+        // has opened its CQL port.
+        for member in
+            [State::Joining, State::Leaving].into_iter().flat_map(|state| self.in_state(state))
+        {
+            let host = Some(member.host_id);
+            if operations.iter().any(|operation| operation.host == host) {
+                continue;
+            }
+
+            operations.push(match self.requests().find(|request| request.host == host) {
+                _ if member.state == State::Leaving => self.operation("leave", host, None),
+                Some(request) => self.operation(&request.kind, host, Some(request.began)),
+                None => self.operation("join", host, None),
             });
         }
+        for address in self.unlisted_changes() {
+            let description = format!("join or leave of {address}");
+            operations.push(Operation { description, ..self.operation("join", None, None) });
+        }
+
         if let Some(oldest) = self.moves().first() {
             let count = counted(self.moves().len(), "tablet");
             let description = format!("{count}; the oldest is {}", self.describe(oldest));
-            all.push(Operation { description, ..new(TABLETS, None, oldest.began) });
+            operations
+                .push(Operation { description, ..self.operation(TABLETS, None, oldest.began) });
         }
-        if let Some(step) = self.now.transition.as_ref().filter(|_| all.is_empty()) {
+
+        // A step of the topology may belong to no request.
+        if operations.is_empty()
+            && let Some(step) = &self.now.transition
+        {
             let kind = if Work::read(step) == Work::Tablets { TABLETS } else { step };
-            all.push(Operation { description: step.clone(), ..new(kind, None, None) });
+            let description = step.clone();
+            operations.push(Operation { description, ..self.operation(kind, None, None) });
         }
         if matches!(self.reference.stored_topology, Migration::Moving(_)) {
-            all.push(new("move to Raft", None, self.now.changed()));
+            operations.push(self.operation("move to Raft", None, self.now.changed()));
         }
-        all
+
+        operations
+    }
+
+    fn operation(&self, kind: &str, host: Option<Uuid>, since: Option<Timestamp>) -> Operation {
+        let description = kind.replace('_', " ") + &self.host_phrase("of", host);
+        Operation { kind: kind.into(), host, description, since }
+    }
+
+    fn host_phrase(&self, preposition: &str, host: Option<Uuid>) -> String {
+        match host {
+            Some(host) => format!(" {preposition} {}", self.name(host)),
+            None => String::new(),
+        }
     }
 
     pub fn describe(&self, tablet: &TabletMove) -> String {
-        let end = |word, host: Option<Uuid>| host.map(|it| format!(" {word} {}", self.name(it)));
-        let ends = [end("from", tablet.source), end("to", tablet.target)];
-        let ends: String = ends.into_iter().flatten().collect();
-        format!(
-            "the {} of {}{ends}, in the stage {}",
-            tablet.kind.replace('_', " "),
-            tablet.table,
-            tablet.stage
-        )
+        let TabletMove { kind, table, stage, .. } = tablet;
+        let from = self.host_phrase("from", tablet.source);
+        let to = self.host_phrase("to", tablet.target);
+
+        format!("the {} of {table}{from}{to}, in the stage {stage}", kind.replace('_', " "))
     }
 
     pub fn failed_joiners(&self) -> Vec<&Member> {
@@ -119,31 +137,33 @@ impl View<'_> {
 
     /// Whether an operation runs, and has made no step between the samples.
     pub fn stands_still(&self) -> bool {
-        let now = (self.now.topology_version, &self.now.transition);
-        now.1.is_some()
-            && self.before.is_some_and(|it| (it.topology_version, &it.transition) == now)
+        let Some(before) = self.before else { return false };
+
+        self.now.transition.is_some()
+            && self.now.transition == before.transition
+            && self.now.topology_version == before.topology_version
     }
 
     /// Returns the addresses that join or leave a topology on gossip, but that no member has.
     pub fn unlisted_changes(&self) -> Vec<String> {
-        let mut all: BTreeSet<_> = self
-            .cluster_facts
-            .vitals
-            .values()
-            .filter_map(|it| it.changing.known())
-            .flatten()
-            .flatten()
-            .collect();
-        all.retain(|address| {
-            self.reference.members.iter().all(|it| it.peer != **address || it.host_id.is_none())
-        });
-        all.iter().map(ToString::to_string).collect()
+        let mut addresses = BTreeSet::new();
+        for vitals in self.cluster_facts.vitals.values() {
+            if let Some([joining, leaving]) = vitals.changing.known() {
+                addresses.extend(joining.union(leaving));
+            }
+        }
+
+        for member in self.reference.members.iter().filter(|member| member.host_id.is_some()) {
+            addresses.remove(&member.peer);
+        }
+
+        addresses.into_iter().map(IpAddr::to_string).collect()
     }
 
     /// Whether a node could join or leave unseen: on gossip, only the REST API shows that.
     pub fn hides_operations(&self) -> bool {
         self.reference.is_on_gossip()
             && !self.reference.is_group0_node()
-            && self.cluster_facts.vitals.values().all(|it| it.changing.known().is_none())
+            && self.cluster_facts.vitals.values().all(|vitals| vitals.changing.known().is_none())
     }
 }

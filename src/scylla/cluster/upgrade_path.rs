@@ -33,82 +33,110 @@ fn as_text<S: Serializer>(target: &Target, serializer: S) -> Result<S::Ok, S::Er
 impl fmt::Display for Leg {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "To {}.", self.to)?;
-        self.notes.iter().try_for_each(|it| write!(f, " {it}"))
+        self.notes.iter().try_for_each(|note| write!(f, " {note}"))
     }
 }
 
-/// Empty if the guides have no way, or if the nodes run different releases.
+/// Empty if the guides have no path, or if the nodes differ in their release or in their moves.
 pub(crate) fn of<'a>(
-    nodes: impl Iterator<Item = &'a Facts>,
+    mut nodes: impl Iterator<Item = &'a Facts>,
     to: Target,
     in_pods: bool,
 ) -> Vec<Leg> {
-    let mut states = nodes.map(|it| {
-        (
-            it.version.parse().ok(),
-            matches!(it.topology, Migration::NotYet | Migration::Absent),
-            it.is_before_raft(),
-        )
+    let release = |node: &Facts| node.version.parse::<Release>().ok();
+    let is_on_gossip =
+        |node: &Facts| matches!(node.topology, Migration::NotYet | Migration::Absent);
+
+    let Some(first) = nodes.next() else { return Vec::new() };
+    let are_alike = nodes.all(|node| {
+        release(node) == release(first)
+            && is_on_gossip(node) == is_on_gossip(first)
+            && node.is_before_raft() == first.is_before_raft()
     });
-    match states.next().filter(|first| states.all(|it| it == *first)) {
-        Some((Some(from), is_on_gossip, lacks_group)) => {
-            let mut all = legs(from, is_on_gossip, to, in_pods);
-            if let Some(first) = all.first_mut().filter(|_| lacks_group) {
-                first.notes.insert(0, "The schema moves to Raft before the install.".into());
-            }
-            all
-        }
-        _ => Vec::new(),
+    let (Some(from), true) = (release(first), are_alike) else { return Vec::new() };
+
+    let mut legs = legs(from, is_on_gossip(first), to, in_pods);
+    if first.is_before_raft()
+        && let Some(leg) = legs.first_mut()
+    {
+        leg.notes.insert(0, "The schema moves to Raft before the install.".into());
     }
+    legs
+}
+
+/// Returns the releases that are installed one after the other.
+fn targets(from: Release, is_on_gossip: bool, end: Target) -> Vec<Target> {
+    let mut targets = Vec::new();
+    for series in shortest(from.series(), end.series).into_iter().flatten() {
+        targets.push(if series == end.series { end } else { Target { series, patch: None } });
+    }
+    let Some(first) = targets.first() else { return targets };
+
+    // A defect of the first upgrade, or of the move before it, needs a later patch level first.
+    let mut patch = caveats::needed_patch(from, first.release()).map(|(_, patch)| patch);
+    if is_on_gossip {
+        patch = patch.max(caveats::patch_before_move(from));
+    }
+    if let Some(patch) = patch {
+        targets.insert(0, patch.into());
+    }
+
+    targets
 }
 
 fn legs(mut from: Release, mut is_on_gossip: bool, end: Target, in_pods: bool) -> Vec<Leg> {
-    let target = |series| if series == end.series { end } else { Target { series, patch: None } };
-    let jumps: Vec<_> =
-        shortest(from.series(), end.series).into_iter().flatten().map(target).collect();
-    let Some(first) = jumps.first() else { return Vec::new() };
-    let patch = caveats::needed_patch(from, first.release())
-        .map(|it| it.1)
-        .max(caveats::patch_before_move(from).filter(|_| is_on_gossip));
-    let patch = patch.map(|it| Target { series: it.series(), patch: Some(it.patch) });
-    let leg = |to: Target| {
-        let is_patch = to.series == from.series();
+    let mut legs = Vec::new();
+
+    for to in targets(from, is_on_gossip, end) {
         let mut known: Vec<_> = caveats::of_jump(from, to.release()).collect();
         let mut notes: Vec<_> = known.iter().map(ToString::to_string).collect();
-        notes.extend(is_patch.then(|| {
-            format!("A later patch level will do, too. {from} has a known defect on this route.")
-        }));
-        let key = signing_key(to.series)
-            .filter(|it| signing_key(from.series()).is_some_and(|former| former != *it));
+
+        let is_patch = to.series == from.series();
+        if is_patch {
+            notes.push(format!(
+                "A later patch level will do, too. {from} has a known defect on this route."
+            ));
+        }
         if in_pods {
             notes.push(operators(from.series(), to.series));
-        } else {
-            notes.extend(key.map(|it| format!("Its packages have the new signing key {it}.")));
+        } else if let (Some(former), Some(key)) =
+            (signing_key(from.series()), signing_key(to.series))
+            && key != former
+        {
+            notes.push(format!("Its packages have the new signing key {key}."));
         }
-        let (on, when) =
+
+        let (moves_on, when) =
             if from.has_move() && !is_patch { (from, "before") } else { (to.release(), "after") };
-        if is_on_gossip && on.has_move() {
+        if is_on_gossip && moves_on.has_move() {
+            let defects = caveats::defects_of_move(moves_on, true);
             notes.push(format!("The topology moves to Raft {when} the install."));
-            let defects = caveats::defects_of_move(on, true);
-            notes.extend(caveats::warning(on, &defects));
+            notes.extend(caveats::warning(moves_on, &defects));
             known.extend(defects);
             is_on_gossip = false;
         }
+
+        legs.push(Leg { to, notes, sources: known.iter().map(|note| note.source()).collect() });
         from = to.release();
-        Leg { to, notes, sources: known.iter().map(|it| it.source()).collect() }
-    };
-    patch.into_iter().chain(jumps).map(leg).collect()
+    }
+
+    legs
 }
 
-/// Enterprise releases need a contract, so a longer way without them is better.
 fn shortest(from: Series, to: Series) -> Option<Vec<Series>> {
     if from == to {
         return Some(Vec::new());
     }
-    let ways = successors(from)
+
+    let paths = successors(from)
         .iter()
         .filter_map(|next| Some([vec![*next], shortest(*next, to)?].concat()));
-    ways.min_by_key(|way| (way.iter().filter(|it| matches!(it.0, 2023 | 2024)).count(), way.len()))
+
+    // Enterprise releases need a contract, so a longer path without them is better.
+    paths.min_by_key(|path| {
+        let enterprise = path.iter().filter(|(year, _)| matches!(year, 2023 | 2024)).count();
+        (enterprise, path.len())
+    })
 }
 
 #[test]
@@ -124,10 +152,13 @@ fn a_route_has_the_fewest_jumps_and_patches_before_the_move() {
         ("2026.2.5", false, "2026.1", ""),
     ] {
         let brief = |leg: &Leg| {
-            let marks = ["hints", "licence", "after the", "CDC", "roles"]
-                .into_iter()
-                .filter(|it| leg.to_string().contains(it));
-            marks.fold(leg.to.to_string(), |text, it| text + "+" + it.trim_end_matches(" the"))
+            let mut text = leg.to.to_string();
+            for words in ["hints", "licence", "after the", "CDC", "roles"] {
+                if leg.to_string().contains(words) {
+                    text = text + "+" + words.trim_end_matches(" the");
+                }
+            }
+            text
         };
         let route = legs(from.parse().unwrap(), is_on_gossip, to.parse().unwrap(), false);
         assert_eq!(route.iter().map(brief).collect::<Vec<_>>().join(" "), expected);

@@ -8,12 +8,12 @@ use super::{
 use crate::{
     scylla::{
         facts::{
-            cluster::{Activity, ClusterFacts, Vitals},
+            cluster::{Activity, Barrier, ClusterFacts, Vitals},
             node::{Facts, Member as Listed, Migration},
             placement::{Location, Placement},
             quorum::Gossip,
         },
-        release::Behavior,
+        release::{Behavior, Release},
     },
     text::span,
 };
@@ -44,28 +44,34 @@ impl<'a> View<'a> {
     /// Returns `None` if no node answers.
     pub fn of(cluster_facts: &'a ClusterFacts) -> Option<Self> {
         static UNREAD: LazyLock<Vitals> = LazyLock::new(Vitals::default);
-        let mut ranked: Vec<_> = cluster_facts.facts().collect();
+
         // A node that was asked only about itself has no commit index.
-        ranked.sort_by_cached_key(|it| {
-            (!it.voters.is_empty(), it.commit_index.is_some(), cluster_facts.rank(it))
+        let mut ranked: Vec<_> = cluster_facts.facts().collect();
+        ranked.sort_by_cached_key(|facts| {
+            (!facts.voters.is_empty(), facts.commit_index.is_some(), cluster_facts.rank(facts))
         });
         let reference = *ranked.last()?;
+
+        // Some nodes were asked only for the addresses that they see down.
         let mut views = Views::of(cluster_facts.facts());
         for (host, vitals) in &cluster_facts.vitals {
             let Some(down) = &vitals.unreachable else { continue };
-            let up = reference
-                .members
-                .iter()
-                .filter(|it| !it.peer.is_unspecified() && !down.contains(&it.peer));
-            views.add(*host, &up.filter_map(|it| it.host_id).collect());
+            let is_up =
+                |entry: &&Listed| !entry.peer.is_unspecified() && !down.contains(&entry.peer);
+            let up = reference.members.iter().filter(is_up).filter_map(|entry| entry.host_id);
+            views.add(*host, &up.collect());
         }
+
         let mut listed = BTreeMap::new();
-        listed.extend(ranked.iter().flat_map(|it| &it.members).map(|it| (it.host_id, it)));
-        let (host, now) = cluster_facts.furthest().unwrap_or((reference.host_id, &UNREAD));
+        for entry in ranked.iter().flat_map(|facts| &facts.members) {
+            listed.insert(entry.host_id, entry);
+        }
+
+        let (furthest, now) = cluster_facts.furthest().unwrap_or((reference.host_id, &UNREAD));
         Some(Self {
             members: members::of(cluster_facts, reference, &views),
             gossip: Gossip::of(cluster_facts.facts()),
-            before: cluster_facts.earlier.get(&host),
+            before: cluster_facts.earlier.get(&furthest),
             placement: Err("they were not read"),
             cluster_facts,
             reference,
@@ -86,11 +92,23 @@ impl<'a> View<'a> {
     /// Whether schema or topology are on their way to Raft. That needs every member.
     pub fn is_moving(&self) -> bool {
         self.is_schema_moving()
-            || self.facts().any(|it| matches!(it.stored_topology, Migration::Moving(_)))
+            || self.facts().any(|facts| matches!(facts.stored_topology, Migration::Moving(_)))
     }
 
     pub fn member(&self, host: Uuid) -> Option<&Member> {
         self.members.iter().find(|member| member.host_id == host)
+    }
+
+    pub fn member_named(&self, node: &str) -> Option<&Member> {
+        self.members.iter().find(|member| member.node == node)
+    }
+
+    pub fn first_up(&self) -> Option<&Member> {
+        self.members.iter().find(|member| member.state == State::Up)
+    }
+
+    pub fn has_dead_member(&self) -> bool {
+        self.members.iter().any(|member| member.state.is_dead())
     }
 
     pub fn those(&self, holds: impl Fn(&Member) -> bool) -> Vec<&Member> {
@@ -103,6 +121,24 @@ impl<'a> View<'a> {
 
     pub fn vitals(&self, member: &Member) -> Option<&'a Vitals> {
         self.cluster_facts.vitals.get(&member.host_id)
+    }
+
+    pub fn read_barrier(&self, member: &Member) -> Option<&'a Barrier> {
+        self.vitals(member)?.barrier.known()
+    }
+
+    /// Whether the read barrier of any node had this result.
+    pub fn has_read_barrier(&self, result: &Barrier) -> bool {
+        self.cluster_facts.vitals.values().any(|vitals| vitals.barrier.known() == Some(result))
+    }
+
+    /// Whether this member leads a repair. `None` if that was not read.
+    pub fn runs_repair(&self, member: &Member) -> Option<bool> {
+        self.vitals(member)?.repairs.known().copied()
+    }
+
+    pub fn oldest_release(&self) -> Option<Release> {
+        self.facts().filter_map(|facts| facts.version.parse().ok()).min()
     }
 
     /// Whether another node has removed this host from the cluster.
@@ -123,18 +159,23 @@ impl<'a> View<'a> {
     }
 
     pub fn locations(&self) -> BTreeMap<Uuid, Location> {
-        self.members.iter().map(|it| (it.host_id, it.location())).collect()
+        self.members.iter().map(|member| (member.host_id, member.location())).collect()
     }
 
     /// Returns the name of a host's node, or else its address, or else its id.
     pub fn name(&self, host: Uuid) -> String {
-        let node = || {
-            self.cluster_facts.nodes.iter().find(|it| it.host_id == Some(host)).map(|it| &it.name)
-        };
-        let address =
-            self.listed.get(&Some(host)).map(|it| it.peer).filter(|it| !it.is_unspecified());
-        let name = self.member(host).map(|it| &it.node).or_else(node).cloned();
-        name.or(address.map(|it| it.to_string())).unwrap_or_else(|| host.to_string())
+        if let Some(member) = self.member(host) {
+            return member.node.clone();
+        }
+        if let Some(node) = self.cluster_facts.nodes.iter().find(|node| node.host_id == Some(host))
+        {
+            return node.name.clone();
+        }
+
+        match self.listed.get(&Some(host)) {
+            Some(entry) if !entry.peer.is_unspecified() => entry.peer.to_string(),
+            _ => host.to_string(),
+        }
     }
 
     pub fn age(&self, since: Timestamp) -> SignedDuration {

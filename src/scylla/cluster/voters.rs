@@ -51,6 +51,10 @@ impl Member {
         self.takes_part() && (self.failure.is_none() || self.state == State::Closed)
     }
 
+    fn may_take_part(&self) -> bool {
+        self.takes_part() || self.is_in_doubt()
+    }
+
     /// Whether neither it nor another node says if it takes part.
     pub fn is_in_doubt(&self) -> bool {
         self.failure.is_some()
@@ -81,17 +85,26 @@ impl View<'_> {
         is_up: fn(&Member) -> bool,
     ) -> Vec<String> {
         let mut voters = BTreeMap::<_, BTreeSet<Uuid>>::new();
-        for member in self.those(|it| it.voter && is_up(it)) {
+        for member in self.those(|member| member.voter && is_up(member)) {
             voters.entry(place(member)).or_default().insert(member.host_id);
         }
-        let fails = |hosts: &BTreeSet<Uuid>| {
-            !self.count(|it| is_up(it) && !hosts.contains(&it.host_id)).is_majority()
-        };
-        voters.into_iter().filter(|(_, hosts)| fails(hosts)).map(|(place, _)| place).collect()
+
+        voters.retain(|_, hosts| {
+            let others = self.count(|member| is_up(member) && !hosts.contains(&member.host_id));
+            !others.is_majority()
+        });
+        voters.into_keys().collect()
     }
 
     pub fn voters(&self) -> Option<VoterCount> {
         let quorum = self.count(Member::is_seen_to_take_part);
+        if quorum.voters == 0 {
+            return None;
+        }
+
+        let unknown = self.those(|member| {
+            member.voter && member.may_take_part() && !member.is_seen_to_take_part()
+        });
         let critical = |place: fn(&Member) -> String| {
             let places: BTreeSet<_> = self.members.iter().map(place).collect();
             if quorum.is_majority() && places.len() > 1 {
@@ -100,14 +113,11 @@ impl View<'_> {
                 Vec::new()
             }
         };
-        (quorum.voters > 0).then(|| VoterCount {
+
+        Some(VoterCount {
             up: quorum.up,
             total: quorum.voters,
-            unknown: self
-                .those(|it| {
-                    it.voter && (it.is_in_doubt() || it.takes_part()) && !it.is_seen_to_take_part()
-                })
-                .len(),
+            unknown: unknown.len(),
             is_lost: self.is_quorum_lost(),
             may_fail: quorum.spare(),
             critical_data_centers: critical(data_center),
@@ -129,7 +139,7 @@ impl View<'_> {
 
     /// Whether there is no majority even with the voters of which nothing is known.
     pub fn is_quorum_lost(&self) -> bool {
-        let most = self.count(|it| it.takes_part() || it.is_in_doubt());
+        let most = self.count(Member::may_take_part);
         most.voters > 0 && !most.is_majority()
     }
 

@@ -10,7 +10,10 @@ use super::{
     options::{FileOptions, RunningOptions},
     quorum,
 };
-use crate::{observation::HostId, stored::open_run::OpenRun};
+use crate::{
+    observation::HostId,
+    stored::open_run::{OpenRun, RunCommand},
+};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::{
@@ -363,10 +366,23 @@ impl ClusterFacts {
 
     /// Whether an unfinished run has stopped this host, or declared it lost.
     pub fn is_held(&self, host: Uuid) -> bool {
-        self.runs.iter().any(|it| it.held.contains(&host))
+        self.runs.iter().any(|run| run.held.contains(&host))
     }
 
-    /// Returns a survey of answers that were read once, without vitals.
+    pub fn has_open_recovery(&self) -> bool {
+        self.runs.iter().any(|run| run.command == Some(RunCommand::Recover))
+    }
+
+    /// Returns when this host announced its stop, if it did.
+    pub fn stopped_at(&self, host: Uuid) -> Option<Timestamp> {
+        self.vitals.values().filter_map(|vitals| vitals.stopped.get(&host)).min().copied()
+    }
+
+    pub fn has_stopped_beating(&self, host: Uuid) -> bool {
+        self.pulses.get(&host).is_some_and(|pulse| !pulse.is_alive)
+    }
+
+    /// Returns the facts of nodes that were read once, without vitals.
     pub fn of(nodes: Vec<Node>) -> Self {
         Self { nodes, ..Self::default() }
     }
@@ -376,7 +392,7 @@ impl ClusterFacts {
     }
 
     pub fn rank(&self, facts: &Facts) -> impl Ord + use<> {
-        quorum::rank(facts, self.vitals.get(&facts.host_id).and_then(|it| it.history))
+        quorum::rank(facts, self.vitals.get(&facts.host_id).and_then(|vitals| vitals.history))
     }
 
     /// Adds the heartbeats that one node has received.
@@ -386,37 +402,47 @@ impl ClusterFacts {
             let pulse = self.pulses.entry(*host).or_default();
             let has_restarted = before.generation > 0 && after.generation > before.generation;
             pulse.is_alive |= has_restarted || pair.is_alive(HostId(*host));
-            let second = i64::try_from(after.generation).ok().filter(|it| *it > 0);
-            pulse.started =
-                pulse.started.max(second.and_then(|it| Timestamp::from_second(it).ok()));
+
+            // A generation is the second in which the process started.
+            if let Ok(second @ 1..) = i64::try_from(after.generation) {
+                pulse.started = pulse.started.max(Timestamp::from_second(second).ok());
+            }
         }
     }
 
     /// Returns the host that has applied most of the newest group 0, and its vitals.
     pub fn furthest(&self) -> Option<(Uuid, &Vitals)> {
-        let all = self.facts().filter_map(|it| Some((it, self.vitals.get(&it.host_id)?)));
-        all.max_by_key(|(facts, _)| self.rank(facts)).map(|(facts, vitals)| (facts.host_id, vitals))
+        let with_vitals = self.facts().filter(|facts| self.vitals.contains_key(&facts.host_id));
+        let host = with_vitals.max_by_key(|facts| self.rank(facts))?.host_id;
+        Some((host, self.vitals.get(&host)?))
     }
 
     /// Whether a second sample could not change the result: every node answers, and all agree.
     pub fn is_quiet(&self) -> bool {
-        let Some((_, best)) = self.furthest() else { return true };
-        let is_quiet = |node: &Node| {
-            let vitals = node.host_id.and_then(|host| self.vitals.get(&host));
-            vitals.is_some_and(|it| {
-                (it.history, it.schema_version) == (best.history, best.schema_version)
-                    && it.transition.is_none()
-                    && it.leader.is_none_or(|leader| !leader.is_nil())
-                    && it.down.as_ref().is_none_or(BTreeSet::is_empty)
-                    && it.joiners.is_empty()
-                    && it.unreachable.as_ref().is_none_or(BTreeSet::is_empty)
-            })
-        };
-        self.nodes.iter().all(is_quiet)
+        let Some((_, furthest)) = self.furthest() else { return true };
+
+        self.nodes.iter().all(|node| {
+            let Some(vitals) = node.host_id.and_then(|host| self.vitals.get(&host)) else {
+                return false;
+            };
+
+            vitals.history == furthest.history
+                && vitals.schema_version == furthest.schema_version
+                && vitals.transition.is_none()
+                && vitals.leader.is_none_or(|leader| !leader.is_nil())
+                && vitals.down.as_ref().is_none_or(BTreeSet::is_empty)
+                && vitals.joiners.is_empty()
+                && vitals.unreachable.as_ref().is_none_or(BTreeSet::is_empty)
+        })
     }
 }
 
 impl Vitals {
+    /// Returns `None` if the node does not say which members it sees down.
+    pub fn sees_down(&self, host: Uuid) -> Option<bool> {
+        Some(self.down.as_ref()?.contains(&host))
+    }
+
     /// Returns the time of the newest change that the node has applied.
     pub fn changed(&self) -> Option<Timestamp> {
         self.history.and_then(time_of)

@@ -108,60 +108,63 @@ impl Caveat {
 
 /// Returns the defects of the move on this release, each with the next release that lacks it.
 fn move_defects(on: Release) -> impl Iterator<Item = (&'static Caveat, Release)> {
-    ALL.iter().filter_map(move |it| match it.concern {
-        Concern::Move(ranges) | Concern::Cdc(ranges) => {
-            Some((it, ranges.iter().find(|it| it.contains(&on))?.end))
-        }
-        _ => None,
+    ALL.iter().filter_map(move |caveat| {
+        let (Concern::Move(ranges) | Concern::Cdc(ranges)) = caveat.concern else { return None };
+        let range = ranges.iter().find(|range| range.contains(&on))?;
+        Some((caveat, range.end))
     })
 }
 
 /// Returns the first later patch level without a known defect of the move, if this one has any.
 pub(crate) fn patch_before_move(on: Release) -> Option<Release> {
-    let fixes = std::iter::successors(Some(on), |it| move_defects(*it).map(|it| it.1).max());
-    fixes.skip(1).last().filter(|it| it.series() == on.series())
+    // The release that fixes one defect may have another.
+    let mut fixed = on;
+    while let Some(next) = move_defects(fixed).map(|(_, fixed_in)| fixed_in).max() {
+        fixed = next;
+    }
+
+    (fixed != on && fixed.series() == on.series()).then_some(fixed)
 }
 
 pub(crate) fn defects_of_move(on: Release, may_use_cdc: bool) -> Vec<&'static Caveat> {
-    move_defects(on)
-        .map(|it| it.0)
-        .filter(|it| may_use_cdc || !matches!(it.concern, Concern::Cdc(_)))
-        .collect()
+    let defects = move_defects(on).map(|(defect, _)| defect);
+    defects.filter(|defect| may_use_cdc || !matches!(defect.concern, Concern::Cdc(_))).collect()
 }
 
 /// Warns of these defects of the move on this release, and says how to avoid them.
 pub(crate) fn warning(on: Release, defects: &[&Caveat]) -> Option<String> {
+    if defects.is_empty() {
+        return None;
+    }
+
     let defects: Vec<_> = defects.iter().map(ToString::to_string).collect();
-    let fix = patch_before_move(on).map_or_else(
-        || {
-            "No patch level of this series mends it; on machines, --postpone-move leaves the move to a later \
-             release"
-                .into()
-        },
-        |it| {
-            format!("Install {it} or a later patch level first: --to {it} does so before the move")
-        },
-    );
-    (!defects.is_empty()).then(|| {
-        format!("The move is known to be faulty on this release. {} {fix}.", defects.join(" "))
-    })
+    let fix = match patch_before_move(on) {
+        Some(patch) => &format!(
+            "Install {patch} or a later patch level first: --to {patch} does so before the move"
+        ),
+        None => {
+            "No patch level of this series mends it; on machines, --postpone-move leaves the move \
+             to a later release"
+        }
+    };
+
+    Some(format!("The move is known to be faulty on this release. {} {fix}.", defects.join(" ")))
 }
 
 pub(crate) fn of_jump(from: Release, to: Release) -> impl Iterator<Item = &'static Caveat> {
-    let holds = move |it: &&Caveat| match &it.concern {
+    ALL.iter().filter(move |caveat| match &caveat.concern {
         Concern::Jump(former, first) | Concern::Hints(former, first) => {
             former.contains(&from) && to >= *first
         }
         _ => false,
-    };
-    ALL.iter().filter(holds)
+    })
 }
 
-/// Returns why this jump would fail, and the patch level that must come first.
+/// Returns why this version upgrade would fail, and the patch level that must come first.
 pub(crate) fn needed_patch(from: Release, to: Release) -> Option<(&'static Caveat, Release)> {
-    ALL.iter().find_map(|it| match &it.concern {
+    ALL.iter().find_map(|caveat| match &caveat.concern {
         Concern::BrokenJump(former, first) if former.contains(&from) && to >= *first => {
-            Some((it, former.end))
+            Some((caveat, former.end))
         }
         _ => None,
     })
@@ -169,6 +172,6 @@ pub(crate) fn needed_patch(from: Release, to: Release) -> Option<(&'static Cavea
 
 /// Whether one of these releases may not read the hints of the other.
 pub(crate) fn changes_hints(one: Release, other: Release) -> bool {
-    let (from, to) = (one.min(other), one.max(other));
-    ALL.iter().any(|it| matches!(&it.concern, Concern::Hints(former, first) if former.contains(&from) && to >= *first))
+    let mut caveats = of_jump(one.min(other), one.max(other));
+    caveats.any(|caveat| matches!(caveat.concern, Concern::Hints(..)))
 }
