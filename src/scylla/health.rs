@@ -1,4 +1,4 @@
-//! Says whether group 0 works, and what blocks it. The result depends only on a survey, so commands,
+//! Says whether group 0 works, and what blocks it. The result depends only on the facts, so commands,
 //! saved files and the operator come to the same one.
 
 use super::{
@@ -20,6 +20,11 @@ use crate::{
 use k8s_openapi::jiff::SignedDuration;
 use serde::Serialize;
 use std::cmp::Reverse;
+
+/// The limits of the CRD.
+const FINDINGS_MAX: usize = 16;
+const HOSTS_MAX: usize = 16;
+const MESSAGE_CHARS_MAX: usize = 1000;
 
 /// The verdict on the health of a cluster. The greatest of several decides.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -68,38 +73,51 @@ pub(crate) fn assess(
     placement: Option<&Placement>,
     stuck_after: SignedDuration,
 ) -> Health {
-    let view = View::of(cluster_facts)
-        .map(|view| View { placement: placement.map_or(view.placement, Ok), ..view });
-    let mut all = view
-        .as_ref()
-        .map_or_else(|| findings::of_unread(cluster_facts), |it| advice::checked(it, stuck_after));
+    let mut view = View::of(cluster_facts);
+    if let (Some(view), Some(placement)) = (&mut view, placement) {
+        view.placement = Ok(placement);
+    }
+    let view = view.as_ref();
 
-    let readiness_to_move = readiness::of(cluster_facts, view.as_ref(), &all);
-    all.extend(view.iter().flat_map(findings::of_next_release));
+    let mut findings = match view {
+        Some(view) => advice::checked(view, stuck_after),
+        None => findings::of_unread(cluster_facts),
+    };
+    let readiness_to_move = readiness::of(cluster_facts, view, &findings);
+    if let Some(view) = view {
+        findings.extend(findings::of_next_release(view));
+    }
 
     Health {
-        readiness: readiness::of(cluster_facts, view.as_ref(), &all),
+        readiness: readiness::of(cluster_facts, view, &findings),
         readiness_to_move,
-        findings: by_cause(all.into_iter().filter_map(shown).collect()),
-        voters: view.as_ref().and_then(View::voters),
-        operations: view.iter().flat_map(View::operations).collect(),
-        members: view.map(|it| it.members).unwrap_or_default(),
+        findings: by_cause(findings.into_iter().filter_map(shown).collect()),
+        voters: view.and_then(View::voters),
+        operations: view.map_or_else(Vec::new, View::operations),
+        members: view.map_or_else(Vec::new, |view| view.members.clone()),
     }
 }
 
 /// Returns a finding as `health` shows it, if it does.
 fn shown(mut finding: ExplainedFinding) -> Option<ExplainedFinding> {
+    if policy(finding.code).shown == Shown::Check
+        || matches!(finding.grade, Grade::Once | Grade::Past)
+    {
+        return None;
+    }
+
+    // The state of the topology is no fault of any node.
     if matches!(finding.code, Code::TopologyNotOnRaft | Code::TopologyMoving) {
-        (finding.hosts, finding.nodes) = (Vec::new(), Vec::new());
+        finding.hosts.clear();
+        finding.nodes.clear();
     }
     if finding.code == Code::TopologyNotOnRaft {
         finding.message = "The topology is on gossip, which works up to release 2026.1. \
                            `group0-operator upgrade` or a Group0Upgrade moves it to Raft."
             .into();
     }
-    (policy(finding.code).shown != Shown::Check
-        && !matches!(finding.grade, Grade::Once | Grade::Past))
-    .then_some(finding)
+
+    Some(finding)
 }
 
 /// Returns the findings that can explain this one, the most likely first.
@@ -124,19 +142,23 @@ const fn causes(code: Code) -> &'static [Code] {
 /// Sorts by severity, and puts each consequence behind its cause.
 fn by_cause(mut findings: Vec<ExplainedFinding>) -> Vec<ExplainedFinding> {
     findings.sort_by_key(|finding| Reverse((finding.severity, finding.is_doubt())));
-    let is_problem = |it: &&ExplainedFinding| it.severity == Severity::Problem;
-    let problems: Vec<_> = findings.iter().filter(is_problem).map(|it| it.code).collect();
+
+    let problems = findings.iter().filter(|finding| finding.severity == Severity::Problem);
+    let problems: Vec<_> = problems.map(|finding| finding.code).collect();
     for finding in &mut findings {
-        finding.caused_by = causes(finding.code).iter().copied().find(|it| problems.contains(it));
+        finding.caused_by =
+            causes(finding.code).iter().copied().find(|cause| problems.contains(cause));
     }
-    let (roots, mut others): (Vec<_>, Vec<_>) =
+
+    let (roots, mut consequences): (Vec<_>, Vec<_>) =
         findings.into_iter().partition(|finding| finding.caused_by.is_none());
     let mut sorted = Vec::new();
     for root in roots {
         let code = Some(root.code);
         sorted.push(root);
-        sorted.extend(others.extract_if(.., |finding| finding.caused_by == code));
+        sorted.extend(consequences.extract_if(.., |finding| finding.caused_by == code));
     }
+
     sorted
 }
 
@@ -144,24 +166,27 @@ impl Health {
     /// Returns the health for the status of a `Group0Upgrade`. It has no measurement, so that an
     /// unchanged cluster costs no write.
     pub fn status(&self) -> HealthStatus {
-        /// The limits of the CRD.
-        const FINDINGS_MAX: usize = 16;
-        const HOSTS_MAX: usize = 16;
-        const MESSAGE_CHARS_MAX: usize = 1000;
-        let shown = |it: &ExplainedFinding| {
-            let about = if it.nodes.is_empty() { String::new() } else { listed(&it.nodes) + ": " };
-            HealthFinding {
-                code: it.code.name().into(),
-                cause: None,
-                severity: it.severity.name().into(),
-                hosts: it.hosts.iter().take(HOSTS_MAX).map(ToString::to_string).collect(),
-                message: shortened(&printable(&(about + &it.text())), MESSAGE_CHARS_MAX),
-            }
-        };
+        let may_fail = self.voters.as_ref().and_then(|voters| voters.may_fail);
+
         HealthStatus {
             status: Status::of(self.findings.iter()).name(),
-            voters_may_fail: self.voters.as_ref().and_then(|it| it.may_fail?.try_into().ok()),
-            findings: self.findings.iter().take(FINDINGS_MAX).map(shown).collect(),
+            voters_may_fail: may_fail.and_then(|count| count.try_into().ok()),
+            findings: self.findings.iter().take(FINDINGS_MAX).map(in_status).collect(),
         }
+    }
+}
+
+fn in_status(finding: &ExplainedFinding) -> HealthFinding {
+    let mut message = finding.text();
+    if !finding.nodes.is_empty() {
+        message = format!("{}: {message}", listed(&finding.nodes));
+    }
+
+    HealthFinding {
+        code: finding.code.name().into(),
+        cause: None,
+        severity: finding.severity.name().into(),
+        hosts: finding.hosts.iter().take(HOSTS_MAX).map(ToString::to_string).collect(),
+        message: shortened(&printable(&message), MESSAGE_CHARS_MAX),
     }
 }

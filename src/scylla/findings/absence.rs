@@ -1,7 +1,7 @@
 //! Findings about the writes and the deletions that members have missed in a long absence.
 
 use super::{
-    Cluster, about, each,
+    Cluster, evidence,
     finding::{ExplainedFinding, Fix, Grade, Remedy},
 };
 use crate::{
@@ -40,24 +40,25 @@ impl Cluster<'_> {
         let members = self.those(|member| self.has_missed_writes(member));
         let message = "The node has missed writes for which its peers have stored no hints. Until it \
                        is repaired, reads at ONE can return old data.";
-        let remedy = format!(
-            "Once it serves, repair it with {}, unless you have done that since its start.",
-            self.repair_text()
-        );
+        let finding = ExplainedFinding::of_members(Code::HintsExpired, &members, message)?;
 
-        let evidence = each(&members, |member| {
+        let evidence = evidence::of_each(&members, |member| {
             let hints = match self.hint_window(member.host_id) {
                 SignedDuration::ZERO => "hints are switched off".into(),
                 window => format!("max_hint_window_in_ms covers {}", time(window)),
             };
             format!("{}; {hints}", self.absence_text(member))
         });
-        let finding = about(&members, Code::HintsExpired, message)?.shown_by(evidence);
+        let remedy = format!(
+            "Once it serves, repair it with {}, unless you have done that since its start.",
+            self.repair_text()
+        );
 
         let (of_node, of_cluster) = self.repairs_of_node().split_first()?;
-        let mut finding = finding.remedy(remedy).on_each(&Remedy::Nodetool(of_node));
+        let mut finding =
+            finding.shown_by(evidence).remedy(remedy).on_each(&Remedy::Nodetool(of_node));
         for arguments in of_cluster {
-            finding.operations.push((members[0].node.clone(), Remedy::Nodetool(arguments)));
+            finding = finding.on(&members[..1], &Remedy::Nodetool(arguments));
         }
         Some(finding)
     }
@@ -75,7 +76,8 @@ impl Cluster<'_> {
     }
 
     fn late_return(&self) -> Option<ExplainedFinding> {
-        let members = self.those(|it| it.failure.is_none() && !self.purged_tables(it).is_empty());
+        let members =
+            self.those(|member| member.answers() && !self.purged_tables(member).is_empty());
         let finding = self.purged(&members, "The node may have brought deleted rows back")?;
 
         let remedy = "Reads and repairs copy such rows to the other replicas. If clients delete from \
@@ -98,13 +100,16 @@ impl Cluster<'_> {
             Some(_) => "the shortest grace period is",
             None => "the tables were not read, and the default grace period is",
         };
-        let absences = each(members, |member| self.absence_text(member));
+        let absences = evidence::of_each(members, |member| self.absence_text(member));
         let evidence = format!("{absences}; {grace} {}", time(shortest));
 
-        Some(about(members, Code::TombstonesExpired, &message)?.shown_by(evidence))
+        Some(
+            ExplainedFinding::of_members(Code::TombstonesExpired, members, message)?
+                .shown_by(evidence),
+        )
     }
 
-    /// Puts the warning before each advice to start such a node, and takes the commands for that away.
+    /// Puts a warning before each advice to start such a node, and takes the commands for that away.
     pub(super) fn hold_unsafe_starts(&self, findings: &mut [ExplainedFinding]) {
         let members = self.unsafe_to_start();
         if members.is_empty() {
@@ -113,15 +118,18 @@ impl Cluster<'_> {
 
         let warning = self.start_warning();
         let is_unsafe = |node: &String| members.iter().any(|member| member.node == *node);
-        for finding in findings.iter_mut().filter(|it| ADVISING_A_START.contains(&it.code)) {
-            if finding.code != Code::SchemaMoving && !finding.nodes.iter().any(is_unsafe) {
+        for finding in findings {
+            // `SchemaMoving` names the nodes that wait, and not those that are down.
+            let concerns_them =
+                finding.code == Code::SchemaMoving || finding.nodes.iter().any(is_unsafe);
+            if !concerns_them || !ADVISING_A_START.contains(&finding.code) {
                 continue;
             }
 
             finding.remedy = format!("{warning} {}", finding.remedy).trim().into();
             finding.operations.retain(|(node, remedy)| {
-                !is_unsafe(node)
-                    || !matches!(remedy, Remedy::Start | Remedy::Restart | Remedy::Kill)
+                let is_start = matches!(remedy, Remedy::Start | Remedy::Restart | Remedy::Kill);
+                !(is_start && is_unsafe(node))
             });
         }
     }
@@ -174,9 +182,9 @@ mod tests {
     #[test]
     fn peers_that_have_all_restarted_do_not_know_the_time_of_the_stop() {
         let mut cluster_facts = with_dead_node();
-        let host =
-            cluster_facts.nodes.iter().find_map(|it| it.host_id.filter(|_| it.answer.is_err()));
-        let (host, restart) = (host.unwrap(), cluster_facts.at - SignedDuration::from_mins(10));
+        let dead = cluster_facts.nodes.iter().find(|node| node.answer.is_err()).unwrap();
+        let host = dead.host_id.unwrap();
+        let restart = cluster_facts.at - SignedDuration::from_mins(10);
 
         cluster_facts.pulses.insert(host, Pulse::default());
         for vitals in cluster_facts.vitals.values_mut() {

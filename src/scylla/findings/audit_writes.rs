@@ -1,7 +1,7 @@
 //! Findings about the audit of logins, whose writes can block the topology for an hour.
 
 use super::{
-    Cluster, about,
+    Cluster,
     finding::{ExplainedFinding, Fix, Remedy},
 };
 use crate::{
@@ -23,8 +23,9 @@ impl Cluster<'_> {
         if holders.is_empty() {
             return self.audit_risk();
         }
-        if earlier.iter().any(|finding| finding.code == Code::BarrierStuck) || self.is_quorum_lost()
-        {
+
+        let has_barrier = earlier.iter().any(|finding| finding.code == Code::BarrierStuck);
+        if has_barrier || self.is_quorum_lost() {
             return None;
         }
 
@@ -33,7 +34,7 @@ impl Cluster<'_> {
              out {}, no node can be replaced, removed or added.",
             deadline(self.audit_writes_end(&holders))
         );
-        let finding = about(&holders, Code::AuditWritesPending, &message)?;
+        let finding = ExplainedFinding::of_members(Code::AuditWritesPending, &holders, message)?;
         let remedy = "Wait, or restart each of these nodes, one after the other.";
         Some(finding.remedy(remedy).on_each(&Remedy::Restart).fixed_by(Fix::Interrupt))
     }
@@ -41,12 +42,8 @@ impl Cluster<'_> {
     fn audit_risk(&self) -> Option<ExplainedFinding> {
         let is_audited =
             self.cluster_facts.vitals.values().any(|vitals| vitals.login_audit.is_some());
-        let is_whole = self.members.iter().all(|member| !member.state.is_dead());
-        if !is_audited
-            || !is_whole
-            || self.members.len() < 2
-            || self.reference.topology != Migration::Raft
-        {
+        let has_barriers = self.members.len() > 1 && self.reference.topology == Migration::Raft;
+        if !is_audited || !has_barriers || self.has_dead_member() {
             return None;
         }
 
@@ -59,37 +56,18 @@ impl Cluster<'_> {
 
     /// Explains the barrier that waits, if audit writes hold it.
     pub(super) fn audit_barrier(&self) -> Option<ExplainedFinding> {
-        let hosts = awaited(self.leaders_command().filter(|_| self.stands_still())?);
-        let awaited = &self.those(|member| hosts.contains(&member.host_id));
-        let age = self.age(self.last_step()?);
-
-        let pending = |member: &Member| self.vitals(member).and_then(Vitals::pending_audit_writes);
-        let end = self.audit_writes_end(awaited);
-        let has_lost_peer = |member: &Member| {
-            self.vitals(member)
-                .is_some_and(|vitals| vitals.audit_writes_end(self.cluster_facts.at).is_some())
-        };
-        let runs_repair = |member: &Member| {
-            self.vitals(member).is_some_and(|vitals| vitals.repairs.known() == Some(&true))
-        };
-
-        let cause = if awaited.iter().any(|member| pending(member) > Some(0)) {
-            "It has audit writes of logins that wait for a failed replica."
-        } else if awaited.iter().any(|member| pending(member).is_none())
-            && self.members.iter().all(|member| !runs_repair(member))
-            && awaited.iter().any(|member| has_lost_peer(member))
-            && age >= SUSPECT_AFTER
-        {
-            "The likely cause is an audit write of a login that waits for a failed replica, but no \
-             metric confirms that."
-        } else {
+        if !self.stands_still() {
             return None;
-        };
+        }
+
+        let hosts = awaited(self.leaders_command()?);
+        let awaited = self.those(|member| hosts.contains(&member.host_id));
         let message = format!(
-            "The barrier of an operation waits for this node. {cause} Such writes time out {}.",
-            deadline(end)
+            "The barrier of an operation waits for this node. {} Such writes time out {}.",
+            self.audit_cause(&awaited)?,
+            deadline(self.audit_writes_end(&awaited))
         );
-        let finding = about(awaited, Code::BarrierStuck, &message)?;
+        let finding = ExplainedFinding::of_members(Code::BarrierStuck, &awaited, message)?;
 
         if !self.living_joiners().is_empty() {
             return Some(finding.remedy(
@@ -98,23 +76,46 @@ impl Cluster<'_> {
         }
 
         let remedy = if self.lacks_replicas() {
-            "Requests at QUORUM fail meanwhile, so kill and start each of these nodes, one after the other."
+            "Requests at QUORUM fail meanwhile, so kill and start each of these nodes, one after \
+             the other."
         } else {
             "Wait. To go on sooner, kill and start each of these nodes, one after the other."
         };
         Some(finding.remedy(remedy).on_each(&Remedy::AnnouncedKill).fixed_by(Fix::Interrupt))
     }
 
+    /// Says how certain it is that audit writes hold these members up. `None` if nothing hints at it.
+    fn audit_cause(&self, awaited: &[&Member]) -> Option<&'static str> {
+        let age = self.age(self.last_step()?);
+        let pending_writes =
+            |member: &Member| self.vitals(member).and_then(Vitals::pending_audit_writes);
+        if awaited.iter().any(|member| pending_writes(member) > Some(0)) {
+            return Some("It has audit writes of logins that wait for a failed replica.");
+        }
+
+        let lacks_metrics = awaited.iter().any(|member| pending_writes(member).is_none());
+        let runs_repair = self.members.iter().any(|member| self.runs_repair(member) == Some(true));
+        let has_lost_peer = awaited
+            .iter()
+            .filter_map(|member| self.vitals(member))
+            .any(|vitals| vitals.audit_writes_end(self.cluster_facts.at).is_some());
+
+        (lacks_metrics && has_lost_peer && !runs_repair && age >= SUSPECT_AFTER).then_some(
+            "The likely cause is an audit write of a login that waits for a failed replica, but no \
+             metric confirms that.",
+        )
+    }
+
     /// Whether some data of the users is known to lack a quorum of its replicas.
     fn lacks_replicas(&self) -> bool {
         let Ok(placement) = self.placement else { return false };
-        let serves = |host: &&_| self.member(**host).is_some_and(|it| it.failure.is_none());
+        let answers = |host: &&_| self.member(**host).is_some_and(Member::answers);
 
         let locations = self.locations();
         let mut spreads = placement.spreads(&locations, |name| placement.is_of_users(name));
         spreads.any(|spread| {
             let mut replicas = spread.ranges.iter().map(|range| &range.replicas);
-            replicas.any(|hosts| hosts.iter().filter(serves).count() * 2 <= hosts.len())
+            replicas.any(|hosts| hosts.iter().filter(answers).count() * 2 <= hosts.len())
         })
     }
 }

@@ -7,7 +7,7 @@ use crate::{
     text::listed,
 };
 use serde::Serialize;
-use std::{fmt::Debug, net::IpAddr};
+use std::net::IpAddr;
 use uuid::Uuid;
 
 /// A finding. Only `evidence` changes while the cluster stays as it is.
@@ -78,7 +78,8 @@ pub(crate) enum Remedy {
     Restart,
     /// Restarts a node that would not stop in order.
     Kill,
-    /// The same after the node has told its peers. Otherwise they would send it writes during its start, which it drops.
+    /// The same after the node has told its peers. Otherwise they would send it writes during its
+    /// start, which it drops.
     AnnouncedKill,
     Remove(Uuid),
     Exclude(Vec<Uuid>),
@@ -118,6 +119,33 @@ impl ExplainedFinding {
         Self { nodes, ..Self::new(code, message) }
     }
 
+    /// Returns `None` if there are no such members.
+    pub(super) fn of_members(
+        code: Code,
+        members: &[&Member],
+        message: impl Into<String>,
+    ) -> Option<Self> {
+        (!members.is_empty()).then(|| Self::new(code, message).about(members))
+    }
+
+    /// Returns a finding that stands for missing facts.
+    pub(super) fn doubt(code: Code, message: impl Into<String>) -> Self {
+        Self::new(code, message).graded(Grade::Doubt)
+    }
+
+    pub(super) fn about(self, members: &[&Member]) -> Self {
+        Self {
+            hosts: members.iter().map(|member| member.host_id).collect(),
+            nodes: members.iter().map(|member| member.node.clone()).collect(),
+            ..self
+        }
+    }
+
+    /// Returns the finding unless it names no node.
+    pub(super) fn unless_empty(self) -> Option<Self> {
+        (!self.nodes.is_empty()).then_some(self)
+    }
+
     pub(super) fn graded(self, grade: Grade) -> Self {
         let severity = match grade {
             Grade::Certain => policy(self.code).severity,
@@ -129,23 +157,6 @@ impl ExplainedFinding {
 
     pub(super) fn fixed_by(self, fix: Fix) -> Self {
         Self { fix, ..self }
-    }
-
-    pub fn is_doubt(&self) -> bool {
-        self.grade == Grade::Doubt
-    }
-
-    /// Whether this column of the table forbids its act on these members.
-    pub fn forbids(&self, ban: Ban, members: &[&Member]) -> bool {
-        let is_certain = self.grade == Grade::Certain;
-        match ban {
-            _ if self.grade == Grade::Past => false,
-            Ban::No => false,
-            Ban::Own => is_certain && members.iter().any(|it| self.hosts.contains(&it.host_id)),
-            Ban::Lasting => is_certain,
-            Ban::Living => members.iter().any(|it| !it.state.is_dead()),
-            Ban::Unknown | Ban::Yes => true,
-        }
     }
 
     pub(super) fn shown_by(self, evidence: impl Into<String>) -> Self {
@@ -160,6 +171,38 @@ impl ExplainedFinding {
     pub(super) fn on_each(mut self, operation: &Remedy) -> Self {
         self.operations.extend(self.nodes.iter().map(|node| (node.clone(), operation.clone())));
         self
+    }
+
+    /// Adds this operation on each of these members.
+    pub(super) fn on(mut self, members: &[&Member], operation: &Remedy) -> Self {
+        for member in members {
+            self.operations.push((member.node.clone(), operation.clone()));
+        }
+        self
+    }
+
+    pub fn is_certain(&self) -> bool {
+        self.grade == Grade::Certain
+    }
+
+    pub fn is_doubt(&self) -> bool {
+        self.grade == Grade::Doubt
+    }
+
+    /// Whether this column of the table forbids its act on these members.
+    pub fn forbids(&self, ban: Ban, members: &[&Member]) -> bool {
+        if self.grade == Grade::Past {
+            return false;
+        }
+
+        let is_named = |member: &&Member| self.hosts.contains(&member.host_id);
+        match ban {
+            Ban::No => false,
+            Ban::Own => self.is_certain() && members.iter().any(is_named),
+            Ban::Lasting => self.is_certain(),
+            Ban::Living => members.iter().any(|member| !member.state.is_dead()),
+            Ban::Unknown | Ban::Yes => true,
+        }
     }
 
     /// Whether it forbids the move to Raft, and the next release.

@@ -9,9 +9,12 @@ use std::{collections::BTreeSet, net::IpAddr};
 
 impl Cluster<'_> {
     pub(super) fn former_addresses(&self) -> Option<ExplainedFinding> {
+        let vitals = self.cluster_facts.vitals.values();
+        let mut addresses: BTreeSet<_> =
+            vitals.flat_map(|vitals| &vitals.former_addresses).copied().collect();
+
         // The removal of a member's address would drop its tokens, so one node's word is too little.
-        let reported = self.cluster_facts.vitals.values().flat_map(|it| &it.former_addresses);
-        let addresses: BTreeSet<_> = reported.copied().filter(|it| !self.is_in_use(*it)).collect();
+        addresses.retain(|address| !self.is_in_use(*address));
         if addresses.is_empty() {
             return None;
         }
@@ -25,7 +28,7 @@ impl Cluster<'_> {
         let finding = ExplainedFinding::new(Code::FormerAddress, message);
 
         // A node that misses the removal would spread the address again.
-        if self.members.iter().any(|member| member.failure.is_some()) {
+        if self.members.iter().any(|member| !member.answers()) {
             return Some(finding.remedy("First get every member to answer, and check again."));
         }
 
@@ -35,8 +38,9 @@ impl Cluster<'_> {
              one node, once `ok-to-stop` says yes.",
         );
         for member in &self.members {
-            let removals = addresses.iter().map(|it| (member.node.clone(), Remedy::Forget(*it)));
-            finding.operations.extend(removals);
+            for address in &addresses {
+                finding.operations.push((member.node.clone(), Remedy::Forget(*address)));
+            }
         }
         Some(finding)
     }
@@ -68,7 +72,7 @@ mod tests {
         cluster_facts.vitals.insert(host, Vitals { former_addresses, ..Vitals::default() });
 
         let findings = of(&View::of(&cluster_facts).unwrap(), STUCK_AFTER);
-        findings.into_iter().find(|it| it.code == Code::FormerAddress)
+        findings.into_iter().find(|finding| finding.code == Code::FormerAddress)
     }
 
     #[test]
@@ -78,7 +82,7 @@ mod tests {
 
         assert!(finding.forbids_upgrade());
         assert_eq!(finding.operations.len(), recorded("a-legacy-healthy").len());
-        assert!(finding.operations.iter().all(|it| it.1 == Remedy::Forget(address)));
+        assert!(finding.operations.iter().all(|(_, remedy)| *remedy == Remedy::Forget(address)));
     }
 
     #[test]

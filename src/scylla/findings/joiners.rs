@@ -1,10 +1,9 @@
 //! Findings about hosts that run, but are not in the topology on Raft. One that has joined through
-//! gossip was left out by the move. Any other is about to join. Also the finding about a join that has failed.
+//! gossip was left out by the move. Any other is about to join, or has failed to.
 
 use super::{
-    Cluster, about, each,
+    Cluster, evidence,
     finding::{ExplainedFinding, Grade, Remedy},
-    if_named, named,
 };
 use crate::{
     plan::finding::Code,
@@ -21,17 +20,36 @@ use uuid::Uuid;
 /// Every new node gossips before it asks to join. It does so within this time after its start.
 const ASKS_TO_JOIN_WITHIN: SignedDuration = SignedDuration::from_secs(15);
 
+const SHOW_GOSSIP: Remedy = Remedy::Rest("GET", "/failure_detector/endpoints/");
+
+fn addresses(hosts: &BTreeMap<Uuid, &Member>) -> Vec<String> {
+    hosts.values().map(|entry| entry.peer.to_string()).collect()
+}
+
 impl Cluster<'_> {
+    /// Returns the hosts that gossip has, and the topology on Raft has not.
     fn outsiders(&self) -> BTreeMap<Uuid, &Member> {
-        let mut known = BTreeSet::<&Uuid>::new();
-        known.extend(self.facts().flat_map(|it| it.in_topology.iter().chain(&it.removed)));
-        let is_whole = self.facts().all(|it| it.topology == Migration::Raft) && !known.is_empty();
-        let listed = self.listed.values().copied().filter(|_| is_whole);
-        let mut all: Vec<_> = listed.chain(self.facts().flat_map(|it| &it.joiners)).collect();
-        all.sort_by_key(|it| it.up);
-        all.into_iter()
-            .filter_map(|it| Some((it.host_id.filter(|host| !known.contains(host))?, it)))
-            .collect()
+        let known: BTreeSet<_> =
+            self.facts().flat_map(|node| node.in_topology.iter().chain(&node.removed)).collect();
+
+        // Until all nodes have moved, members are missing from the topology, too.
+        let mut entries = Vec::new();
+        if !known.is_empty() && self.facts().all(|node| node.topology == Migration::Raft) {
+            entries.extend(self.listed.values().copied());
+        }
+        entries.extend(self.facts().flat_map(|node| &node.joiners));
+
+        // The last entry of a host wins, so it is up if any node sees it up.
+        entries.sort_by_key(|entry| entry.up);
+        let mut outsiders: BTreeMap<_, _> =
+            entries.into_iter().filter_map(|entry| Some((entry.host_id?, entry))).collect();
+        outsiders.retain(|host, _| !known.contains(host));
+        outsiders
+    }
+
+    fn has_joined(&self, entry: &Member) -> bool {
+        (entry.up && entry.standing() == Standing::Normal)
+            || self.facts().any(|node| Some(node.host_id) == entry.host_id)
     }
 
     pub(super) fn left_out(&self) -> Option<ExplainedFinding> {
@@ -39,77 +57,76 @@ impl Cluster<'_> {
                        without it. Do not restart the node, because it would not start again. \
                        Copy its data to a safe place, and then ask ScyllaDB's support.";
         let mut finding = ExplainedFinding::new(Code::LeftOutOfTopology, message);
-        for (host, member) in self.outsiders().into_iter().filter(|(_, it)| self.has_joined(it)) {
-            let own = self.names(|it| it.host_id == host).pop();
-            finding.hosts.push(host);
-            finding.nodes.push(own.unwrap_or_else(|| member.peer.to_string()));
+
+        for (host, entry) in self.outsiders() {
+            if self.has_joined(entry) {
+                let name = self.nodes_where(|node| node.host_id == host).pop();
+                finding.hosts.push(host);
+                finding.nodes.push(name.unwrap_or_else(|| entry.peer.to_string()));
+            }
         }
-        if_named(finding)
+
+        finding.unless_empty()
     }
 
     pub(super) fn failed_joins(&self) -> Option<ExplainedFinding> {
         let failed = self.failed_joiners();
         let message = "The new node has failed during its join. Other operations wait until \
                        ScyllaDB has rolled that back.";
+        let finding = ExplainedFinding::of_members(Code::JoinFailed, &failed, message)?;
+
+        let evidence = evidence::of_each(&failed, |joiner| self.join_failure(joiner));
         let remedy = "Read its log, and remove the cause. The next attempt needs an empty disk. If \
                       `recover` has begun this one, run the same command again.";
-
-        let finding = about(&failed, Code::JoinFailed, message)?.remedy(remedy);
-        Some(finding.shown_by(each(&failed, |joiner| self.join_failure(joiner))))
-    }
-
-    fn has_joined(&self, host: &Member) -> bool {
-        (host.up && host.standing() == Standing::Normal)
-            || self.facts().any(|it| Some(it.host_id) == host.host_id)
+        Some(finding.shown_by(evidence).remedy(remedy))
     }
 
     pub(super) fn would_be_joiners(&self) -> Option<ExplainedFinding> {
-        let cluster_facts = self.cluster_facts;
-        let outsiders = self.outsiders().into_iter().filter(|(_, it)| !self.has_joined(it));
-        let (up, down): (Vec<_>, Vec<_>) = outsiders.partition(|(_, it)| it.up);
-        let unnamed = self.now.joiners.iter().copied().filter(Uuid::is_nil);
-        let hosts: Vec<_> = up.iter().map(|(host, _)| *host).chain(unnamed).collect();
-        let addresses =
-            |all: &[(Uuid, &Member)]| all.iter().map(|(_, it)| it.peer.to_string()).collect();
+        let joiners = self.outsiders().into_iter().filter(|(_, entry)| !self.has_joined(entry));
+        let (up, down): (BTreeMap<_, _>, BTreeMap<_, _>) = joiners.partition(|(_, entry)| entry.up);
+
+        // The nil id stands for a host that only shows in a failure of `system.cluster_status`.
+        let unnamed = self.now.joiners.iter().filter(|host| host.is_nil());
+        let hosts: Vec<_> = up.keys().chain(unnamed).copied().collect();
         if hosts.is_empty() {
             let message =
                 "The host has gossiped with the cluster, has not joined it, and is down now.";
-            return if_named(
-                named(Code::WouldBeJoiner, addresses(&down), message).graded(Grade::Past),
-            );
+            let finding =
+                ExplainedFinding::of_nodes(Code::WouldBeJoiner, addresses(&down), message);
+            return finding.graded(Grade::Past).unless_empty();
         }
-        let lacks_quorum =
-            cluster_facts.vitals.values().any(|it| it.barrier.known() == Some(&Barrier::NoQuorum));
-        let is_overdue = hosts.iter().any(|host| {
-            let started = cluster_facts.pulses.get(host).and_then(|pulse| pulse.started);
-            self.before.is_some_and(|before| before.joiners.contains(host))
-                && (lacks_quorum || started.is_none_or(|at| self.age(at) >= ASKS_TO_JOIN_WITHIN))
-        });
-        let (message, remedy) = if is_overdue {
+
+        let is_overdue = hosts.iter().any(|host| self.is_join_overdue(*host));
+        let mut finding = if is_overdue {
             let message = "A host gossips with the cluster, but does not join it. Meanwhile \
                            system.cluster_status fails on every node, and reading it ends a node \
                            that has abort_on_internal_error.";
-            (message, "Stop that host, and read its log. It has no data yet.")
-        } else {
-            (
-                "A host gossips with the cluster before it joins, as every new node does.",
-                "If it stays, stop it: it cannot join while group 0 has no majority.",
-            )
-        };
-        let mut finding = named(Code::WouldBeJoiner, addresses(&up), message)
-            .remedy(remedy)
-            .graded(Grade::certain_if(is_overdue));
-        finding.hosts = up.iter().map(|(host, _)| *host).collect();
-        Some(if up.is_empty() {
-            let ask = Remedy::Rest("GET", "/failure_detector/endpoints/");
-            finding.operations.push((self.name(self.reference.host_id), ask));
-            finding.shown_by("system.cluster_status fails; only the REST API names the host")
-        } else if is_overdue {
-            finding
+            ExplainedFinding::of_nodes(Code::WouldBeJoiner, addresses(&up), message)
                 .shown_by("gossip has it in both samples, the topology not")
+                .remedy("Stop that host, and read its log. It has no data yet.")
                 .on_each(&Remedy::Stop)
         } else {
-            finding
-        })
+            let message =
+                "A host gossips with the cluster before it joins, as every new node does.";
+            ExplainedFinding::of_nodes(Code::WouldBeJoiner, addresses(&up), message)
+                .remedy("If it stays, stop it: it cannot join while group 0 has no majority.")
+                .graded(Grade::Early)
+        };
+
+        finding.hosts = up.into_keys().collect();
+        if finding.hosts.is_empty() {
+            finding.evidence =
+                "system.cluster_status fails; only the REST API names the host".into();
+            finding.operations.push((self.name(self.reference.host_id), SHOW_GOSSIP));
+        }
+        Some(finding)
+    }
+
+    fn is_join_overdue(&self, host: Uuid) -> bool {
+        let is_in_both_samples = self.before.is_some_and(|before| before.joiners.contains(&host));
+        let started = self.cluster_facts.pulses.get(&host).and_then(|pulse| pulse.started);
+        let had_time = started.is_none_or(|at| self.age(at) >= ASKS_TO_JOIN_WITHIN);
+
+        is_in_both_samples && (had_time || self.has_read_barrier(&Barrier::NoQuorum))
     }
 }

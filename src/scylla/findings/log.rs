@@ -1,7 +1,7 @@
 //! Findings about nodes that answer, but do not apply the log of group 0 as the others do.
 
 use super::{
-    Cluster, about, each,
+    Cluster, evidence,
     finding::{ExplainedFinding, Fix, Grade, Remedy},
 };
 use crate::{
@@ -14,8 +14,9 @@ use crate::{
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeMap;
+use uuid::Uuid;
 
-/// Linux gives a connection to a silent address up after two minutes. A peer may try twice.
+/// Linux gives up a connection to an unresponsive address after two minutes. A peer may try twice.
 const RECONNECTS_WITHIN: SignedDuration = SignedDuration::from_mins(5);
 
 /// The request that tells a halted node from a slow one.
@@ -23,7 +24,7 @@ const READ_BARRIER: Remedy = Remedy::Rest("POST", "/raft/read_barrier?timeout=5"
 
 impl Cluster<'_> {
     pub(super) fn of_logs(&self) -> impl Iterator<Item = ExplainedFinding> {
-        [self.halted(), self.behind(), self.schemas(), self.unread(), self.without_rest()]
+        [self.halted(), self.behind(), self.other_schemas(), self.unread_log(), self.without_rest()]
             .into_iter()
             .flatten()
     }
@@ -32,54 +33,60 @@ impl Cluster<'_> {
         let halted = self.in_state(State::Halted);
         let message = "The node's Raft server has stopped after an error. The node still serves \
                        clients, with a schema and a topology that no longer change.";
-        let remedy = "Look for that error in its log, and restart it.";
-        let error = |it: &Member| match self.vitals(it).and_then(|it| it.barrier.known()) {
+        let finding = ExplainedFinding::of_members(Code::Group0Halted, &halted, message)?;
+
+        let evidence = evidence::of_each(&halted, |member| match self.read_barrier(member) {
             Some(Barrier::Stopped(error)) => {
                 format!("a read barrier fails: {}", shortened(error, 300))
             }
             _ => String::new(),
-        };
-        let finding = about(&halted, Code::Group0Halted, message)?;
-        Some(
-            finding
-                .shown_by(each(&halted, error))
-                .remedy(remedy)
-                .on_each(&Remedy::Restart)
-                .fixed_by(Fix::Interrupt),
-        )
+        });
+        let remedy = "Look for that error in its log, and restart it.";
+
+        let finding = finding.shown_by(evidence).remedy(remedy);
+        Some(finding.on_each(&Remedy::Restart).fixed_by(Fix::Interrupt))
     }
 
     fn behind(&self) -> Option<ExplainedFinding> {
         let behind = self.in_state(State::Behind);
         let message = "The node is behind in group 0, and does not catch up. It serves clients \
                        with an old schema and topology.";
-        let evidence = each(&behind, |it| {
-            let age = self.vitals(it).and_then(Vitals::changed).map(|at| self.ago(at));
-            let lag = it.lag.and_then(|lag| usize::try_from(lag).ok()).filter(|lag| *lag > 0);
-            let lag = lag.map(|lag| format!(", and lacks {}", counted(lag, "commit")));
-            let (age, lag) = (age.unwrap_or_default(), lag.unwrap_or_default());
-            format!("in both samples its newest change is {age} old{lag}")
-        });
-        let finding = about(&behind, Code::Group0Behind, message)?.shown_by(evidence);
-        let finding = finding.fixed_by(Fix::Interrupt);
-        Some(if self.is_quorum_lost() {
-            finding.remedy("No node can catch up without a majority. Restore that first.")
-        } else if behind.iter().any(|member| self.has_just_started(member)) {
-            finding.remedy(
+        let finding = ExplainedFinding::of_members(Code::Group0Behind, &behind, message)?
+            .shown_by(evidence::of_each(&behind, |member| self.lag_text(member)))
+            .fixed_by(Fix::Interrupt);
+
+        if self.is_quorum_lost() {
+            let remedy = "No node can catch up without a majority. Restore that first.";
+            return Some(finding.remedy(remedy));
+        }
+        if behind.iter().any(|member| self.has_just_started(member)) {
+            return Some(finding.remedy(
                 "It has just started, so wait some minutes. If it has a new address, its peers \
                  still try the former one, and a further restart would renew that.",
-            )
-        } else if behind.iter().all(|member| member.mode.is_some()) {
-            let remedy = "Check its network to the leader, its disk and its load. If they are \
-                          fine, restart it.";
-            finding.remedy(remedy).on_each(&Remedy::Restart)
-        } else {
+            ));
+        }
+        if behind.iter().any(|member| member.mode.is_none()) {
             let remedy = "Without its REST API, a halted node looks the same. Send a read barrier \
                           on its machine: after stopped_error, ask `ok-to-stop` and restart the \
                           node. After a time-out, check its network to the leader, its disk and \
                           its load.";
-            finding.remedy(remedy).on_each(&READ_BARRIER)
-        })
+            return Some(finding.remedy(remedy).on_each(&READ_BARRIER));
+        }
+
+        let remedy = "Check its network to the leader, its disk and its load. If they are fine, \
+                      restart it.";
+        Some(finding.remedy(remedy).on_each(&Remedy::Restart))
+    }
+
+    fn lag_text(&self, member: &Member) -> String {
+        let changed = self.vitals(member).and_then(Vitals::changed);
+        let age = changed.map(|at| self.ago(at)).unwrap_or_default();
+        let text = format!("in both samples its newest change is {age} old");
+
+        match member.lag.map(usize::try_from) {
+            Some(Ok(lag)) if lag > 0 => format!("{text}, and lacks {}", counted(lag, "commit")),
+            _ => text,
+        }
     }
 
     fn has_just_started(&self, member: &Member) -> bool {
@@ -88,64 +95,71 @@ impl Cluster<'_> {
     }
 
     /// Returns a finding about nodes that have applied the same changes, but keep other schemas.
-    fn schemas(&self) -> Option<ExplainedFinding> {
+    fn other_schemas(&self) -> Option<ExplainedFinding> {
         let mut by_version = BTreeMap::<_, Vec<&Member>>::new();
         for member in self.in_state(State::Up) {
-            let before = self.cluster_facts.earlier.get(&member.host_id);
-            let Some((now, before)) = self.vitals(member).zip(before) else { continue };
-            let is_at_rest = now.history == self.now.history
-                && (now.history, now.schema_version) == (before.history, before.schema_version);
-            if let Some(version) = now.schema_version.filter(|_| is_at_rest) {
+            if let Some(version) = self.settled_schema(member) {
                 by_version.entry(version).or_default().push(member);
             }
         }
-        let most = by_version.iter().max_by_key(|(_, members)| members.len());
-        let common = most.map(|(version, _)| *version).filter(|_| by_version.len() > 1)?;
-        let agree = by_version.remove(&common).map_or(0, |members| members.len());
+
+        let (&common, _) = by_version.iter().max_by_key(|(_, members)| members.len())?;
+        let majority = counted(by_version.remove(&common)?.len(), "node");
         let others: Vec<_> = by_version.into_values().flatten().collect();
-        let evidence = each(&others, |it| {
-            let own = self.vitals(it).and_then(|it| it.schema_version).unwrap_or_default();
-            format!("version {own} in both samples, against {common} on {}", counted(agree, "node"))
-        });
         let message = "The schema of the node differs, although it has applied the same changes.";
+        let finding = ExplainedFinding::of_members(Code::SchemaDiffers, &others, message)?;
+
+        let evidence = evidence::of_each(&others, |member| {
+            let version = self.settled_schema(member).unwrap_or_default();
+            format!("version {version} in both samples, against {common} on {majority}")
+        });
         let remedy = "Do not change the schema. Compare DESCRIBE SCHEMA on both sides. Before the \
                       schema is on Raft, a restart of the node makes it pull the schema again. On \
                       Raft the difference stays: ask ScyllaDB's support.";
+
         // Two releases may compute different versions for one schema.
-        let answers = self.cluster_facts.nodes.iter().flat_map(|node| &node.answer);
-        let is_mixed = answers.into_iter().any(|facts| facts.version != self.reference.version);
+        let is_mixed = self.facts().any(|node| node.version != self.reference.version);
         let grade = if is_mixed { Grade::Suspected } else { Grade::Certain };
-        Some(
-            about(&others, Code::SchemaDiffers, message)?
-                .graded(grade)
-                .fixed_by(Fix::Stop)
-                .shown_by(evidence)
-                .remedy(remedy),
-        )
+        Some(finding.shown_by(evidence).remedy(remedy).graded(grade).fixed_by(Fix::Stop))
     }
 
-    fn unread(&self) -> Option<ExplainedFinding> {
-        let failure = |it: &Member| self.vitals(it).and_then(|it| it.failure.clone());
-        let unread = self.those(|it| failure(it).is_some());
+    /// Returns the schema version of a member that had it, and the newest change, in both samples.
+    fn settled_schema(&self, member: &Member) -> Option<Uuid> {
+        let now = self.vitals(member)?;
+        let before = self.cluster_facts.earlier.get(&member.host_id)?;
+
+        let is_settled = now.history == self.now.history
+            && now.history == before.history
+            && now.schema_version == before.schema_version;
+        if is_settled { now.schema_version } else { None }
+    }
+
+    fn unread_log(&self) -> Option<ExplainedFinding> {
+        let error = |member: &Member| self.vitals(member)?.failure.clone();
+        let unread = self.those(|member| error(member).is_some());
         let message = "The node answers, but does not say which changes it has applied.";
-        let finding = about(&unread, Code::TableUnreadable, message)?;
-        let finding = finding.shown_by(each(&unread, |it| failure(it).unwrap_or_default()));
-        Some(finding.remedy("Try again, and then read the node's log.").graded(Grade::Doubt))
+        let finding = ExplainedFinding::of_members(Code::TableUnreadable, &unread, message)?;
+
+        let evidence = evidence::of_each(&unread, |member| error(member).unwrap_or_default());
+        let remedy = "Try again, and then read the node's log.";
+        Some(finding.shown_by(evidence).remedy(remedy).graded(Grade::Doubt))
     }
 
     fn without_rest(&self) -> Option<ExplainedFinding> {
-        let without = self.those(|it| it.failure.is_none() && it.mode.is_none());
-        let hidden = if self.hides_operations() {
-            " It is also unknown whether a node leaves the cluster."
-        } else {
-            ""
-        };
-        let message = format!(
+        let members = self.those(|member| member.answers() && member.mode.is_none());
+        if members.is_empty() {
+            return None;
+        }
+
+        let mut message = format!(
             "The REST API of {} cannot be reached from here; by default it listens on 127.0.0.1, \
              where --ssh reaches it. Without it, a halted node shows as behind, and a stuck \
-             barrier has no host.{hidden}",
-            counted(without.len(), "node")
+             barrier has no host.",
+            counted(members.len(), "node")
         );
-        (!without.is_empty()).then(|| ExplainedFinding::new(Code::NoRestApi, message))
+        if self.hides_operations() {
+            message += " It is also unknown whether a node leaves the cluster.";
+        }
+        Some(ExplainedFinding::new(Code::NoRestApi, message))
     }
 }

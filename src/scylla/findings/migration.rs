@@ -3,7 +3,6 @@
 use super::{
     Cluster,
     finding::{ExplainedFinding, Fix},
-    named,
 };
 use crate::{plan::finding::Code, text::listed};
 
@@ -27,6 +26,7 @@ impl Cluster<'_> {
         }
 
         let nodes = marked.iter().map(|member| member.node.clone()).collect();
-        Some(named(Code::MigratingToTablets, nodes, message).remedy(remedy).fixed_by(Fix::Stop))
+        let finding = ExplainedFinding::of_nodes(Code::MigratingToTablets, nodes, message);
+        Some(finding.remedy(remedy).fixed_by(Fix::Stop))
     }
 }

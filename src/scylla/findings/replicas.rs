@@ -4,14 +4,13 @@
 use super::{
     Cluster,
     finding::{ExplainedFinding, Fix, Grade},
-    named,
 };
 use crate::{
     plan::finding::Code,
     scylla::{
         cluster::{
-            members::UNKNOWN_PLACE,
-            shortfall::{self, Counts, alter, possible, usual},
+            members::{Member, UNKNOWN_PLACE},
+            shortfall::{self, Counts, USUAL_COPIES, alter, possible, usual},
         },
         facts::{
             node::{Facts, Migration, Table},
@@ -29,73 +28,96 @@ impl Cluster<'_> {
         if self.reference.is_group0_node() || !self.reference.unread.is_empty() {
             return Vec::new();
         }
-        let places =
-            self.members.iter().map(|it| Some(&*it.data_center).filter(|it| *it != UNKNOWN_PLACE));
-        let finding = |it: shortfall::Shortfall| {
-            let grade = if it.fails_quorum { Grade::Certain } else { Grade::Suspected };
-            let finding = ExplainedFinding::new(Code::TooFewNodes, it.message);
-            finding.remedy(it.remedy).graded(grade).fixed_by(Fix::Change)
-        };
-        shortfall::of(&activity.keyspaces, places).into_iter().map(finding).collect()
+
+        let data_centers = self.members.iter().map(|member| {
+            (member.data_center != UNKNOWN_PLACE).then_some(member.data_center.as_str())
+        });
+
+        let mut findings = Vec::new();
+        for shortfall in shortfall::of(&activity.keyspaces, data_centers) {
+            let grade = if shortfall.fails_quorum { Grade::Certain } else { Grade::Suspected };
+            let finding = ExplainedFinding::new(Code::TooFewNodes, shortfall.message);
+            findings.push(finding.remedy(shortfall.remedy).graded(grade).fixed_by(Fix::Change));
+        }
+        findings
     }
 
-    /// A recovery must log in to the survivors, and `system_auth` may have the role only on a lost node.
-    pub(super) fn fragile_logins(&self) -> Option<ExplainedFinding> {
+    /// A recovery must log in to the survivors, and `system_auth` may have the role only on a lost
+    /// node.
+    pub(super) fn few_auth_replicas(&self) -> Option<ExplainedFinding> {
         let facts = self.reference;
-        let is_exposed = facts.needs_login == Some(true)
+        let reads_system_auth = facts.needs_login == Some(true)
             && facts.schema == Migration::Raft
             && facts.auth != Migration::Raft
             && !facts.is_group0_node();
-        let is_whole = facts.unread.is_empty()
-            && self.members.iter().all(|it| it.failure.is_none())
+        let can_alter = facts.unread.is_empty()
+            && self.members.iter().all(Member::answers)
             && !self.is_moving();
+
         let copies: usize = facts.auth_copies.values().sum();
-        (is_exposed && is_whole && (1..self.members.len().min(3)).contains(&copies)).then(|| {
-            let message = format!(
-                "The keyspace system_auth has {}. After the loss of nodes, the login of a recovery may fail.",
-                counted(copies, "replica")
-            );
-            ExplainedFinding::new(Code::RecoveryObstacle, message).remedy(format!(
-                "Run this in cqlsh, and at once `nodetool repair system_auth` on every node. Logins can fail in between: {}",
-                alter("system_auth", &usual(&self.nodes_by_place(facts)))
-            ))
-        })
+        let has_few = copies > 0 && copies < self.members.len().min(USUAL_COPIES);
+        if !(reads_system_auth && can_alter && has_few) {
+            return None;
+        }
+
+        let message = format!(
+            "The keyspace system_auth has {}. After the loss of nodes, the login of a recovery may \
+             fail.",
+            counted(copies, "replica")
+        );
+        let remedy = format!(
+            "Run this in cqlsh, and at once `nodetool repair system_auth` on every node. Logins can \
+             fail in between: {}",
+            alter("system_auth", &usual(&self.count_nodes(facts)))
+        );
+        Some(ExplainedFinding::new(Code::RecoveryObstacle, message).remedy(remedy))
     }
 
     /// Checks the keyspaces whose content has not moved to Raft yet.
-    pub(super) fn replicas(&self) -> Vec<ExplainedFinding> {
-        let is_usable = |facts: &&Facts| !facts.unread.contains_key(&Table::Peers);
-        let Some(facts) = [self.reference].into_iter().chain(self.facts()).find(is_usable) else {
+    pub(super) fn of_system_keyspaces(&self) -> Vec<ExplainedFinding> {
+        let mut candidates = [self.reference].into_iter().chain(self.facts());
+        let Some(facts) = candidates.find(|node| !node.unread.contains_key(&Table::Peers)) else {
             return Vec::new();
         };
-        let nodes = self.nodes_by_place(facts);
-        let all = nodes.get(WHOLE_CLUSTER).copied().unwrap_or_default();
+        let nodes = self.count_nodes(facts);
         let mut findings = Vec::new();
-        if facts.auth != Migration::Raft {
-            let remedy = too_many("system_auth", &facts.auth_copies, &nodes);
-            findings.extend(remedy.map(|text| named(Code::TooFewAuthNodes, vec![], text)));
+
+        if facts.auth != Migration::Raft
+            && let Some(message) = too_many("system_auth", &facts.auth_copies, &nodes)
+        {
+            findings
+                .push(ExplainedFinding::new(Code::TooFewAuthNodes, message).fixed_by(Fix::Change));
         }
-        if facts.service_levels != Migration::Raft || facts.views != Migration::Raft {
-            // With one or two nodes, the move reads as many replicas as there are nodes.
-            let (keyspace, copies) = ("system_distributed", &facts.distributed_copies);
-            let check = if all > 2 { too_many } else { too_few };
-            let remedy = check(keyspace, copies, &nodes);
-            findings.extend(remedy.map(|text| named(Code::TooFewDistributedNodes, vec![], text)));
+
+        // With one or two nodes, the move reads as many replicas as there are nodes.
+        let check = if nodes[WHOLE_CLUSTER] > 2 { too_many } else { too_few };
+        if (facts.service_levels != Migration::Raft || facts.views != Migration::Raft)
+            && let Some(message) = check("system_distributed", &facts.distributed_copies, &nodes)
+        {
+            let finding = ExplainedFinding::new(Code::TooFewDistributedNodes, message);
+            findings.push(finding.fixed_by(Fix::Change));
         }
-        findings.into_iter().map(|it| it.fixed_by(Fix::Change)).collect()
+
+        findings
     }
 
     /// Counts the members in each data centre, and in the whole cluster.
-    fn nodes_by_place<'a>(&self, facts: &'a Facts) -> Counts<'a> {
+    fn count_nodes<'a>(&self, facts: &'a Facts) -> Counts<'a> {
         let members: BTreeSet<_> = facts.member_ids().collect();
-        let peers = facts.peers.iter().filter_map(|peer| {
-            Some((peer.host_id.filter(|it| members.contains(it))?, peer.data_center.as_deref()?))
-        });
-        let places: BTreeMap<_, _> =
-            peers.chain([(facts.host_id, facts.data_center.as_str())]).collect();
+
+        let mut data_centers = BTreeMap::new();
+        for peer in &facts.peers {
+            if let (Some(host), Some(data_center)) = (peer.host_id, &peer.data_center)
+                && members.contains(&host)
+            {
+                data_centers.insert(host, data_center);
+            }
+        }
+        data_centers.insert(facts.host_id, &facts.data_center);
+
         let mut counts = Counts::from([(WHOLE_CLUSTER, members.len().max(self.facts().count()))]);
-        for place in places.into_values() {
-            *counts.entry(place).or_default() += 1;
+        for data_center in data_centers.into_values() {
+            *counts.entry(data_center).or_default() += 1;
         }
         counts
     }
@@ -107,10 +129,10 @@ fn too_many(
     nodes: &Counts<'_>,
 ) -> Option<String> {
     let possible = possible(copies, nodes);
-    let exceeds = |(place, copies): &(&String, &usize)| {
-        **copies > possible.get(place.as_str()).copied().unwrap_or_default()
-    };
-    let (place, count) = copies.iter().find(exceeds)?;
+    let (place, count) = copies
+        .iter()
+        .find(|(place, count)| **count > possible.get(place.as_str()).copied().unwrap_or(0))?;
+
     let fitting = if possible.is_empty() { usual(nodes) } else { possible };
     Some(format!(
         "The keyspace {keyspace} has more replicas ({place}: {count}) than there are nodes, so the \
@@ -120,13 +142,15 @@ fn too_many(
 }
 
 fn too_few(keyspace: &str, copies: &BTreeMap<String, usize>, nodes: &Counts<'_>) -> Option<String> {
-    let needed = nodes.get(WHOLE_CLUSTER).copied()?;
+    let needed = nodes[WHOLE_CLUSTER];
     let present: usize = possible(copies, nodes).values().sum();
-    (!copies.is_empty() && present < needed).then(|| {
-        format!(
-            "The move to Raft reads {needed} replicas of the keyspace {keyspace}, but it has \
-             {present}, so the move hangs. Run this in cqlsh, then repair the keyspace: {}",
-            alter(keyspace, &usual(nodes))
-        )
-    })
+    if copies.is_empty() || present >= needed {
+        return None;
+    }
+
+    Some(format!(
+        "The move to Raft reads {needed} replicas of the keyspace {keyspace}, but it has {present}, \
+         so the move hangs. Run this in cqlsh, then repair the keyspace: {}",
+        alter(keyspace, &usual(nodes))
+    ))
 }

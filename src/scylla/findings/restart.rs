@@ -16,40 +16,50 @@ const VIOLATIONS_MAX: usize = 8;
 
 impl Cluster<'_> {
     pub(super) fn refused_starts(&self) -> Vec<ExplainedFinding> {
-        let mut nodes = BTreeMap::<_, Vec<_>>::new();
-        for (name, start) in self.starts().filter(|_| !self.cluster_facts.is_of_roll) {
+        // A roll checks the start with its own change.
+        if self.cluster_facts.is_of_roll {
+            return Vec::new();
+        }
+
+        let mut by_violation = BTreeMap::<_, Vec<_>>::new();
+        for (name, start) in self.starts() {
             for violation in start.violations() {
-                nodes.entry(violation).or_default().push(name.clone());
+                by_violation.entry(violation).or_default().push(name.clone());
             }
         }
 
         // A script may change the options on their way to the server, so `--allow` passes these.
-        let finding = |(violation, nodes): (Violation, _)| {
+        let mut findings = Vec::new();
+        for (violation, nodes) in by_violation.into_iter().take(VIOLATIONS_MAX) {
             let message = format!("The node would not start again: {}.", violation.cause);
             let finding = ExplainedFinding::of_nodes(Code::StartRefused, nodes, message);
-            finding.remedy(self.remedy(&violation)).fixed_by(Fix::Stop)
-        };
-        nodes.into_iter().take(VIOLATIONS_MAX).map(finding).collect()
+            findings.push(finding.remedy(self.remedy(&violation)).fixed_by(Fix::Stop));
+        }
+        findings
     }
 
     /// Returns the conditions that only the next release has. They forbid no stop.
     pub(super) fn refused_upgrades(&self) -> Vec<ExplainedFinding> {
-        let mut nodes = BTreeMap::<_, Vec<_>>::new();
+        let mut by_violation = BTreeMap::<_, Vec<_>>::new();
         for (name, start) in self.starts() {
             let Some((target, upgraded)) = start.after_upgrade() else { continue };
             let present = start.violations();
 
-            for violation in upgraded.violations().into_iter().filter(|it| !present.contains(it)) {
-                nodes.entry((target.to_string(), violation)).or_default().push(name.clone());
+            for violation in upgraded.violations() {
+                if !present.contains(&violation) {
+                    let key = (target.to_string(), violation);
+                    by_violation.entry(key).or_default().push(name.clone());
+                }
             }
         }
 
-        let finding = |((target, violation), nodes): ((String, Violation), _)| {
+        let mut findings = Vec::new();
+        for ((target, violation), nodes) in by_violation.into_iter().take(VIOLATIONS_MAX) {
             let message = format!("The node would not start with {target}: {}.", violation.cause);
             let finding = ExplainedFinding::of_nodes(Code::UpgradeRefused, nodes, message);
-            finding.remedy(self.remedy(&violation)).graded(Grade::Suspected)
-        };
-        nodes.into_iter().take(VIOLATIONS_MAX).map(finding).collect()
+            findings.push(finding.remedy(self.remedy(&violation)).graded(Grade::Suspected));
+        }
+        findings
     }
 
     fn remedy(&self, violation: &Violation) -> String {
@@ -62,19 +72,19 @@ impl Cluster<'_> {
         format!("{} {time}", violation.remedy)
     }
 
-    pub(super) fn fleeting_data(&self) -> Vec<ExplainedFinding> {
-        let mut pods = BTreeMap::<_, Vec<_>>::new();
+    pub(super) fn ephemeral_data(&self) -> Vec<ExplainedFinding> {
+        let mut by_fault = BTreeMap::<_, Vec<_>>::new();
         for (name, fault) in storage::faults(self.cluster_facts) {
-            pods.entry(fault).or_default().push(name.clone());
+            by_fault.entry(fault).or_default().push(name.clone());
         }
 
         // The user may have kept the volume by other means, so its own name in `--allow` passes this.
-        let finding = |(fault, pods): (storage::Fault, _)| {
+        let mut findings = Vec::new();
+        for (fault, pods) in by_fault {
             let message = format!("A stop of the pod would lose its node. {}", fault.cause);
-            ExplainedFinding::of_nodes(Code::DataNotKept, pods, message)
-                .remedy(fault.remedy)
-                .fixed_by(Fix::Stop)
-        };
-        pods.into_iter().map(finding).collect()
+            let finding = ExplainedFinding::of_nodes(Code::DataNotKept, pods, message);
+            findings.push(finding.remedy(fault.remedy).fixed_by(Fix::Stop));
+        }
+        findings
     }
 }

@@ -1,35 +1,55 @@
 //! Findings about unfinished runs of `roll`, `upgrade` and `recover`.
 
-use super::finding::ExplainedFinding;
+use super::{Cluster, finding::ExplainedFinding};
 use crate::{plan::finding::Code, stored::open_run::OpenRun};
+
+/// The findings whose remedy is to start dead nodes, or to declare them lost.
+const ADVISING_ON_DEAD_NODES: [Code; 3] =
+    [Code::QuorumLost, Code::SchemaMoving, Code::OperationBlocked];
 
 pub(super) fn of(run: &OpenRun) -> ExplainedFinding {
     let OpenRun { what, progress, by, .. } = run;
-    let (code, message) = match &run.halt {
-        Some(why) => (
-            Code::RunHalted,
-            format!("A halt holds {what}: {}. {progress}", why.trim_end_matches('.')),
-        ),
-        None => (Code::RunOpen, format!("The cluster is in the middle of {what}. {progress}")),
+
+    let mut finding = if let Some(cause) = &run.halt {
+        let message = format!("A halt holds {what}: {}. {progress}", cause.trim_end_matches('.'));
+        ExplainedFinding::new(Code::RunHalted, message)
+    } else {
+        ExplainedFinding::new(
+            Code::RunOpen,
+            format!("The cluster is in the middle of {what}. {progress}"),
+        )
     };
-    let remedy = match run.command {
-        _ if run.is_running => "A command works on it now. Start and stop no node by hand.",
-        None => "Run `health` as a user with sudo.",
-        Some(_) if run.has_own_commands => {
-            "No command works on it now. It had commands of its user, such as --restart or --check: add those to go on."
-        }
-        Some(_) => "No command works on it now. Anybody can go on, from any computer.",
-    };
-    let evidence = run.at.map(|at| format!("recorded at {at:.0} by {by}")).unwrap_or_default();
-    ExplainedFinding::new(code, message).shown_by(evidence).remedy(remedy)
+    if let Some(at) = run.at {
+        finding.evidence = format!("recorded at {at:.0} by {by}");
+    }
+
+    finding.remedy(if run.is_running {
+        "A command works on it now. Start and stop no node by hand."
+    } else if run.command.is_none() {
+        "Run `health` as a user with sudo."
+    } else if run.has_own_commands {
+        "No command works on it now. It had commands of its user, such as --restart or --check: \
+         add those to go on."
+    } else {
+        "No command works on it now. Anybody can go on, from any computer."
+    })
 }
 
-/// Replaces the advice to bring dead nodes back or to give them up, if a run holds one of them.
-pub(super) fn defer(finding: &mut ExplainedFinding) {
-    if matches!(finding.code, Code::QuorumLost | Code::SchemaMoving | Code::OperationBlocked) {
-        finding.remedy =
-            "First end the unfinished run. NodeDown says what to do for each node.".into();
-        finding.operations.clear();
+impl Cluster<'_> {
+    /// Replaces the advice on dead nodes, if a run holds one of them.
+    pub(super) fn defer_to_runs(&self, findings: &mut [ExplainedFinding]) {
+        let dead = self.those(|member| member.state.is_dead());
+        if !dead.iter().any(|member| self.cluster_facts.is_held(member.host_id)) {
+            return;
+        }
+
+        for finding in findings {
+            if ADVISING_ON_DEAD_NODES.contains(&finding.code) {
+                finding.remedy =
+                    "First end the unfinished run. NodeDown says what to do for each node.".into();
+                finding.operations.clear();
+            }
+        }
     }
 }
 
@@ -64,18 +84,19 @@ mod tests {
     }
 
     fn finding(cluster_facts: &ClusterFacts, code: Code) -> ExplainedFinding {
-        findings(cluster_facts).into_iter().find(|it| it.code == code).unwrap()
+        findings(cluster_facts).into_iter().find(|finding| finding.code == code).unwrap()
     }
 
     #[test]
     fn nobody_is_told_to_start_a_node_that_drains_or_that_a_run_holds() {
         let starts = |cluster_facts: &ClusterFacts| {
-            let mut operations = findings(cluster_facts).into_iter().flat_map(|it| it.operations);
-            operations.any(|it| matches!(it.1, Remedy::Start | Remedy::Restart))
+            let mut operations =
+                findings(cluster_facts).into_iter().flat_map(|finding| finding.operations);
+            operations.any(|(_, remedy)| matches!(remedy, Remedy::Start | Remedy::Restart))
         };
         assert!(starts(&cluster_facts()));
 
-        let held = cluster_facts().nodes.iter().filter_map(|it| it.host_id).collect();
+        let held = cluster_facts().nodes.iter().filter_map(|node| node.host_id).collect();
         let run = OpenRun { held, ..OpenRun::default() };
         assert!(!starts(&ClusterFacts { runs: vec![run], ..cluster_facts() }));
 
@@ -87,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unfinished_recovery_is_the_only_way_on_for_a_node_without_its_group() {
+    fn an_unfinished_recovery_is_the_only_next_step_for_a_node_without_its_group() {
         let message = |command| {
             let mut cluster_facts = during(command);
             cluster_facts.nodes[0].answer.as_mut().unwrap().group = None;
@@ -99,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unfinished_recovery_is_the_only_way_on_for_an_excluded_member() {
+    fn an_unfinished_recovery_is_the_only_next_step_for_an_excluded_member() {
         let remedy = |command| {
             let mut cluster_facts = during(command);
             for facts in cluster_facts.nodes.iter_mut().filter_map(|node| node.answer.as_mut().ok())
@@ -123,7 +144,7 @@ mod tests {
             &findings(&cluster_facts),
         );
 
-        let note = verdict.notes.iter().find(|it| it.code == Code::RunOpen).unwrap();
+        let note = verdict.notes.iter().find(|finding| finding.code == Code::RunOpen).unwrap();
         assert!(note.message.contains("the unfinished work") && note.message.contains("`health`"));
     }
 }

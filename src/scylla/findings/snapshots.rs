@@ -4,7 +4,7 @@ use super::finding::{ExplainedFinding, Remedy};
 use crate::{
     plan::finding::Code,
     scylla::facts::cluster::{ClusterFacts, Unloaded},
-    stored::{journal::snapshot_name, open_run::RunCommand},
+    stored::journal::snapshot_name,
     text::{counted, listed},
 };
 use std::collections::BTreeMap;
@@ -16,8 +16,6 @@ fn is_ours(name: &str) -> bool {
 }
 
 pub(super) fn unloaded(cluster_facts: &ClusterFacts) -> Vec<ExplainedFinding> {
-    let is_recovering =
-        cluster_facts.runs.iter().any(|run| run.command == Some(RunCommand::Recover));
     let mut findings = Vec::new();
 
     for Unloaded { snapshot, tables, nodes } in &cluster_facts.unloaded {
@@ -30,46 +28,44 @@ pub(super) fn unloaded(cluster_facts: &ClusterFacts) -> Vec<ExplainedFinding> {
         let mut finding =
             ExplainedFinding::of_nodes(Code::RowsOnlyInSnapshot, nodes.clone(), message);
 
-        if is_recovering {
-            finding.remedy =
-                "Finish the recovery, which loads them. Let no other tool repair these \
-                              tables before that."
-                    .into();
+        let remedy = if cluster_facts.has_open_recovery() {
+            "Finish the recovery, which loads them. Let no other tool repair these tables before \
+             that."
         } else {
-            finding.remedy = "Load them before any repair of these tables. The command refuses a \
-                              table whose deleted rows could return. Deleting the snapshot gives \
-                              the rows up."
-                .into();
             let load = Remedy::Load { snapshot: snapshot.clone(), tables };
             finding.operations.extend(nodes.first().map(|node| (node.clone(), load)));
-        }
-        findings.push(finding);
+
+            "Load them before any repair of these tables. The command refuses a table whose \
+             deleted rows could return. Deleting the snapshot gives the rows up."
+        };
+        findings.push(finding.remedy(remedy));
     }
 
     findings
 }
 
-pub(super) fn of(cluster_facts: &ClusterFacts) -> Option<ExplainedFinding> {
-    let mut sizes = BTreeMap::<&str, Vec<u64>>::new();
-    for (name, size) in cluster_facts.snapshots.values().flatten().filter(|(name, _)| is_ours(name))
-    {
-        sizes.entry(name).or_default().push(*size);
+pub(super) fn kept(cluster_facts: &ClusterFacts) -> Option<ExplainedFinding> {
+    let mut sizes_by_name = BTreeMap::<&str, Vec<u64>>::new();
+    for (name, size) in cluster_facts.snapshots.values().flatten() {
+        if is_ours(name) {
+            sizes_by_name.entry(name).or_default().push(*size);
+        }
     }
-    if sizes.is_empty() {
+    if sizes_by_name.is_empty() {
         return None;
     }
 
     let mut entries = Vec::new();
-    for (name, of_nodes) in &sizes {
-        let megabytes = of_nodes.iter().fold(0, |most, size| (size / 1_000_000).max(most));
-        entries
-            .push(format!("{name} (on {}, up to {megabytes} MB)", counted(of_nodes.len(), "node")));
+    for (name, sizes) in &sizes_by_name {
+        let nodes = counted(sizes.len(), "node");
+        let megabytes = sizes.iter().max()? / 1_000_000;
+        entries.push(format!("{name} (on {nodes}, up to {megabytes} MB)"));
     }
 
     let mut remedy = "Once you trust the cluster, run `nodetool clearsnapshot -t NAME` on those \
                       nodes."
         .to_owned();
-    if sizes.keys().any(|name| name.starts_with(&snapshot_name("before-"))) {
+    if sizes_by_name.keys().any(|name| name.starts_with(&snapshot_name("before-"))) {
         remedy += " A snapshot with `before` in its name can have the only copy of rows that a \
                    recovery has dropped. Load those first.";
     }

@@ -55,7 +55,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::MissingRights                               => (Risk,    Both,             Yes,     Yes,     Unknown, Some(R::MissingRights)),
         C::UnknownRelease                              => (Risk,    Both,             Yes,     Yes,     Unknown, Some(R::UnknownRelease)),
         C::NoGossip                                    => (Risk,    Check,            Yes,     Yes,     Unknown, None),
-        // A node is away. The gate counts its vote and its replicas as missing.
+        // A node is away. The pre-stop check counts its vote and its replicas as missing.
         C::NodeDown | C::NodeFrozen                    => (Problem, As(C::NoAnswer),  No,      No,      Unknown, None),
         C::NodeRestarting                              => (Note,    As(C::NoAnswer),  No,      No,      Unknown, None),
         C::Excluded | C::CqlClosed | C::NotSeenUp      => (Problem, Both,             No,      No,      Yes,     None),
@@ -91,7 +91,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::MissingFeature | C::FormerAddress           => (Note,    Both,             No,      No,      Yes,     None),
         C::NotNormal                                   => (Note,    Check,            No,      No,      Yes,     None),
         C::MixedReleases                               => (Note,    Both,             No,      Yes,     Yes,     Some(R::MixedReleases)),
-        // Operations. The gate objects to the operation itself, with or without a finding.
+        // Operations. The pre-stop check refuses during the operation itself, with or without a finding.
         C::NodeJoining | C::NodeLeaving                => (Note,    As(C::NotNormal), No,      No,      Yes,     None),
         C::JoinFailed                                  => (Problem, As(C::NotNormal), No,      No,      Yes,     None),
         C::AuditWritesPending                          => (Risk,    Health,           No,      No,      No,      None),
@@ -100,7 +100,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::OperationBlocked                            => (Problem, Health,           No,      No,      No,      None),
         C::MigratingToTablets                          => (Risk,    Health,           Own,     Yes,     No,      None),
         C::OperationFailed | C::AbandonedRequest       => (Note,    Health,           No,      No,      No,      None),
-        // The gate counts the replicas itself, and lets the user ignore a keyspace.
+        // The pre-stop check counts the replicas itself, and lets the user ignore a keyspace.
         C::TooFewNodes                                 => (Problem, Health,           No,      No,      No,      None),
         // Remarks.
         C::VotersInOneDataCenter | C::VotersInOneRack  => (Risk,    Health,           No,      No,      No,      None),

@@ -1,9 +1,8 @@
 //! Findings about the move of the topology to Raft: before it, while it runs, and after it.
 
 use super::{
-    Cluster, doubt,
+    Cluster,
     finding::{ExplainedFinding, Fix, Grade},
-    if_named, named,
 };
 use crate::{
     plan::finding::Code,
@@ -17,83 +16,110 @@ use crate::{
 };
 use std::collections::BTreeSet;
 
+const fn has_begun(part: &Migration) -> bool {
+    matches!(part, Migration::Moving(_) | Migration::Raft)
+}
+
+const fn has_not_begun(part: &Migration) -> bool {
+    matches!(part, Migration::NotYet | Migration::Absent)
+}
+
 impl Cluster<'_> {
-    /// Checks the topology, and the parts that move with it. `views` says whether the next release
-    /// also needs the state of view building and the schema version from group 0.
-    pub(super) fn topology(&self, views: bool) -> Vec<ExplainedFinding> {
-        let is_behind =
-            |node: &Facts| matches!(node.topology, Migration::NotYet | Migration::Absent);
-        let is_moving = |node: &Facts| matches!(node.topology, Migration::Moving(_));
-        let has_begun =
-            self.facts().any(|node| is_moving(node) || node.topology == Migration::Raft);
-        let not_yet = self.names(is_behind);
-        if !has_begun && !not_yet.is_empty() {
-            // The parts that move with the topology are no findings of their own yet: ScyllaDB
-            // moves them only after the request.
-            let mut findings = self.before_the_move();
+    /// Checks the topology, and the parts that move with it. `needs_views` says whether the next
+    /// release also needs the state of view building and the schema version from group 0.
+    pub(super) fn of_topology(&self, needs_views: bool) -> Vec<ExplainedFinding> {
+        let on_gossip = self.nodes_where(|node| has_not_begun(&node.topology));
+        let has_begun = self.facts().any(|node| has_begun(&node.topology));
+
+        // The parts that move with the topology are no findings of their own yet: ScyllaDB moves
+        // them only after the request.
+        if !has_begun && !on_gossip.is_empty() {
             let message = "The topology is not on Raft yet. `group0-operator upgrade` or a \
                            Group0Upgrade moves it.";
-            findings.push(named(Code::TopologyNotOnRaft, not_yet, message));
+            let mut findings = self.before_the_move();
+            findings.push(ExplainedFinding::of_nodes(Code::TopologyNotOnRaft, on_gossip, message));
             return findings;
         }
-        let moving =
-            self.moving(self.names(|node| has_begun && (is_moving(node) || is_behind(node))));
-        let auth = "The topology is on Raft, but roles and permissions are not yet. Check again \
-                    in a minute.";
-        let has_moved = |node: &Facts| node.topology == Migration::Raft;
-        let auth = self.if_any(
-            Code::AuthNotOnRaft,
-            |it| has_moved(it) && it.auth == Migration::NotYet,
-            auth,
-        );
-        let views_message = "The build status of materialized views is not on Raft yet. It moves \
-                             automatically after the topology, when all nodes are up and run the \
-                             same ScyllaDB release. Check again in a minute.";
-        let lacks_views =
-            |node: &Facts| matches!(node.views, Migration::NotYet | Migration::Absent);
-        let late_views = self.if_any(
-            Code::ViewsNotOnRaft,
-            |node| views && has_moved(node) && lacks_views(node),
-            views_message,
-        );
-        let hangs = if moving.is_some() || late_views.is_some() { self.replicas() } else { vec![] };
-        let version = self.schema_version(false).filter(|_| views);
-        let later = [moving, self.gossip_forced(), auth, late_views, version];
-        hangs.into_iter().chain(later.into_iter().flatten()).chain(self.on_raft()).collect()
+
+        let moving = self.topology_moving();
+        let late_views = if needs_views { self.views_not_on_raft() } else { None };
+
+        // The move reads the system keyspaces, so their replicas can explain why it hangs.
+        let mut findings = Vec::new();
+        if moving.is_some() || late_views.is_some() {
+            findings.extend(self.of_system_keyspaces());
+        }
+
+        findings.extend(moving);
+        findings.extend(self.gossip_forced());
+        findings.extend(self.auth_not_on_raft());
+        findings.extend(late_views);
+        if needs_views {
+            findings.extend(self.without_schema_version(false));
+        }
+        findings.extend(self.of_raft_topology());
+        findings
     }
 
-    fn moving(&self, nodes: Vec<String>) -> Option<ExplainedFinding> {
+    fn topology_moving(&self) -> Option<ExplainedFinding> {
+        let is_unfinished = |node: &Facts| {
+            has_not_begun(&node.topology) || matches!(node.topology, Migration::Moving(_))
+        };
         let message = "The topology is moving to Raft. The move takes seconds, unless another \
                        finding holds it up, and needs every node. Do not remove any node. Check \
                        again in a minute.";
-        let finding = if_named(named(Code::TopologyMoving, nodes, message))?;
+        let finding = self.if_any(Code::TopologyMoving, is_unfinished, message)?;
+
         let hangs = !self.ghosts().is_empty()
-            || !self.replicas().is_empty()
-            || self.members.iter().any(|member| member.state.is_dead())
+            || !self.of_system_keyspaces().is_empty()
+            || self.has_dead_member()
             || (self.now.history.is_some() && self.is_unchanged_for(self.stuck_after));
         Some(finding.graded(Grade::certain_if(hangs)))
+    }
+
+    fn auth_not_on_raft(&self) -> Option<ExplainedFinding> {
+        let holds =
+            |node: &Facts| node.topology == Migration::Raft && node.auth == Migration::NotYet;
+        let message = "The topology is on Raft, but roles and permissions are not yet. Check again \
+                       in a minute.";
+
+        self.if_any(Code::AuthNotOnRaft, holds, message)
+    }
+
+    fn views_not_on_raft(&self) -> Option<ExplainedFinding> {
+        let holds = |node: &Facts| node.topology == Migration::Raft && has_not_begun(&node.views);
+        let message = "The build status of materialized views is not on Raft yet. It moves \
+                       automatically after the topology, when all nodes are up and run the same \
+                       ScyllaDB release. Check again in a minute.";
+
+        self.if_any(Code::ViewsNotOnRaft, holds, message)
     }
 
     /// Returns the reasons why the topology must not be moved to Raft now. If the move is requested
     /// at the wrong moment, it can hang, crash a node, or leave a node out permanently.
     fn before_the_move(&self) -> Vec<ExplainedFinding> {
-        let starting = self.cluster_facts.nodes.iter();
-        let starting = starting
-            .filter(|it| !matches!(it.api.mode(), None | Some(Mode::Normal | Mode::Leaving)));
-        let starting = starting.map(|node| node.name.clone()).collect();
-        let not_normal = "The node is still starting. Check again in a minute.";
-        let feature = "The cluster has not enabled the feature \
-                       SUPPORTS_CONSISTENT_TOPOLOGY_CHANGES. It enables the feature automatically \
-                       when all nodes are up and run the same ScyllaDB release.";
-        let lacks_feature = |node: &Facts| {
-            !node.can_upgrade_topology && !node.unread.contains_key(&Table::ScyllaLocal)
-        };
-        let findings = [
-            if_named(named(Code::NotNormal, starting, not_normal)),
-            self.not_seen_by_all(),
-            self.if_any(Code::MissingFeature, lacks_feature, feature),
-        ];
-        findings.into_iter().flatten().chain(self.replicas()).chain(self.gossip_forced()).collect()
+        let mut findings = Vec::new();
+
+        findings.extend(self.still_starting());
+        findings.extend(self.not_seen_by_all());
+        findings.extend(self.without_feature());
+        findings.extend(self.of_system_keyspaces());
+        findings.extend(self.gossip_forced());
+
+        findings
+    }
+
+    fn still_starting(&self) -> Option<ExplainedFinding> {
+        let message = "The node is still starting. Check again in a minute.";
+        let mut finding = ExplainedFinding::new(Code::NotNormal, message);
+
+        for node in &self.cluster_facts.nodes {
+            if !matches!(node.api.mode(), None | Some(Mode::Normal | Mode::Leaving)) {
+                finding.nodes.push(node.name.clone());
+            }
+        }
+
+        finding.unless_empty()
     }
 
     /// Returns a finding about the members that at least one node does not see as `NORMAL` and up.
@@ -101,62 +127,81 @@ impl Cluster<'_> {
         if !self.gossip.is_known() {
             let message = "No node says which members it sees up. Add --ssh, which reaches the \
                            REST API of each node, or correct --api-port.";
-            return Some(doubt(Code::NoGossip, message));
+            return Some(ExplainedFinding::doubt(Code::NoGossip, message));
         }
-        let hosts: BTreeSet<_> = self
-            .listed
-            .keys()
-            .flatten()
-            .chain(self.cluster_facts.nodes.iter().flat_map(|it| &it.host_id))
-            .collect();
-        let unseen = hosts.into_iter().filter(|host| !self.gossip.all_see(**host));
-        let nameless = self.listed.get(&None).map(|member| member.peer.to_string());
-        let names = nameless.into_iter().chain(unseen.map(|host| self.name(*host))).collect();
+
+        let mut hosts: BTreeSet<_> = self.listed.keys().flatten().copied().collect();
+        hosts.extend(self.cluster_facts.nodes.iter().filter_map(|node| node.host_id));
+
+        let mut unseen = Vec::new();
+        if let Some(without_id) = self.listed.get(&None) {
+            unseen.push(without_id.peer.to_string());
+        }
+        for host in hosts {
+            if !self.gossip.all_see(host) {
+                unseen.push(self.name(host));
+            }
+        }
+
         let message = "At least one node does not see this node up and NORMAL. Check again in a \
                        minute. If nothing has changed by then, start the nodes that are down, or \
                        repair the network between the nodes.";
-        if_named(named(Code::NotSeenUp, names, message).graded(Grade::Once))
+        ExplainedFinding::of_nodes(Code::NotSeenUp, unseen, message)
+            .graded(Grade::Once)
+            .unless_empty()
+    }
+
+    fn without_feature(&self) -> Option<ExplainedFinding> {
+        let holds = |node: &Facts| {
+            !node.can_upgrade_topology && !node.unread.contains_key(&Table::ScyllaLocal)
+        };
+        let message = "The cluster has not enabled the feature \
+                       SUPPORTS_CONSISTENT_TOPOLOGY_CHANGES. It enables the feature automatically \
+                       when all nodes are up and run the same ScyllaDB release.";
+
+        self.if_any(Code::MissingFeature, holds, message)
     }
 
     /// Returns a finding about the setting that keeps nodes from starting once the topology is on
     /// Raft. Later releases ignore the setting.
     pub(super) fn gossip_forced(&self) -> Option<ExplainedFinding> {
+        let holds = |node: &Facts| node.forces_gossip && !node.has(Behavior::StartConditions);
         let message = "force_gossip_topology_changes is set. With this setting, a node refuses to \
                        start once the topology is on Raft. Remove the setting from scylla.yaml on \
                        every node, and then restart each node once `group0-operator ok-to-stop \
                        NODE --allow GossipForced` says yes. `group0-operator upgrade` does both, \
                        and so does spec.rollout of a Group0Upgrade.";
-        let forces = |node: &Facts| node.forces_gossip && !node.has(Behavior::StartConditions);
-        let has_moved = self
-            .facts()
-            .any(|it| matches!(it.stored_topology, Migration::Raft | Migration::Moving(_)));
-        Some(
-            self.if_any(Code::GossipForced, forces, message)?
-                .graded(Grade::certain_if(has_moved))
-                .fixed_by(Fix::Stop),
-        )
+        let finding = self.if_any(Code::GossipForced, holds, message)?;
+
+        let is_fatal = self.facts().any(|node| has_begun(&node.stored_topology));
+        Some(finding.graded(Grade::certain_if(is_fatal)).fixed_by(Fix::Stop))
     }
 
     /// Checks the members of a cluster in which every node has its topology on Raft.
-    pub(super) fn on_raft(&self) -> Vec<ExplainedFinding> {
+    pub(super) fn of_raft_topology(&self) -> Vec<ExplainedFinding> {
         // While the topology is moving, the table is still being filled.
-        let is_whole = |node: &Facts| {
+        let has_whole_table = |node: &Facts| {
             node.topology == Migration::Raft && !node.unread.contains_key(&Table::TopologyNodes)
         };
-        if !self.facts().all(is_whole) {
+        if !self.facts().all(has_whole_table) {
             return Vec::new();
         }
-        let alone = "No other node sees this node as up. Check again in a minute. If nothing has \
-                     changed by then, check the network between the nodes. Also check whether \
-                     this node was removed from the cluster.";
+
+        [self.seen_by_none(), self.left_out()].into_iter().flatten().collect()
+    }
+
+    fn seen_by_none(&self) -> Option<ExplainedFinding> {
         let is_alone = |node: &Facts| {
-            let is_settled = self
-                .listed
-                .get(&Some(node.host_id))
-                .is_none_or(|it| matches!(it.standing(), Standing::Normal | Standing::Shutdown));
-            is_settled && matches!(self.gossip.others(node.host_id), (0, 1..))
+            let standing = self.listed.get(&Some(node.host_id)).map(|entry| entry.standing());
+            let is_settled = matches!(standing, None | Some(Standing::Normal | Standing::Shutdown));
+            let (seen_by, witnesses) = self.gossip.others(node.host_id);
+
+            is_settled && seen_by == 0 && witnesses > 0
         };
-        let alone = self.if_any(Code::NotSeenUp, is_alone, alone).map(|it| it.graded(Grade::Once));
-        alone.into_iter().chain(self.left_out()).collect()
+        let message = "No other node sees this node as up. Check again in a minute. If nothing has \
+                       changed by then, check the network between the nodes. Also check whether \
+                       this node was removed from the cluster.";
+
+        Some(self.if_any(Code::NotSeenUp, is_alone, message)?.graded(Grade::Once))
     }
 }

@@ -7,7 +7,6 @@
 mod tests;
 pub mod verdict;
 
-use super::release::Rule;
 use super::{
     cluster::view::View,
     facts::cluster::ClusterFacts,
@@ -17,6 +16,7 @@ use super::{
         releases,
         table::{Ban, Shown, policy},
     },
+    release::Rule,
     stop_check::advice,
 };
 use crate::{
@@ -30,10 +30,12 @@ use verdict::{Next, Node, ReadFailure, Verdict};
 pub fn judge(nodes: &[Node]) -> Verdict {
     let cluster_facts = ClusterFacts::of(nodes.to_vec());
     let view = View::of(&cluster_facts);
-    let all = view
-        .as_ref()
-        .map_or_else(|| findings::of_unread(&cluster_facts), |it| advice::checked(it, STUCK_AFTER));
-    of(&cluster_facts, view.as_ref(), &all)
+    let findings = match &view {
+        Some(view) => advice::checked(view, STUCK_AFTER),
+        None => findings::of_unread(&cluster_facts),
+    };
+
+    of(&cluster_facts, view.as_ref(), &findings)
 }
 
 pub(super) fn of(
@@ -41,17 +43,22 @@ pub(super) fn of(
     view: Option<&View<'_>>,
     all: &[ExplainedFinding],
 ) -> Verdict {
-    let is_outdone = |it: &ExplainedFinding| {
-        it.grade == Grade::Once
-            && all.iter().any(|other| {
-                other.grade == Grade::Certain && (other.code, &other.nodes) == (it.code, &it.nodes)
-            })
+    // Two samples may have confirmed what one sample shows.
+    let is_repeated = |finding: &ExplainedFinding| {
+        let confirms = |other: &ExplainedFinding| {
+            other.is_certain() && other.code == finding.code && other.nodes == finding.nodes
+        };
+        finding.grade == Grade::Once && all.iter().any(confirms)
     };
-    let shown = all.iter().filter(|it| !is_outdone(it)).filter_map(|it| shown(cluster_facts, it));
-    let (notes, findings): (Vec<_>, Vec<_>) = shown.partition(|it| it.outcome == Outcome::Ready);
+    let (notes, findings): (Vec<_>, Vec<_>) = all
+        .iter()
+        .filter(|finding| !is_repeated(finding))
+        .filter_map(|finding| shown(cluster_facts, finding))
+        .partition(|finding| finding.outcome == Outcome::Ready);
+
     let rule = releases::rule(cluster_facts);
-    let least = if rule.is_some() { Outcome::Ready } else { Outcome::Unknown };
-    let outcome = findings.iter().map(|finding| finding.outcome).fold(least, Outcome::max);
+    let best = if rule.is_some() { Outcome::Ready } else { Outcome::Unknown };
+    let outcome = findings.iter().map(|finding| finding.outcome).fold(best, Outcome::max);
     let summary = match (outcome, rule) {
         (Outcome::Ready, Some(Rule::Move { verdict, .. })) => verdict,
         (Outcome::Ready, _) => {
@@ -61,18 +68,21 @@ pub(super) fn of(
         (Outcome::Todo, _) => "Not ready: something is left to do on this release.",
         (Outcome::Unknown, _) => "Readiness cannot be determined.",
     };
-    let size = cluster_facts
-        .nodes
-        .iter()
-        .filter(|it| !matches!(it.answer, Err(ReadFailure::NoMember(_))))
-        .count();
-    let is_next = matches!(&findings[..], [only] if only.code == Code::TopologyNotOnRaft && only.nodes.len() == size);
+
+    // The move is next if all members await it, and nothing else is wrong.
+    let is_member = |node: &&Node| !matches!(node.answer, Err(ReadFailure::NoMember(_)));
+    let members = cluster_facts.nodes.iter().filter(is_member).count();
+    let is_move_next = match &findings[..] {
+        [only] => only.code == Code::TopologyNotOnRaft && only.nodes.len() == members,
+        _ => false,
+    };
+
     Verdict {
         outcome,
         summary: summary.into(),
         findings,
         notes,
-        next: is_next.then_some(Next::UpgradeTopology),
+        next: is_move_next.then_some(Next::UpgradeTopology),
         quorum: view.and_then(View::read_quorum),
     }
 }
@@ -89,6 +99,7 @@ fn shown(cluster_facts: &ClusterFacts, finding: &ExplainedFinding) -> Option<Fin
     } else {
         Outcome::Ready
     };
+
     let code = if let Shown::As(code) = policy.shown { code } else { finding.code };
     let mut message = finding.text();
     if matches!(code, Code::RunOpen | Code::RunHalted) {
@@ -96,17 +107,18 @@ fn shown(cluster_facts: &ClusterFacts, finding: &ExplainedFinding) -> Option<Fin
     }
 
     // A verdict has no evidence, which changes with the time. The errors of the connections do not.
-    if code == Code::NoAnswer
+    let has_errors_as_evidence = code == Code::NoAnswer
         && finding.code != Code::NodeRestarting
-        && (code != finding.code || !finding.evidence.is_empty())
-    {
+        && (code != finding.code || !finding.evidence.is_empty());
+    if has_errors_as_evidence {
         let nodes = cluster_facts.nodes.iter().filter(|node| finding.nodes.contains(&node.name));
         let errors: BTreeSet<_> =
-            nodes.filter_map(|it| Some(it.answer.as_ref().err()?.to_string())).collect();
+            nodes.filter_map(|node| Some(node.answer.as_ref().err()?.to_string())).collect();
         if !errors.is_empty() {
             message =
                 format!("The node cannot be read: {}. {message}", listed(&Vec::from_iter(errors)));
         }
     }
+
     Some(Finding { code, outcome, nodes: finding.nodes.clone(), message })
 }
