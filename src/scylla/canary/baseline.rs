@@ -64,7 +64,9 @@ pub(super) fn add(
 
     // Only requests show that a harm has gone.
     if canary.seen.is_some() && failed_lately.whole == 0.0 {
-        return Verdict::Fail("the clients have got errors on a changed node, and have left".into());
+        return Verdict::Fail(
+            "the clients have got errors on a changed node, and have left".into(),
+        );
     }
 
     Verdict::Pass

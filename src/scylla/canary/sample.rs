@@ -217,7 +217,12 @@ impl<'a> Sample<'a> {
             add(group, format!("the changed nodes of {name}"), changed.clone(), Role::Changed);
 
             let group = Group::Untouched((*name).into());
-            add(group, format!("the untouched nodes of {name}"), untouched.clone(), Role::Untouched);
+            add(
+                group,
+                format!("the untouched nodes of {name}"),
+                untouched.clone(),
+                Role::Untouched,
+            );
 
             let group = Group::Whole((*name).into());
             add(group, format!("the nodes of {name}"), whole.clone(), Role::Changed);

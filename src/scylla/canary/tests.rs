@@ -201,7 +201,9 @@ fn lasting_errors_halt_wherever_they_show() {
         (500.0, 0.0, when(node > 2 && at.changed > 0, 0.05))
     });
     expect(Some((1, "more errors")), |_, at| (500.0, 0.0, when(at.changed > 0, 0.05)));
-    expect(Some((6, "more errors")), |node, at| (500.0, when(node == 0 && at.changed == 6, 0.05), 0.0));
+    expect(Some((6, "more errors")), |node, at| {
+        (500.0, when(node == 0 && at.changed == 6, 0.05), 0.0)
+    });
 }
 
 #[test]
@@ -225,7 +227,9 @@ fn few_requests_and_heartbeats_prove_nothing() {
 #[test]
 fn clients_must_return_in_each_data_center() {
     let with_rate = |halt: Option<usize>, rate: fn(usize, Moment) -> f64| {
-        expect(halt.map(|changed| (changed, "not returned")), |node, at| (rate(node, at), 0.0, 0.0));
+        expect(halt.map(|changed| (changed, "not returned")), |node, at| {
+            (rate(node, at), 0.0, 0.0)
+        });
     };
     with_rate(None, |node, at| when(node + 1 != at.changed || at.since_return > 90.0, 100.0));
     with_rate(Some(1), |node, at| 150.0 + when(node >= at.changed, 850.0));

@@ -1,13 +1,15 @@
-//! Passes the advice of each finding through the gate. A person runs what is printed, so a stop that
-//! the gate would refuse must say what it costs, and a removal that it refuses is not printed.
+//! Passes the advice of each finding through the pre-stop check. A person runs what is printed, so a
+//! stop that the check would refuse must say what it costs, and a removal that it refuses is not
+//! printed.
 
 use super::{
     StopCheck,
     answer::{Consistency, Ground, Ruling},
 };
 use crate::{
+    plan::finding::Code,
     scylla::{
-        cluster::view::View,
+        cluster::{members::Member, view::View},
         findings::{
             self,
             finding::{ExplainedFinding, Fix, Remedy},
@@ -20,41 +22,42 @@ use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
-/// The most stops that one finding prints. The gate is asked about each.
+/// The most stops that one finding prints. Each is checked.
 const STOPS_MAX: usize = 5;
 
 /// Returns the findings of a cluster, with advice that is safe to print.
 pub(crate) fn checked(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedFinding> {
-    let all = findings::of(view, stuck_after);
-    let check = |finding: &ExplainedFinding| {
-        let gate = StopCheck {
+    let findings = findings::of(view, stuck_after);
+
+    let mut checked = Vec::new();
+    for finding in &findings {
+        let check = StopCheck {
             view,
-            findings: &all,
+            findings: &findings,
             levels: &Consistency::USUAL,
             ignored: &[],
             allowed: &[finding.code],
         };
-        gate.advise(finding.clone())
-    };
-    all.iter().map(check).collect()
+        checked.push(check.advise(finding.clone()));
+    }
+    checked
 }
 
 /// Whether some advice can be judged only with the replicas and the disks.
 pub(crate) fn needs_placement(view: &View<'_>, stuck_after: SignedDuration) -> bool {
-    let mut operations = findings::of(view, stuck_after).into_iter().flat_map(|it| it.operations);
-    operations.any(|it| {
-        matches!(it.1, Remedy::Exclude(_))
-            || stopped(view, &it)
-                .and_then(|host| view.member(host))
-                .is_some_and(|it| !it.state.is_dead())
+    let findings = findings::of(view, stuck_after);
+
+    findings.iter().flat_map(|finding| &finding.operations).any(|(node, remedy)| {
+        matches!(remedy, Remedy::Exclude(_))
+            || stopped(view, node, remedy).is_some_and(|member| !member.state.is_dead())
     })
 }
 
 /// Returns the member that an operation takes down.
-fn stopped(view: &View<'_>, (node, remedy): &(String, Remedy)) -> Option<Uuid> {
+fn stopped<'a>(view: &'a View<'_>, node: &str, remedy: &Remedy) -> Option<&'a Member> {
     match remedy {
         Remedy::Stop | Remedy::Restart | Remedy::Kill | Remedy::AnnouncedKill => {
-            view.members.iter().find(|it| it.node == *node).map(|it| it.host_id)
+            view.member_named(node)
         }
         Remedy::Start
         | Remedy::Remove(_)
@@ -68,110 +71,134 @@ fn stopped(view: &View<'_>, (node, remedy): &(String, Remedy)) -> Option<Uuid> {
     }
 }
 
-/// Returns the certain objections, or `None` if there is none.
+/// Returns the certain reasons of a refusal, if there are any.
 fn costs(ruling: &Ruling) -> Option<String> {
-    let all: Vec<_> = ruling
-        .objections
-        .iter()
-        .filter(|it| it.code != Ground::Unknown)
-        .map(|it| it.message.as_str())
-        .collect();
-    (!all.is_empty()).then(|| all.join(" "))
+    let certain = ruling.objections.iter().filter(|reason| reason.code != Ground::Unknown);
+    let messages: Vec<_> = certain.map(|reason| reason.message.as_str()).collect();
+
+    (!messages.is_empty()).then(|| messages.join(" "))
 }
 
 impl StopCheck<'_> {
     fn advise(&self, mut finding: ExplainedFinding) -> ExplainedFinding {
-        let mut notes = vec![std::mem::take(&mut finding.remedy)];
-        let mut fatal = BTreeSet::new();
-        finding.operations.retain(|operation| {
-            let member = stopped(self.view, operation).and_then(|host| self.view.member(host));
-            let mut others = self.forbidding(|it| it.stop, member.as_slice()).into_iter();
-            let other = others.find(|it| {
-                policy(it.code).stop == Ban::Own && it.code.group() != finding.code.group()
-            });
-            fatal.extend(other.map(|it| it.code.name()));
-            other.is_none()
-        });
+        let mut sentences = vec![std::mem::take(&mut finding.remedy)];
+
+        let fatal = self.drop_fatal_stops(&mut finding);
         if !fatal.is_empty() {
-            notes.insert(
-                0,
-                format!(
-                    "Resolve {} first, or the node would not start again. Only then:",
-                    listed(&Vec::from_iter(fatal))
-                ),
+            let first = format!(
+                "Resolve {} first, or the node would not start again. Only then:",
+                listed(&Vec::from_iter(fatal))
             );
+            sentences.insert(0, first);
         }
         if finding.fix == Fix::Change && self.view.is_quorum_lost() {
-            notes.insert(0, "The remedy works only once group 0 has its majority again.".into());
+            sentences
+                .insert(0, "The remedy works only once group 0 has its majority again.".into());
             finding.operations.clear();
         }
-        let (mut stops, mut told, code) = (0, BTreeSet::new(), finding.code);
-        finding.operations.retain(|operation| match (operation, stopped(self.view, operation)) {
-            ((node, _), Some(host)) => {
-                let is_dead = self.view.member(host).is_some_and(|it| it.state.is_dead());
-                stops += usize::from(!is_dead);
+
+        self.add_costs(&mut finding, &mut sentences);
+        let mut seen = BTreeSet::new();
+        sentences.retain(|sentence| !sentence.is_empty() && seen.insert(sentence.clone()));
+        finding.remedy = sentences.join(" ");
+
+        // The commands are those of ScyllaDB's packages.
+        if self.view.reference.is_group0_node() {
+            finding.operations.clear();
+        }
+        for (node, _) in &mut finding.operations {
+            if let Some(member) = self.view.member_named(node) {
+                *node = member.certain_name();
+            }
+        }
+
+        finding
+    }
+
+    /// Drops the stops of nodes that would not start again. Returns the findings that say so.
+    fn drop_fatal_stops(&self, finding: &mut ExplainedFinding) -> BTreeSet<&'static str> {
+        let group = finding.code.group();
+        let is_fatal = |code: &Code| policy(*code).stop == Ban::Own && code.group() != group;
+
+        let mut fatal = BTreeSet::new();
+        finding.operations.retain(|(node, remedy)| {
+            let Some(member) = stopped(self.view, node, remedy) else { return true };
+            let forbidding = self.forbidding(|policy| policy.stop, &[member]);
+
+            let code = forbidding.iter().map(|other| other.code).find(is_fatal);
+            fatal.extend(code.map(Code::name));
+            code.is_none()
+        });
+        fatal
+    }
+
+    /// Says what each stop and each exclusion costs, and drops each removal that is refused.
+    fn add_costs(&self, finding: &mut ExplainedFinding, sentences: &mut Vec<String>) {
+        let mut stops = 0;
+        let mut known_costs = BTreeSet::new();
+
+        for (node, remedy) in std::mem::take(&mut finding.operations) {
+            if let Some(member) = stopped(self.view, &node, &remedy) {
+                let is_running = !member.state.is_dead();
+                stops += usize::from(is_running);
                 if stops > STOPS_MAX {
-                    return false;
+                    continue;
                 }
-                let ruling = self.stop(&[host].into());
+
+                let ruling = self.stop(&[member.host_id].into());
                 if let Some(cost) = costs(&ruling) {
-                    notes.push(if told.insert(cost.clone()) {
+                    sentences.push(if known_costs.insert(cost.clone()) {
                         format!("A stop of {node} has a cost, and `ok-to-stop` says no: {cost}")
                     } else {
                         format!("A stop of {node} has that cost, too.")
                     });
                 }
-                if !is_dead
-                    && (stops > 1 || ruling.objections.iter().any(|it| it.code == Ground::Unknown))
-                {
-                    notes.push(format!(
+
+                // The answer for a further stop depends on the return of the first node.
+                let lacks_facts =
+                    ruling.objections.iter().any(|reason| reason.code == Ground::Unknown);
+                if is_running && (stops > 1 || lacks_facts) {
+                    sentences.push(format!(
                         "A stop can make requests fail: before each, ask `group0-operator \
-                         ok-to-stop NODE --allow {code}`."
+                         ok-to-stop NODE --allow {}`.",
+                        finding.code
                     ));
                 }
-                true
             }
-            ((_, Remedy::Remove(host)), _) => {
-                let refusal = costs(&self.removal(*host));
-                notes.splice(
-                    0..0,
-                    refusal
-                        .as_ref()
-                        .map(|it| format!("Not yet, because `ok-to-remove` says no: {it}")),
-                );
-                refusal.is_none()
+
+            if let Remedy::Remove(host) = remedy
+                && let Some(cost) = costs(&self.removal(host))
+            {
+                sentences.insert(0, format!("Not yet, because `ok-to-remove` says no: {cost}"));
+                continue;
             }
-            ((_, Remedy::Exclude(hosts)), _) => {
-                notes.extend(self.loss(&hosts.iter().copied().collect()));
-                true
+            if let Remedy::Exclude(hosts) = &remedy {
+                sentences.extend(self.loss(hosts));
             }
-            _ => true,
-        });
-        let mut seen = BTreeSet::new();
-        notes.retain(|it| !it.is_empty() && seen.insert(it.clone()));
-        // The commands are those of ScyllaDB's packages.
-        finding.operations.retain(|_| !self.view.reference.is_group0_node());
-        for (node, _) in &mut finding.operations {
-            if let Some(member) = self.view.members.iter().find(|member| member.node == *node) {
-                *node = member.certain_name();
-            }
+
+            finding.operations.push((node, remedy));
         }
-        ExplainedFinding { remedy: notes.join(" "), ..finding }
     }
 
     /// Says which data is lost if these hosts never return.
-    fn loss(&self, hosts: &BTreeSet<Uuid>) -> Option<String> {
+    fn loss(&self, hosts: &[Uuid]) -> Option<String> {
         let Ok(placement) = self.view.placement else {
             return Some("Data that only it has is then lost.".into());
         };
+
         let locations = self.view.locations();
-        let spreads = placement.spreads(&locations, |it| placement.is_of_users(it));
-        let lost = spreads.filter(|it| {
-            it.ranges.iter().any(|range| range.replicas.iter().all(|host| hosts.contains(host)))
-        });
-        let lost: BTreeSet<_> = lost.flat_map(|it| it.keyspaces).collect();
-        (!lost.is_empty()).then(|| {
-            format!("That loses the only replicas of rows in {}.", listed(&Vec::from_iter(lost)))
-        })
+        let mut keyspaces = BTreeSet::new();
+        for spread in placement.spreads(&locations, |name| placement.is_of_users(name)) {
+            let mut replicas = spread.ranges.iter().map(|range| &range.replicas);
+            if replicas.any(|replicas| replicas.iter().all(|host| hosts.contains(host))) {
+                keyspaces.extend(spread.keyspaces);
+            }
+        }
+        if keyspaces.is_empty() {
+            return None;
+        }
+
+        let keyspaces = listed(&Vec::from_iter(keyspaces));
+        Some(format!("That loses the only replicas of rows in {keyspaces}."))
     }
 }

@@ -3,7 +3,10 @@
 use super::answer::Consistency;
 use crate::{
     plan::quorum::Quorum,
-    scylla::facts::placement::{Location, Replication, Spread, WHOLE_CLUSTER},
+    scylla::{
+        cluster::members::Member,
+        facts::placement::{Location, Replication, Spread, WHOLE_CLUSTER},
+    },
 };
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
@@ -12,7 +15,7 @@ use uuid::Uuid;
 pub(super) struct Outage<'a> {
     hosts: BTreeMap<Uuid, Host<'a>>,
     /// The data centres that keep a node, and so their clients.
-    used: BTreeSet<&'a str>,
+    with_clients: BTreeSet<&'a str>,
 }
 
 /// The default is a host that no node knows. It counts as down.
@@ -32,25 +35,33 @@ pub(super) struct Ranges<'a> {
     parts: Vec<(Vec<Host<'a>>, f64)>,
 }
 
+/// The shares of the tokens for which a level fails.
+#[derive(Default)]
+pub(super) struct FailingShares {
+    /// In the ranges that the stop touches.
+    pub by_stop: f64,
+    pub already: f64,
+}
+
 impl<'a> Outage<'a> {
     pub(super) fn new(
         locations: &'a BTreeMap<Uuid, Location>,
-        up: impl Iterator<Item = Uuid>,
+        up: &[&Member],
         hit: &BTreeSet<Uuid>,
-        used: BTreeSet<&'a str>,
+        with_clients: BTreeSet<&'a str>,
     ) -> Self {
         let mut hosts = BTreeMap::<Uuid, Host<'_>>::new();
         for (host, location) in locations {
             hosts.entry(*host).or_default().data_center = location.data_center.as_deref();
         }
-        for host in up {
-            hosts.entry(host).or_default().is_up = true;
+        for member in up {
+            hosts.entry(member.host_id).or_default().is_up = true;
         }
         for host in hit {
             hosts.entry(*host).or_default().is_hit = true;
         }
 
-        Self { hosts, used }
+        Self { hosts, with_clients }
     }
 
     fn host(&self, id: Uuid) -> Host<'a> {
@@ -62,7 +73,7 @@ impl<'a> Outage<'a> {
     }
 
     pub(super) fn has_clients(&self, data_center: &str) -> bool {
-        self.used.contains(data_center)
+        self.with_clients.contains(data_center)
     }
 
     /// Looks each replica up once, for all levels and data centres: there may be a million tablets.
@@ -85,53 +96,55 @@ impl<'a> Ranges<'a> {
         }
 
         let mut replicas = self.parts.iter().flat_map(|(replicas, _)| replicas);
-        counts.contains_key(WHOLE_CLUSTER) && replicas.any(|it| it.data_center == Some(data_center))
+        counts.contains_key(WHOLE_CLUSTER)
+            && replicas.any(|host| host.data_center == Some(data_center))
     }
 
     /// Returns each data centre whose clients count their own replicas. `None` stands for all replicas.
     pub(super) fn clients(&self, level: Consistency) -> Vec<Option<&'a str>> {
-        let used = self.outage.used.iter().copied();
-        let local: Vec<_> =
-            used.filter(|it| level.is_local() && self.has_replicas(it)).map(Some).collect();
+        let mut local = Vec::new();
+        for data_center in &self.outage.with_clients {
+            if level.is_local() && self.has_replicas(data_center) {
+                local.push(Some(*data_center));
+            }
+        }
 
         // If no data centre that stays has the keyspace, every level fails.
         if local.is_empty() { vec![None] } else { local }
     }
 
-    /// Returns the shares of the tokens for which this level fails: those that the stop touches, and the others.
-    pub(super) fn failing(&self, level: Consistency, client: Option<&str>) -> [f64; 2] {
-        let is_there = |host: &Host<'_>| client.is_none() || host.data_center == client;
+    pub(super) fn failing(&self, level: Consistency, client: Option<&str>) -> FailingShares {
+        let is_asked = |host: &Host<'_>| client.is_none() || host.data_center == client;
+
         // The clients of a data centre that stops depend on the others.
         let matters = |host: &Host<'_>| {
-            let has_clients = host.data_center.is_some_and(|it| self.outage.has_clients(it));
-            host.is_hit && (is_there(host) || !has_clients)
+            let has_clients = host.data_center.is_some_and(|name| self.outage.has_clients(name));
+            host.is_hit && (is_asked(host) || !has_clients)
         };
 
         // The server demands a majority of the configured replicas, also if fewer exist.
-        let counts = self
-            .replication
-            .0
-            .iter()
-            .filter(|(own, _)| *own == WHOLE_CLUSTER || client.is_none_or(|it| it == *own));
-        let configured: usize = counts.map(|(_, count)| count).sum();
-
-        let (mut caused, mut earlier) = (0.0, 0.0);
-        for (replicas, share) in &self.parts {
-            let (mut existing, mut up) = (0, 0);
-            for host in replicas.iter().filter(|it| is_there(it)) {
-                existing += 1;
-                up += usize::from(host.is_up);
+        let mut configured = 0;
+        for (place, copies) in &self.replication.0 {
+            if place == WHOLE_CLUSTER || client.is_none_or(|name| name == place) {
+                configured += copies;
             }
-            if level.is_met(Quorum { up, voters: configured.max(existing) }) {
+        }
+
+        let mut shares = FailingShares::default();
+        for (replicas, share) in &self.parts {
+            let existing = replicas.iter().filter(|host| is_asked(host)).count();
+            let up = replicas.iter().filter(|host| host.is_up && is_asked(host)).count();
+            if level.is_met(Quorum { up, voters: existing.max(configured) }) {
                 continue;
             }
 
             if replicas.iter().any(matters) {
-                caused += share;
+                shares.by_stop += share;
             } else {
-                earlier += share;
+                shares.already += share;
             }
         }
-        [caused, earlier]
+
+        shares
     }
 }

@@ -4,11 +4,13 @@
 use super::{
     StopCheck,
     answer::{Gap, Ground, Ruling},
-    names,
 };
 use crate::{
     scylla::{
-        cluster::{members::Member, view::View},
+        cluster::{
+            members::{Member, names},
+            view::View,
+        },
         facts::placement::{Placement, WHOLE_CLUSTER},
     },
     text::listed,
@@ -17,175 +19,213 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 impl StopCheck<'_> {
-    pub(super) fn room(&self, host: Uuid, away: &[&Member], ruling: &mut Ruling) {
+    pub(super) fn check_room(&self, host: Uuid, away: &[&Member], ruling: &mut Ruling) {
         let Some(placement) = self.placement(ruling) else { return };
-        let stores = |it: &Member| placement.stores(it.host_id);
-        let Some(own) = self.view.member(host).filter(|it| stores(it)) else { return };
-        let others = self.view.those(|it| {
-            it.host_id != host && stores(it) && away.iter().all(|other| other.host_id != it.host_id)
+        let Some(leaving) = self.view.member(host) else { return };
+        if !placement.stores(host) {
+            return;
+        }
+
+        let takers = self.view.those(|member| {
+            let is_away = away.iter().any(|other| other.host_id == member.host_id);
+            member.host_id != host && !is_away && placement.stores(member.host_id)
         });
-        let places: Vec<_> = others.iter().map(|it| it.location()).collect();
-        let (places, keyspaces) = (Vec::from_iter(&places), self.counted(placement, ruling));
-        let fits = |name: &str| {
-            placement.keyspaces[name].fits_without(
-                &own.location(),
-                placement.with_tablets.contains(name),
-                &places,
-            )
-        };
-        let short: Vec<_> = keyspaces.iter().filter(|it| !fits(it)).collect();
-        if !short.is_empty() {
+        let locations: Vec<_> = takers.iter().map(|member| member.location()).collect();
+        let locations = Vec::from_iter(&locations);
+
+        let mut too_wide = Vec::from_iter(self.counted_keyspaces(placement, ruling));
+        too_wide.retain(|name| {
+            let has_tablets = placement.with_tablets.contains(*name);
+            !placement.keyspaces[*name].fits_without(&leaving.location(), has_tablets, &locations)
+        });
+        if !too_wide.is_empty() {
             let message = format!(
                 "Too few nodes or racks would be left for the replicas of {}. Replace the node, \
                  add one to its rack, or first lower the replication in {}.",
-                listed(&short),
-                own.data_center
+                listed(&too_wide),
+                leaving.data_center
             );
             return ruling.object(Ground::Replicas, message);
         }
+
         ruling.covers.push("Enough nodes and racks stay for the replicas.".into());
         vnode_space(self.view, placement, &[host].into(), ruling);
         if placement.names(host) {
-            space(placement, own, others, ruling);
+            tablet_space(placement, leaving, takers, ruling);
         }
     }
 }
 
 /// Returns why the tablets of a dead host do not fit on the nodes that answer, if they do not.
 pub(crate) fn lack_of_space(view: &View<'_>, placement: &Placement, host: Uuid) -> Option<String> {
+    let takers = view.those(|member| member.answers() && placement.stores(member.host_id));
+
     let mut ruling = Ruling::default();
-    let others = view.those(|it| it.failure.is_none() && placement.stores(it.host_id));
-    space(placement, view.member(host)?, others, &mut ruling);
-    ruling.objections.pop().map(|it| it.message)
+    tablet_space(placement, view.member(host)?, takers, &mut ruling);
+    ruling.objections.pop().map(|reason| reason.message)
 }
 
 /// Compares the tablets of a host with the room on the nodes that would get them.
-fn space(placement: &Placement, own: &Member, mut takers: Vec<&Member>, ruling: &mut Ruling) {
-    takers.retain(|it| it.data_center == own.data_center);
-    let racks: BTreeSet<_> = takers.iter().map(|it| &it.rack).collect();
-    if placement.keeps_rack(&own.data_center, racks.len()) && racks.contains(&own.rack) {
-        takers.retain(|it| it.rack == own.rack);
+fn tablet_space(
+    placement: &Placement,
+    leaving: &Member,
+    mut takers: Vec<&Member>,
+    ruling: &mut Ruling,
+) {
+    takers.retain(|member| member.data_center == leaving.data_center);
+    let racks: BTreeSet<_> = takers.iter().map(|member| &member.rack).collect();
+    if placement.keeps_rack(&leaving.data_center, racks.len()) && racks.contains(&leaving.rack) {
+        takers.retain(|member| member.rack == leaving.rack);
     }
-    let disks: Option<Vec<_>> = takers.iter().map(|it| it.disk).collect();
-    let Some(disks) = disks.filter(|it| !it.is_empty()) else {
-        return ruling.except(
-            Gap::Disks,
-            format!(
-                "The disk space for the node's tablets is unknown. Check it with `df` on {}.",
-                names(&takers)
-            ),
+
+    let disks: Vec<_> = takers.iter().filter_map(|member| member.disk).collect();
+    if disks.is_empty() || disks.len() < takers.len() {
+        let message = format!(
+            "The disk space for the node's tablets is unknown. Check it with `df` on {}.",
+            names(&takers)
         );
-    };
-    // The leader may have no figure of a dead host. ScyllaDB keeps the nodes of a rack about equal.
-    let need =
-        own.disk.or(disks.iter().copied().max_by_key(|it| it.tablets)).map_or(0, |it| it.tablets);
-    if own.disk.is_none() {
-        ruling.except(Gap::Disks, "The size of the node's tablets is estimated from other nodes.");
+        return ruling.except(Gap::Disks, message);
     }
-    let room = disks.iter().fold(0_u64, |sum, it| sum.saturating_add(it.room));
+
+    // The leader may have no figure of a dead host. ScyllaDB keeps the nodes of a rack about equal.
+    let needed = if let Some(disk) = leaving.disk {
+        disk.tablets
+    } else {
+        ruling.except(Gap::Disks, "The size of the node's tablets is estimated from other nodes.");
+        disks.iter().map(|disk| disk.tablets).fold(0, u64::max)
+    };
+    let room = disks.iter().map(|disk| disk.room).fold(0, u64::saturating_add);
+
     let sizes = format!(
         "Its tablets need {} of disk space, and {} is left on {}.",
-        gigabytes(need),
+        gigabytes(needed),
         gigabytes(room),
         names(&takers)
     );
-    if need >= room {
-        ruling.object(
-            Ground::Space,
-            format!(
-                "{sizes} A full node refuses writes. Replace the node, or first add one to its \
-                 rack."
-            ),
-        );
-    } else {
+    if needed < room {
         ruling.covers.push(sizes);
+    } else {
+        let message = format!(
+            "{sizes} A full node refuses writes. Replace the node, or first add one to its rack."
+        );
+        ruling.object(Ground::Space, message);
     }
 }
 
-/// Estimates whether the other nodes have room for the vnodes of these hosts. It assumes that tokens are spread
-/// evenly, and that all data grows like that of the keyspace that grows most.
+/// The bytes that one node gets, and those that it has free.
+struct Demand<'a> {
+    node: &'a str,
+    needed: u64,
+    free: u64,
+}
+
+/// Estimates whether the other nodes have room for the vnodes of these hosts. It assumes that tokens
+/// are spread evenly, and that all data grows like that of the keyspace that grows most.
 pub(crate) fn vnode_space(
     view: &View<'_>,
     placement: &Placement,
     leaving: &BTreeSet<Uuid>,
     ruling: &mut Ruling,
 ) {
-    let keyspaces: Vec<_> = placement
-        .keyspaces
-        .iter()
-        .filter(|it| placement.is_of_users(it.0) && !placement.with_tablets.contains(it.0))
-        .map(|it| it.1)
-        .collect();
-    if keyspaces.is_empty() {
+    let mut replications = Vec::new();
+    for (name, replication) in &placement.keyspaces {
+        if placement.is_of_users(name) && !placement.with_tablets.contains(name) {
+            replications.push(&replication.0);
+        }
+    }
+    if replications.is_empty() {
         return;
     }
-    let storing = view.those(|it| placement.stores(it.host_id));
-    let mut needs = Vec::new();
-    for own in storing.iter().filter(|it| !leaving.contains(&it.host_id) && it.failure.is_none()) {
-        let Some(volume) = view.cluster_facts.volumes.get(&own.host_id) else {
-            let way = if view.cluster_facts.pods.is_empty() {
-                "Add --ssh".to_owned()
-            } else {
-                format!("Get the permission to run `df` in {} by pods/exec", own.node)
-            };
-            return ruling.except(
-                Gap::Disks,
-                format!(
-                    "The disk space for keyspaces without tablets is unchecked. {way}, or compare \
-                     `nodetool status` with `df`."
-                ),
-            );
+
+    let storing = view.those(|member| placement.stores(member.host_id));
+    let takers =
+        storing.iter().filter(|member| member.answers() && !leaving.contains(&member.host_id));
+
+    let mut demands = Vec::new();
+    for taker in takers {
+        let Some(volume) = view.cluster_facts.volumes.get(&taker.host_id) else {
+            return ruling.except(Gap::Disks, unread_volume(view, taker));
         };
-        let data = volume.data.saturating_sub(own.disk.map_or(0, |it| it.tablets));
-        let of_place = |(place, copies): (&String, &usize)| {
-            let mut peers: Vec<_> = storing
-                .iter()
-                .filter(|it| place == WHOLE_CLUSTER || it.data_center == *place)
-                .collect();
-            let racks: BTreeSet<_> = peers
-                .iter()
-                .filter(|it| !leaving.contains(&it.host_id))
-                .map(|it| &it.rack)
-                .collect();
-            // With one replica in each rack, the data stays in its rack.
-            let by_rack = place != WHOLE_CLUSTER
-                && racks.len() == *copies
-                && peers.iter().all(|it| racks.contains(&it.rack));
-            peers.retain(|it| !by_rack || it.rack == own.rack);
-            let staying = peers.iter().filter(|it| !leaving.contains(&it.host_id)).count();
-            growth(data, if by_rack { 1 } else { *copies }, peers.len(), staying)
-        };
-        let places = keyspaces
-            .iter()
-            .flat_map(|it| &it.0)
-            .filter(|it| it.0 == WHOLE_CLUSTER || *it.0 == own.data_center);
-        needs.push((places.map(of_place).max().unwrap_or_default(), volume.free, &own.node));
+        let data = volume.data.saturating_sub(taker.disk.map_or(0, |disk| disk.tablets));
+
+        let mut needed = 0;
+        for (place, copies) in replications.iter().copied().flatten() {
+            if place == WHOLE_CLUSTER || *place == taker.data_center {
+                let (peers, copies) = sharing(taker, &storing, leaving, place, *copies);
+                let staying = peers.iter().filter(|peer| !leaving.contains(&peer.host_id)).count();
+                needed = needed.max(growth(data, copies, peers.len(), staying));
+            }
+        }
+        demands.push(Demand { node: &taker.node, needed, free: volume.free });
     }
-    let Some((need, free, node)) =
-        needs.into_iter().max_by_key(|it| i128::from(it.0) - i128::from(it.1))
-    else {
+
+    let excess = |demand: &Demand<'_>| i128::from(demand.needed) - i128::from(demand.free);
+    let Some(Demand { node, needed, free }) = demands.into_iter().max_by_key(excess) else {
         return;
     };
+
     let sizes = format!(
         "{node} has the least room for vnodes: it gets about {}, and has {} of free space.",
-        gigabytes(need),
+        gigabytes(needed),
         gigabytes(free)
     );
-    if need > free {
-        ruling.object(
-            Ground::Space,
-            format!("{sizes} Delete snapshots that you do not need, or enlarge its disk."),
-        );
-    } else {
+    if needed <= free {
         ruling.covers.push(sizes);
+    } else {
+        let message =
+            format!("{sizes} Delete snapshots that you do not need, or enlarge its disk.");
+        ruling.object(Ground::Space, message);
     }
+}
+
+fn unread_volume(view: &View<'_>, member: &Member) -> String {
+    let remedy = if view.cluster_facts.pods.is_empty() {
+        "Add --ssh"
+    } else {
+        &format!("Get the permission to run `df` in {} by pods/exec", member.node)
+    };
+
+    format!(
+        "The disk space for keyspaces without tablets is unchecked. {remedy}, or compare `nodetool \
+         status` with `df`."
+    )
+}
+
+/// Returns the nodes with which the taker shares the replicas in this place, and how many replicas
+/// they share.
+fn sharing<'a>(
+    taker: &Member,
+    storing: &[&'a Member],
+    leaving: &BTreeSet<Uuid>,
+    place: &str,
+    copies: usize,
+) -> (Vec<&'a Member>, usize) {
+    let mut peers = storing.to_vec();
+    if place == WHOLE_CLUSTER {
+        return (peers, copies);
+    }
+
+    peers.retain(|peer| peer.data_center == place);
+    let staying = peers.iter().filter(|peer| !leaving.contains(&peer.host_id));
+    let racks: BTreeSet<_> = staying.map(|peer| &peer.rack).collect();
+
+    // With one replica in each rack, the data stays in its rack.
+    if racks.len() == copies && peers.iter().all(|peer| racks.contains(&peer.rack)) {
+        peers.retain(|peer| peer.rack == taker.rack);
+        return (peers, 1);
+    }
+
+    (peers, copies)
 }
 
 /// Returns by how much the data of a node grows when fewer nodes share the replicas.
 fn growth(data: u64, copies: usize, before: usize, after: usize) -> u64 {
-    let [gains, loses] =
-        [copies.min(after) * before, copies.min(before) * after].map(|it| it as u64);
-    data.saturating_mul(gains).checked_div(loses).unwrap_or_default().saturating_sub(data)
+    // Each of n nodes has min(copies, n) / n of all rows.
+    let numerator = (copies.min(after) * before) as u64;
+    let denominator = (copies.min(before) * after) as u64;
+
+    let grown = data.saturating_mul(numerator).checked_div(denominator).unwrap_or(0);
+    grown.saturating_sub(data)
 }
 
 pub(crate) fn gigabytes(bytes: u64) -> String {

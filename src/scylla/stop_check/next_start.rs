@@ -1,0 +1,112 @@
+//! Checks what a restart does besides the outage: the stop hook, and the configuration of the next
+//! start.
+
+use super::{
+    StopCheck,
+    answer::{Gap, Ground, Ruling},
+};
+use crate::{
+    observation::{FileSource, Layout},
+    plan::finding::Code,
+    scylla::{
+        cluster::{impediments::REMOVE_HOOK, members::Member},
+        facts::{gossip_key::disables_raft, node::Facts, pod::PodFacts},
+    },
+};
+use std::collections::BTreeSet;
+use uuid::Uuid;
+
+impl StopCheck<'_> {
+    pub(super) fn check_next_start(
+        &self,
+        hosts: &BTreeSet<Uuid>,
+        members: &[&Member],
+        ruling: &mut Ruling,
+    ) {
+        if !self.view.reference.is_group0_node() {
+            self.check_stop_hooks(members, ruling);
+            self.warn_of_unread_configuration(members, ruling);
+        }
+
+        if self.begins_schema_move(hosts) && !self.allows(Code::SchemaNotOnRaft) {
+            let message = "This restart would begin the move of the schema to Raft, which cannot be \
+                           undone: it gives consistent_cluster_management to the last node without \
+                           it. Approve a Group0Upgrade with spec.rollout, or set that key to false. \
+                           To move by hand, ask ok-to-stop with --allow SchemaNotOnRaft.";
+            ruling.object(Ground::Unhealthy, message);
+        }
+    }
+
+    fn pod(&self, member: &Member) -> Option<&PodFacts> {
+        self.view.cluster_facts.pods.get(&member.node)
+    }
+
+    fn layout(&self, member: &Member) -> Option<&Layout> {
+        self.pod(member)?.layout.as_ref()
+    }
+
+    fn check_stop_hooks(&self, members: &[&Member], ruling: &mut Ruling) {
+        if self.allows(Code::StopHook) {
+            return;
+        }
+
+        for member in members.iter().filter(|member| !member.state.is_dead()) {
+            if let Some(container) = self.layout(member).and_then(Layout::decommissioning_container)
+            {
+                let message = format!(
+                    "StopHook: In {}, a stop hook of the container {container} decommissions the \
+                     node, which then never starts again. {REMOVE_HOOK}",
+                    member.node
+                );
+                ruling.object(Ground::Unhealthy, message);
+            }
+        }
+    }
+
+    fn warn_of_unread_configuration(&self, members: &[&Member], ruling: &mut Ruling) {
+        let cluster_facts = self.view.cluster_facts;
+
+        let is_unread = |pod: &PodFacts| {
+            let is_of_image =
+                pod.layout.as_ref().is_some_and(|layout| layout.file == FileSource::Image);
+            pod.file.is_none() && !is_of_image
+        };
+        if members.iter().filter_map(|member| self.pod(member)).any(is_unread) {
+            let message = "The scylla.yaml of the pod's next start was not read. That needs a \
+                           ConfigMap that you may get.";
+            ruling.except(Gap::Configuration, message);
+        }
+
+        // A roll judges the next start itself.
+        if cluster_facts.is_of_roll {
+            return;
+        }
+
+        let answering = || members.iter().filter(|member| member.answers());
+        let lacks_file = answering().any(|member| !cluster_facts.files.contains_key(&member.node));
+        if cluster_facts.pods.is_empty() && lacks_file {
+            let message = "The running settings stand for those of the next start. To read \
+                           scylla.yaml, add --ssh.";
+            ruling.except(Gap::Configuration, message);
+        }
+
+        let mut storages = answering().filter_map(|member| self.layout(member)?.storage.as_ref());
+        if let Some(error) = storages.find_map(|storage| storage.pvcs.as_ref().err()) {
+            let message =
+                format!("It is unknown whether the volume claims outlast the pod: {error}.");
+            ruling.except(Gap::Configuration, message);
+        }
+    }
+
+    /// Whether these pods are the last that run without Raft, and would start with it.
+    fn begins_schema_move(&self, hosts: &BTreeSet<Uuid>) -> bool {
+        let gets_raft = |node: &&Facts| {
+            let pod = self.view.cluster_facts.pods.get(&self.view.name(node.host_id));
+            let flag = pod.and_then(PodFacts::raft_flag);
+            hosts.contains(&node.host_id) && flag.is_some_and(|flag| !disables_raft(flag, node))
+        };
+
+        let without_raft: Vec<_> = self.view.facts().filter(|node| node.disables_raft).collect();
+        !without_raft.is_empty() && without_raft.iter().all(gets_raft)
+    }
+}
