@@ -28,7 +28,8 @@ impl Facts {
     /// Whether the node has received the configuration of its group 0, and has the schema of the
     /// members whose join is complete. That stands in for the read barrier before [`FINISH_JOIN`].
     pub(crate) fn has_caught_up<'a>(&self, nodes: impl Iterator<Item = &'a Self>) -> bool {
-        let mut members = nodes.filter(|it| it.group == self.group && !it.has_interrupted_join());
+        let mut members =
+            nodes.filter(|node| node.group == self.group && !node.has_interrupted_join());
         self.in_group().any(|host| *host == self.host_id)
             && self.schema_version.is_some()
             && members.all(|member| member.schema_version == self.schema_version)

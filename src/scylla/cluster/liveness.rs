@@ -1,5 +1,5 @@
 //! Says whether a host lives, by the views of the other nodes. This program's own failure to reach a
-//! host is no evidence: a firewall looks the same as a dead machine.
+//! host is no evidence: a firewall looks the same as a dead server.
 
 use crate::scylla::facts::node::Facts;
 use std::collections::{BTreeMap, BTreeSet};
@@ -63,8 +63,8 @@ impl Views {
 impl Facts {
     /// Returns the hosts that the node sees up, in whatever state. `None` if it has not said that.
     pub(crate) fn seen_up(&self) -> Option<BTreeSet<Uuid>> {
-        let up = self.members.iter().chain(&self.joiners).filter(|it| it.up);
-        (!self.lacks_gossip).then(|| up.filter_map(|it| it.host_id).collect())
+        let up = self.members.iter().chain(&self.joiners).filter(|member| member.up);
+        (!self.lacks_gossip).then(|| up.filter_map(|member| member.host_id).collect())
     }
 
     /// Adds a view that was read in another way than these facts.
@@ -77,6 +77,6 @@ impl Facts {
 
     /// Whether this host is a member that could take part in the cluster again.
     pub(crate) fn admits(&self, host: Uuid) -> bool {
-        self.member_ids().any(|it| it == host) && !self.excluded.contains(&host)
+        self.member_ids().any(|member| member == host) && !self.excluded.contains(&host)
     }
 }

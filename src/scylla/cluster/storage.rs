@@ -35,7 +35,8 @@ pub(crate) fn faults(cluster_facts: &ClusterFacts) -> Vec<(&String, Fault)> {
         };
         let (Ok(present), Some(storage)) = (&layout.present, &layout.storage) else { continue };
 
-        let options = cluster_facts.vitals.get(&facts.host_id).and_then(|it| it.options.as_ref());
+        let options =
+            cluster_facts.vitals.get(&facts.host_id).and_then(|vitals| vitals.options.as_ref());
         let folder = options.and_then(|options| options.data_folder());
         let pod = Pod { present, next: layout.next.as_ref().ok(), storage };
         faults.extend(pod.fault(folder).map(|fault| (&node.name, fault)));

@@ -1,6 +1,6 @@
 //! The way on which a cluster gets group 0 back, by the releases and the topology of its nodes.
 //!
-//! In a *jump*, each survivor gets a newer release in the restart that the procedure with
+//! In a recovery with a version upgrade, each survivor gets a newer release in the restart that the procedure with
 //! `recovery_leader` needs anyway. No other moment works: a node that remembers its group starts a
 //! release with other features only with a majority.
 
@@ -12,7 +12,7 @@ use crate::scylla::{
 use std::{collections::BTreeSet, fmt};
 use uuid::Uuid;
 
-/// The first series to which a jump has run.
+/// The first series to which a recovery has upgraded.
 const FIRST_TARGET: Target = Target { series: (2026, 1), patch: None };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,7 +47,7 @@ impl Way {
 }
 
 impl View<'_> {
-    /// Returns the way of this cluster. No jump leads to a release whose start would fail.
+    /// Returns the way of this cluster. No version upgrade leads to a release whose start would fail.
     pub fn way(&self, has_tablets: bool) -> Way {
         let way = Way::of(&self.facts().collect::<Vec<_>>(), has_tablets);
         let target = match way {

@@ -19,7 +19,9 @@ pub(crate) fn addresses(facts: &Facts) -> BTreeMap<Uuid, Vec<IpAddr>> {
         known.entry(host).or_insert((member.peer, Vec::new())).1.push(member.peer);
     }
     for peer in &facts.peers {
-        let Some((present, all)) = peer.host_id.and_then(|it| known.get_mut(&it)) else { continue };
+        let Some((present, all)) = peer.host_id.and_then(|host| known.get_mut(&host)) else {
+            continue;
+        };
         if peer.peer == *present {
             all.splice(0..0, peer.rpc_address);
         } else {
@@ -28,7 +30,8 @@ pub(crate) fn addresses(facts: &Facts) -> BTreeMap<Uuid, Vec<IpAddr>> {
     }
     let usable = |(host, (present, all)): (Uuid, (IpAddr, Vec<IpAddr>))| {
         let mut seen = BTreeSet::new();
-        let all = all.into_iter().filter(|it| is_usable(*it, present) && seen.insert(*it));
+        let all =
+            all.into_iter().filter(|address| is_usable(*address, present) && seen.insert(*address));
         (host, all.take(ADDRESSES_MAX).collect())
     };
     known.into_iter().map(usable).collect()

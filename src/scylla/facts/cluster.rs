@@ -55,10 +55,10 @@ pub(crate) struct ClusterFacts {
     /// The facts that Kubernetes has about each pod, by its name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub pods: BTreeMap<String, super::pod::PodFacts>,
-    /// The unfinished runs in the record on the machines.
+    /// The unfinished runs in the record on the servers.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub runs: Vec<OpenRun>,
-    /// The `scylla.yaml` with which each node on a machine would start, by the node's name.
+    /// The `scylla.yaml` with which each node on a server would start, by the node's name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub files: BTreeMap<String, FileOptions>,
     /// Whether a roll judges the next start itself, because it changes the file and the release.

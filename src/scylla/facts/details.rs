@@ -107,7 +107,7 @@ impl Details {
     pub fn read(answers: &Answers) -> Result<Self, String> {
         let keyspaces = at_most::<Keyspace>(KEYSPACES_MAX, answers, Table::Keyspaces)?.into_iter();
         let mut keyspaces: BTreeMap<_, _> = keyspaces
-            .map(|it| (kept(&it.keyspace_name), Replication::read(&it.replication)))
+            .map(|row| (kept(&row.keyspace_name), Replication::read(&row.replication)))
             .collect();
         for RackList { keyspace_name, replication_v2 } in all(answers, Table::RackLists)? {
             if let Some((known, racks)) = keyspaces.get_mut(&keyspace_name).zip(replication_v2) {
@@ -120,9 +120,9 @@ impl Details {
             keyspaces,
             has_tablets: answers.get(&Table::Tablets).is_some_and(|rows| !rows.is_empty()),
             committed: logs.filter_map(|log| Some((log.group_id, log.commit_idx?))).collect(),
-            history: all::<Change>(answers, Table::History)?.first().and_then(|it| it.state_id),
+            history: all::<Change>(answers, Table::History)?.first().and_then(|row| row.state_id),
             without_tokens: tokens
-                .filter_map(|it| it.host_id.filter(|_| it.num_tokens == Some(0)))
+                .filter_map(|row| row.host_id.filter(|_| row.num_tokens == Some(0)))
                 .collect(),
             is_at_rest: None,
             placement: None,

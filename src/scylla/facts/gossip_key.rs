@@ -29,7 +29,7 @@ impl GossipKey {
     }
 
     pub fn of_goal(goal: Goal) -> Option<Self> {
-        Self::ALL.into_iter().find(|it| it.goal() == goal)
+        Self::ALL.into_iter().find(|key| key.goal() == goal)
     }
 
     pub const fn goal(self) -> Goal {

@@ -27,7 +27,8 @@ pub(crate) fn is_gone(state: &str) -> bool {
 
 /// Takes the members from gossip, or from `system.cluster_status`.
 pub(crate) fn of_gossip(gossip: Vec<Member>) -> Hosts {
-    let (removed, members) = gossip.into_iter().partition::<Vec<_>, _>(|it| is_gone(&it.status));
+    let (removed, members) =
+        gossip.into_iter().partition::<Vec<_>, _>(|entry| is_gone(&entry.status));
     let removed = removed.into_iter().filter_map(|member| member.host_id).collect();
     Hosts { members, joiners: Vec::new(), removed }
 }
@@ -55,7 +56,8 @@ pub(crate) fn of_topology(
 ) -> Hosts {
     // Gossip may list a host under a former address, too. The last entry wins, so one that is up.
     gossip.sort_by_key(|member| member.up);
-    let mut gossip: BTreeMap<_, _> = gossip.into_iter().map(|it| (it.host_id, it)).collect();
+    let mut gossip: BTreeMap<_, _> =
+        gossip.into_iter().map(|entry| (entry.host_id, entry)).collect();
     gossip.entry(own.host_id).or_insert(own);
     let addresses: BTreeMap<_, _> = peers.iter().map(|peer| (peer.host_id, peer.peer)).collect();
     let mut hosts = Hosts::default();
@@ -66,13 +68,14 @@ pub(crate) fn of_topology(
             hosts.removed.insert(*host);
             continue;
         }
-        let address = seen.as_ref().map(|it| it.peer).or_else(|| addresses.get(host_id).copied());
-        let stopped = seen.as_ref().filter(|it| it.standing() == Standing::Shutdown);
+        let address =
+            seen.as_ref().map(|entry| entry.peer).or_else(|| addresses.get(host_id).copied());
+        let stopped = seen.as_ref().filter(|entry| entry.standing() == Standing::Shutdown);
         hosts.members.push(Member {
             peer: address.unwrap_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED)),
             host_id: *host_id,
-            status: stopped.map_or_else(|| node_state.to_uppercase(), |it| it.status.clone()),
-            up: seen.is_some_and(|it| it.up),
+            status: stopped.map_or_else(|| node_state.to_uppercase(), |entry| entry.status.clone()),
+            up: seen.is_some_and(|entry| entry.up),
         });
     }
     let outside = of_gossip(gossip.into_values().collect());

@@ -15,6 +15,14 @@ fn ties(facts: &Facts) -> BTreeSet<Uuid> {
     facts.member_ids().chain(former).chain([facts.host_id]).chain(facts.group).collect()
 }
 
+/// Nodes that know a common host.
+struct Cluster {
+    ids: BTreeSet<Uuid>,
+    /// The length of its longest list of members.
+    members: usize,
+    nodes: usize,
+}
+
 /// Returns the host ids of the cluster that these nodes stand for, and the id of its group 0. Nodes
 /// that know a common host belong together.
 ///
@@ -25,19 +33,25 @@ pub(crate) fn main_cluster<'a>(
     nodes: impl Iterator<Item = &'a Facts>,
     own: &BTreeSet<Uuid>,
 ) -> BTreeSet<Uuid> {
-    // For each cluster: its ids, its largest list of members, and the number of its nodes.
-    let mut clusters: Vec<(BTreeSet<Uuid>, (usize, usize))> = Vec::new();
+    let mut clusters: Vec<Cluster> = Vec::new();
     for facts in nodes {
-        let (mut ids, mut size) = (ties(facts), (facts.members.len(), 1));
-        let related: Vec<_> = clusters.extract_if(.., |(it, _)| !it.is_disjoint(&ids)).collect();
-        for (mut others, (members, count)) in related {
-            ids.append(&mut others);
-            size = (size.0.max(members), size.1 + count);
+        let mut cluster = Cluster { ids: ties(facts), members: facts.members.len(), nodes: 1 };
+
+        let related: Vec<_> =
+            clusters.extract_if(.., |other| !other.ids.is_disjoint(&cluster.ids)).collect();
+        for other in related {
+            cluster.ids.extend(other.ids);
+            cluster.members = cluster.members.max(other.members);
+            cluster.nodes += other.nodes;
         }
-        clusters.push((ids, size));
+        clusters.push(cluster);
     }
-    clusters.retain(|(ids, _)| own.is_empty() || !ids.is_disjoint(own));
-    clusters.into_iter().rev().max_by_key(|(_, size)| *size).unwrap_or_default().0
+
+    clusters.retain(|cluster| own.is_empty() || !cluster.ids.is_disjoint(own));
+
+    // Of equal ones, the first wins.
+    let largest = clusters.into_iter().rev().max_by_key(|cluster| (cluster.members, cluster.nodes));
+    largest.map(|cluster| cluster.ids).unwrap_or_default()
 }
 
 /// Whether the node belongs to the cluster that [`main_cluster`] has returned.
@@ -48,10 +62,15 @@ pub(crate) fn belongs(facts: &Facts, cluster: &BTreeSet<Uuid>) -> bool {
 /// Replaces the facts of each node of another cluster by [`ReadFailure::Stranger`].
 pub(crate) fn keep_strangers_out(nodes: &mut [Node], own: &BTreeSet<Uuid>) {
     let cluster = main_cluster(nodes.iter().filter_map(|node| node.answer.as_ref().ok()), own);
+
     for node in nodes {
-        if let Some(facts) = node.answer.as_ref().ok().filter(|it| !belongs(it, &cluster)) {
-            let why = ReadFailure::Stranger { host: facts.host_id, cluster: facts.cluster.clone() };
-            (node.host_id, node.answer, node.api) = (None, Err(why), Api::default());
+        if let Ok(facts) = &node.answer
+            && !belongs(facts, &cluster)
+        {
+            let cluster = facts.cluster.clone();
+            node.answer = Err(ReadFailure::Stranger { host: facts.host_id, cluster });
+            node.host_id = None;
+            node.api = Api::default();
         }
     }
 }
@@ -87,26 +106,36 @@ pub(crate) fn traced<'a, P: Copy>(
     pods: impl Iterator<Item = (P, &'a Traces)>,
 ) -> Vec<(P, Uuid)> {
     let members = answers.iter().flat_map(|facts| &facts.members);
-    let mut silent: BTreeSet<_> = members.filter_map(|it| Some((it.host_id?, it.peer))).collect();
-    silent.retain(|(host, _)| answers.iter().all(|it| it.host_id != *host));
-    let is_noted: fn(&Traces, &(Uuid, IpAddr)) -> bool =
-        |it, (host, _)| it.noted == Some(HostId(*host));
-    let (mut open, mut found) = (pods.collect::<Vec<_>>(), Vec::new());
-    for fits in [is_noted, |it, (_, address)| it.addresses.contains(address)] {
-        let hosts = |traces| -> BTreeSet<_> {
-            silent.iter().filter(|it| fits(traces, it)).map(|it| it.0).collect()
+    let mut silent: BTreeSet<_> =
+        members.filter_map(|member| Some((member.host_id?, member.peer))).collect();
+    silent.retain(|(host, _)| answers.iter().all(|facts| facts.host_id != *host));
+
+    let rules: [fn(&Traces, Uuid, IpAddr) -> bool; 2] = [
+        |traces, host, _| traces.noted == Some(HostId(host)),
+        |traces, _, address| traces.addresses.contains(&address),
+    ];
+
+    let mut open: Vec<_> = pods.collect();
+    let mut found = Vec::new();
+    for fits in rules {
+        let hosts_of = |traces| -> BTreeSet<Uuid> {
+            let fitting = silent.iter().filter(|(host, address)| fits(traces, *host, *address));
+            fitting.map(|(host, _)| *host).collect()
         };
-        let all: Vec<_> = open.iter().map(|(_, traces)| hosts(traces)).collect();
-        let is_unique = |host: &&Uuid| all.iter().filter(|it| it.contains(host)).count() == 1;
-        let mut matches =
-            all.iter().map(|it| it.first().filter(|_| it.len() == 1).filter(is_unique));
-        open.retain(|(pod, _)| {
-            let host = matches.next().flatten();
-            found.extend(host.map(|host| (*pod, *host)));
-            host.is_none()
-        });
-        silent.retain(|(host, _)| found.iter().all(|it| it.1 != *host));
+        let candidates: Vec<_> = open.iter().map(|(_, traces)| hosts_of(traces)).collect();
+        let pods_of = |host| candidates.iter().filter(|hosts| hosts.contains(host)).count();
+
+        // A pair counts only if neither the pod nor the host has another candidate.
+        for ((pod, traces), hosts) in std::mem::take(&mut open).into_iter().zip(&candidates) {
+            match hosts.first() {
+                Some(host) if hosts.len() == 1 && pods_of(host) == 1 => found.push((pod, *host)),
+                _ => open.push((pod, traces)),
+            }
+        }
+
+        silent.retain(|(host, _)| found.iter().all(|(_, paired)| paired != host));
     }
+
     found
 }
 
@@ -118,8 +147,8 @@ mod tests {
     #[test]
     fn only_unambiguous_traces_match_a_pod() {
         let nodes = recorded("r0-majority-lost");
-        let answers: Vec<_> = nodes.iter().flat_map(|it| &it.answer).collect();
-        let down: Vec<_> = answers[0].members.iter().filter(|it| !it.up).collect();
+        let answers: Vec<_> = nodes.iter().flat_map(|node| &node.answer).collect();
+        let down: Vec<_> = answers[0].members.iter().filter(|member| !member.up).collect();
         let (first, second) = (down[0].host_id.unwrap(), down[1].host_id.unwrap());
         let pod = |noted: Option<Uuid>, of: usize| Traces {
             noted: noted.map(HostId),

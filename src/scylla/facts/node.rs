@@ -222,7 +222,8 @@ impl Facts {
         let is_later = Behavior::Untested.of(&self.version) == Some(true);
         let marker = |key: &str, read: fn(&str) -> Migration, missing: Migration| {
             let missing = if is_later { Migration::Raft } else { missing };
-            reader.unless_unread(Table::ScyllaLocal, own.get(key).map_or(missing, |it| read(it)))
+            reader
+                .unless_unread(Table::ScyllaLocal, own.get(key).map_or(missing, |text| read(text)))
         };
         self.schema = marker(UPGRADE_STATE, schema, Migration::NotYet);
         self.auth = marker("auth_version", reached::<2>, Migration::NotYet);
@@ -249,7 +250,8 @@ impl Facts {
         servers.retain(|server| Some(server.group_id) == self.group);
         let is_former = |server: &Server| server.disposition.as_deref() == Some("PREVIOUS");
         let voters = |former: bool| -> BTreeSet<Uuid> {
-            let set = servers.iter().filter(|it| it.can_vote && is_former(it) == former);
+            let set =
+                servers.iter().filter(|server| server.can_vote && is_former(server) == former);
             set.map(|server| server.id).collect()
         };
         let (new, former) = (voters(false), voters(true));

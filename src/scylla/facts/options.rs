@@ -106,7 +106,8 @@ impl RunningOptions {
     pub fn shared_by_members(&self) -> Vec<String> {
         let line = |key| {
             let value = &self.0.get(key)?.value;
-            let is_plain = value.chars().all(|it| it.is_ascii_alphanumeric() || it == '.');
+            let is_plain =
+                value.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '.');
             Some(format!(
                 "{key}: {}",
                 if is_plain { value.clone() } else { Value::from(&**value).to_string() }
@@ -138,7 +139,7 @@ impl RunningOptions {
         options
     }
 
-    /// Returns the options of a pod's successor. Only an `is_exact` file shows that a key is gone.
+    /// Returns the options of a replacement pod. Only an `is_exact` file shows that a key is gone.
     pub(crate) fn in_pod(
         &self,
         file: Option<&FileOptions>,

@@ -17,7 +17,7 @@ pub(crate) struct PodFacts {
     /// The options in that file on which a start depends.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub options: Option<FileOptions>,
-    /// The release of the image that its successor gets, if that is another image.
+    /// The release of the image that its replacement gets, if that is another image.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_release: Option<String>,
     /// The number of features that the cluster had enabled when it last ran that release.

@@ -139,7 +139,7 @@ pub const QUESTIONS: [Query; 10] = [
 /// Returns the statements that every node can answer without harm, in any state.
 pub(crate) fn harmless() -> Vec<Query> {
     let excluded = "SELECT DISTINCT key, ignore_nodes FROM system.topology";
-    let others = QUESTIONS.into_iter().filter(|it| it.table != Table::ClusterStatus);
+    let others = QUESTIONS.into_iter().filter(|query| query.table != Table::ClusterStatus);
     others.chain([RAFT_LOG, question(Table::TopologyExcluded, excluded, true)]).collect()
 }
 

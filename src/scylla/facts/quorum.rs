@@ -18,7 +18,10 @@ impl Gossip {
     pub fn of<'a>(nodes: impl Iterator<Item = &'a Facts>) -> Self {
         let mut gossip = Self::default();
         for facts in nodes.filter(|facts| !facts.lacks_gossip) {
-            let up = facts.members.iter().filter(|it| it.up && it.standing() == Standing::Normal);
+            let up = facts
+                .members
+                .iter()
+                .filter(|member| member.up && member.standing() == Standing::Normal);
             let up: BTreeSet<_> = up.filter_map(|member| member.host_id).collect();
             if gossip.reporters.insert(facts.host_id, up.contains(&facts.host_id)).is_none() {
                 for host in up {

@@ -12,7 +12,9 @@ use crate::scylla::release::Behavior;
 /// gossips. With `abort_on_internal_error` the node then dies. So these releases are asked only if
 /// their REST API has not reported gossip, and if their tables prove that the topology is on gossip.
 pub fn may_read_cluster_status(answers: &Answers, unread: &Unread) -> bool {
-    if version(answers).and_then(|it| Behavior::ClusterStatusCanAbort.of(it)) == Some(false) {
+    if version(answers).and_then(|version| Behavior::ClusterStatusCanAbort.of(version))
+        == Some(false)
+    {
         return true;
     }
     let proofs = [Table::ScyllaLocal, Table::TopologyState, Table::TopologyNodes, Table::RaftState];
@@ -20,7 +22,7 @@ pub fn may_read_cluster_status(answers: &Answers, unread: &Unread) -> bool {
     let never_moved =
         is_empty(Table::TopologyNodes) && matches!(stored_topology(answers), Ok(Migration::NotYet));
     let is_in_recovery_mode = is_recovery_state(answers) && is_empty(Table::RaftState);
-    version(answers).and_then(|it| Behavior::StartConditions.of(it)) == Some(false)
+    version(answers).and_then(|version| Behavior::StartConditions.of(version)) == Some(false)
         && !answers.contains_key(&Table::Gossip)
         && proofs.iter().all(|table| !unread.contains_key(table))
         && (never_moved || is_in_recovery_mode)

@@ -1,4 +1,5 @@
-//! The table of what an administrator must know before a jump, or before the move to Raft on a release.
+//! The table of what an administrator must know before a version upgrade, or before
+//! the move to Raft on a release.
 
 use super::Release;
 use std::{fmt, ops::Range};
@@ -15,11 +16,11 @@ enum Concern {
     Move(&'static [Range<Release>]),
     /// The same, but only for tables with CDC.
     Cdc(&'static [Range<Release>]),
-    /// It holds for a jump from one of these releases to that one, or to a later one.
+    /// It holds for an upgrade from one of these releases to that one, or to a later one.
     Jump(Range<Release>, Release),
-    /// Such a jump changes the format of hints.
+    /// Such an upgrade changes the format of hints.
     Hints(Range<Release>, Release),
-    /// Such a jump fails. The end of the range is the patch level that allows it.
+    /// Such an upgrade fails. The end of the range is the patch level that allows it.
     BrokenJump(Range<Release>, Release),
 }
 

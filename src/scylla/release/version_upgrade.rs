@@ -50,22 +50,22 @@ static TABLE: [Row; 18] = [
 ];
 
 fn row(series: Series) -> Option<&'static Row> {
-    TABLE.iter().find(|it| it.series == series)
+    TABLE.iter().find(|row| row.series == series)
 }
 
 /// Returns the series that may follow this one.
 pub(crate) fn successors(series: Series) -> &'static [Series] {
-    row(series).map_or(&[], |it| it.next)
+    row(series).map_or(&[], |row| row.next)
 }
 
 pub(crate) fn product(series: Series) -> &'static str {
-    row(series).map_or(OPEN, |it| it.product)
+    row(series).map_or(OPEN, |row| row.product)
 }
 
 /// Names the versions of scylla-operator that support both series.
 pub(crate) fn operators(from: Series, to: Series) -> String {
-    let of = |series| row(series).map(|it| it.operators.clone()).unwrap_or_default();
-    let both: Vec<_> = of(from).filter(|it| of(to).contains(it)).collect();
+    let of = |series| row(series).map(|row| row.operators.clone()).unwrap_or_default();
+    let both: Vec<_> = of(from).filter(|minor| of(to).contains(minor)).collect();
     match both[..] {
         [] => "No scylla-operator from 1.13 to 1.21 supports both releases.".into(),
         [only] => format!("If you use scylla-operator, it must be 1.{only}."),
@@ -76,12 +76,12 @@ pub(crate) fn operators(from: Series, to: Series) -> String {
 }
 
 pub(crate) fn signing_key(series: Series) -> Option<&'static str> {
-    row(series).map(|it| it.key).filter(|it| !it.is_empty())
+    row(series).map(|row| row.key).filter(|key| !key.is_empty())
 }
 
 impl Target {
     pub fn is(self, release: Release) -> bool {
-        self.series == release.series() && self.patch.is_none_or(|it| it == release.patch)
+        self.series == release.series() && self.patch.is_none_or(|patch| patch == release.patch)
     }
 
     /// Without a patch level, a package manager installs the newest.
@@ -104,7 +104,7 @@ impl Target {
         (product(from.series()), product(self.series)) == (OPEN, ENTERPRISE)
     }
 
-    /// Whether the jump begins on the last long-term release that we know, or later, and ends on a
+    /// Whether the upgrade begins on the last long-term release that we know, or later, and ends on a
     /// series that is newer than the table.
     fn is_beyond_table(self, from: Release) -> bool {
         from.series() >= LAST_LONG_TERM
@@ -112,7 +112,7 @@ impl Target {
             && TABLE.iter().all(|row| row.series < self.series)
     }
 
-    /// Says why a consent is needed, if nothing but the age of this program speaks against the jump.
+    /// Says why a consent is needed, if nothing but the age of this program speaks against the upgrade.
     pub fn needs_consent(self, from: Release) -> Option<String> {
         let Obstacle { text, releases: None } = self.obstacle(from)? else { return None };
         self.is_beyond_table(from).then(|| {

@@ -29,7 +29,7 @@ pub(crate) struct Violation {
     pub cause: String,
     /// Whole sentences.
     pub remedy: String,
-    /// Whether no option cures it, but only a change of the schema or the topology.
+    /// Whether no option fixes it, but only a change of the schema or the topology.
     pub needs_majority: bool,
 }
 
@@ -62,10 +62,11 @@ impl View<'_> {
 }
 
 impl<'a> Start<'a> {
-    /// Returns the next start of this node, as far as the survey shows it. Without a file, the
+    /// Returns the next start of this node, as far as the facts show it. Without a file, the
     /// running options stand for the next ones. `None` for a server that is no known ScyllaDB.
     pub fn next(view: &'a View<'a>, name: &str, facts: &'a Facts) -> Option<Self> {
-        let running = facts.version.parse::<Release>().ok().filter(|it| it.can_recover())?;
+        let running =
+            facts.version.parse::<Release>().ok().filter(|release| release.can_recover())?;
         let vitals = view.cluster_facts.vitals.get(&facts.host_id)?;
         let pod = view.cluster_facts.pods.get(name);
 

@@ -90,7 +90,8 @@ impl<'a> Start<'a> {
 
     /// A request to leave counts from the moment in which it is queued.
     fn standing(&self, member: &Member) -> Standing {
-        let mut open = self.view.requests().filter(|it| it.ended.is_none() && !it.is_abandoned);
+        let mut open =
+            self.view.requests().filter(|request| request.ended.is_none() && !request.is_abandoned);
         let request = open.find(|request| request.host == Some(member.host_id));
 
         match request.map(|request| request.kind.as_str()) {

@@ -188,40 +188,40 @@ impl fmt::Debug for Placement {
 impl Placement {
     /// Returns the number of tablets that have a replica on this host.
     pub(crate) fn tablets_on(&self, host: Uuid) -> usize {
-        self.tables
-            .iter()
-            .flat_map(|table| &table.tablets)
-            .filter(|it| it.replicas.contains(&host))
-            .count()
+        let tablets = self.tables.iter().flat_map(|table| &table.tablets);
+        tablets.filter(|tablet| tablet.replicas.contains(&host)).count()
     }
 
     /// Returns what a repair of tablets, or of vnodes, goes through: tables, and whole keyspaces whose
     /// tables are not known. A table that shares the tablets of another is repaired with it.
     pub(crate) fn to_repair(&self, tablets: bool) -> BTreeSet<String> {
         if tablets {
-            return self
-                .tables
-                .iter()
-                .filter(|it| it.base.is_none())
-                .map(|it| format!("{}.{}", it.keyspace, it.name))
-                .collect();
+            let tables = self.tables.iter().filter(|table| table.base.is_none());
+            return tables.map(|table| format!("{}.{}", table.keyspace, table.name)).collect();
         }
-        let is_ring = |name: &str| {
-            self.keyspaces.contains_key(name)
-                && !self.with_tablets.contains(name)
-                && !LOCAL.contains(&name)
+
+        let has_vnodes = |keyspace: &str| {
+            self.keyspaces.contains_key(keyspace)
+                && !self.with_tablets.contains(keyspace)
+                && !LOCAL.contains(&keyspace)
         };
-        let named = self.table_names.union(&self.views).filter(|it| is_ring(keyspace_of(it)));
-        let known: BTreeSet<_> = named.clone().map(|it| keyspace_of(it)).collect();
-        let whole = self.keyspaces.keys().filter(|it| is_ring(it) && !known.contains(it.as_str()));
-        named.chain(whole).cloned().collect()
+        let tables =
+            self.table_names.union(&self.views).filter(|name| has_vnodes(keyspace_of(name)));
+
+        let known: BTreeSet<_> = tables.clone().map(|name| keyspace_of(name)).collect();
+        let others =
+            self.keyspaces.keys().filter(|name| has_vnodes(name) && !known.contains(name.as_str()));
+        tables.chain(others).cloned().collect()
     }
 
     /// Whether the replicas of a node that leaves stay in its rack: if each of the `racks` of its data
     /// centre has a replica, or if a keyspace names its racks.
     pub(crate) fn keeps_rack(&self, data_center: &str, racks: usize) -> bool {
-        let mut used = self.keyspaces.iter().filter(|it| self.is_of_users(it.0)).map(|it| it.1);
-        used.any(|it| it.1.contains_key(data_center) || it.0.get(data_center) >= Some(&racks))
+        self.keyspaces.iter().any(|(name, Replication(copies, named_racks))| {
+            self.is_of_users(name)
+                && (named_racks.contains_key(data_center)
+                    || copies.get(data_center) >= Some(&racks))
+        })
     }
 
     /// Whether a snapshot can have this `KEYSPACE.TABLE`. ScyllaDB takes none of object storage.
@@ -243,23 +243,28 @@ impl Placement {
 
     /// Whether a tablet has a replica on this host.
     pub(crate) fn names(&self, host: Uuid) -> bool {
-        self.tables.iter().flat_map(|table| &table.tablets).any(|it| it.replicas.contains(&host))
+        self.tables
+            .iter()
+            .flat_map(|table| &table.tablets)
+            .any(|tablet| tablet.replicas.contains(&host))
     }
 
     /// Whether this host may have data. An arbiter has none.
     pub(crate) fn stores(&self, host: Uuid) -> bool {
-        self.tokens.get(&host).is_none_or(|it| !it.is_empty())
+        self.tokens.get(&host).is_none_or(|tokens| !tokens.is_empty())
     }
 
     /// Whether this keyspace has data of users.
     pub(crate) fn is_of_users(&self, keyspace: &str) -> bool {
-        let with_tablets = self.tables.iter().filter(|it| it.keyspace == AUDIT).map(|it| &*it.name);
-        let all =
-            self.table_names.iter().filter_map(|it| it.strip_prefix(AUDIT)?.strip_prefix('.'));
-        match keyspace {
-            AUDIT => with_tablets.chain(all).any(|table| table != AUDIT_LOG),
-            other => !INTERNAL.contains(&other),
+        if keyspace != AUDIT {
+            return !INTERNAL.contains(&keyspace);
         }
+
+        // ScyllaDB itself has only one table there.
+        let with_tablets = self.tables.iter().filter(|table| table.keyspace == AUDIT);
+        let listed =
+            self.table_names.iter().filter_map(|name| name.strip_prefix(AUDIT)?.strip_prefix('.'));
+        with_tablets.map(|table| table.name.as_str()).chain(listed).any(|name| name != AUDIT_LOG)
     }
 
     /// Returns each way in which the wanted keyspaces are spread. A ring is computed only when its turn comes.
@@ -273,14 +278,18 @@ impl Placement {
             sharing.entry(table.base.unwrap_or(table.id)).or_default().push(&table.name);
         }
         let of_tablets = self.tables.iter().filter_map(move |table| {
-            let is_wanted = !table.tablets.is_empty() && is_wanted(&table.keyspace);
+            if table.tablets.is_empty() || !is_wanted(&table.keyspace) {
+                return None;
+            }
+
             Some(Spread {
                 keyspaces: vec![&table.keyspace],
                 tables: sharing.remove(&table.id)?,
-                replication: self.keyspaces.get(&table.keyspace).filter(|_| is_wanted)?,
+                replication: self.keyspaces.get(&table.keyspace)?,
                 ranges: Cow::Borrowed(&table.tablets),
             })
         });
+
         let mut rings = BTreeMap::<_, Vec<&str>>::new();
         for (name, replication) in self.keyspaces.iter().filter(|(name, _)| is_wanted(name)) {
             if !self.with_tablets.contains(name) && !replication.0.is_empty() {
@@ -309,7 +318,8 @@ impl Spread<'_> {
     /// Returns each range with the last token before it, and with its share of all tokens.
     pub fn parts(&self) -> impl Iterator<Item = (i64, &Range, f64)> {
         const TOKENS: f64 = 18_446_744_073_709_551_616.0;
-        let before = self.ranges.last().into_iter().chain(self.ranges.iter()).map(|it| it.last);
+        let before =
+            self.ranges.last().into_iter().chain(self.ranges.iter()).map(|range| range.last);
         before.zip(self.ranges.iter()).map(|(before, range)| {
             #[expect(clippy::cast_precision_loss, reason = "a share is shown with few digits")]
             let width = range.last.wrapping_sub(before).cast_unsigned() as f64;

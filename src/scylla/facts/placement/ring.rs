@@ -4,8 +4,12 @@ use super::{Location, Range, Replication, WHOLE_CLUSTER};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
-/// A token, its host, and the rack of that host.
-type Token<'a> = (i64, Uuid, Option<&'a str>);
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Token<'a> {
+    value: i64,
+    host: Uuid,
+    rack: Option<&'a str>,
+}
 
 /// Returns the range that ends at each token.
 pub(super) fn ranges(
@@ -13,19 +17,24 @@ pub(super) fn ranges(
     members: &BTreeMap<Uuid, Location>,
     replication: &Replication,
 ) -> Vec<Range> {
-    let all: BTreeSet<i64> = tokens.values().flatten().copied().collect();
-    let mut ranges: Vec<_> = all.into_iter().map(|last| Range { last, replicas: vec![] }).collect();
+    let ends: BTreeSet<i64> = tokens.values().flatten().copied().collect();
+    let mut ranges: Vec<_> =
+        ends.into_iter().map(|last| Range { last, replicas: vec![] }).collect();
+
     for (place, copies) in &replication.0 {
         let ring = ring_of(place, tokens, members);
-        let hosts = ring.iter().map(|token| token.1).collect::<BTreeSet<_>>().len();
-        let racks = ring.iter().map(|token| token.2).collect::<BTreeSet<_>>().len();
-        let repeats = copies.saturating_sub(racks);
+        let hosts: BTreeSet<_> = ring.iter().map(|token| token.host).collect();
+        let racks: BTreeSet<_> = ring.iter().map(|token| token.rack).collect();
+        let repeats = copies.saturating_sub(racks.len());
+
         for range in &mut ranges {
-            let (before, after) = ring.split_at(ring.partition_point(|it| it.0 < range.last));
+            let (before, after) =
+                ring.split_at(ring.partition_point(|token| token.value < range.last));
             let walk = after.iter().chain(before);
-            range.replicas.extend(choose(walk, hosts.min(*copies), repeats));
+            range.replicas.extend(choose(walk, hosts.len().min(*copies), repeats));
         }
     }
+
     ranges
 }
 
@@ -36,14 +45,15 @@ fn ring_of<'a>(
     members: &'a BTreeMap<Uuid, Location>,
 ) -> Vec<Token<'a>> {
     let mut ring = Vec::new();
-    for (host, own) in tokens {
-        let rack = match members.get(host) {
+    for (&host, values) in tokens {
+        let rack = match members.get(&host) {
             _ if place == WHOLE_CLUSTER => None,
             Some(at) if at.data_center.as_deref() == Some(place) => at.rack.as_deref(),
             _ => continue,
         };
-        ring.extend(own.iter().map(|token| (*token, *host, rack)));
+        ring.extend(values.iter().map(|&value| Token { value, host, rack }));
     }
+
     ring.sort_unstable();
     ring
 }
@@ -55,18 +65,21 @@ fn choose<'a>(
     mut repeats: usize,
 ) -> impl Iterator<Item = Uuid> {
     let mut chosen: Vec<&Token<'_>> = Vec::new();
+
     for token in walk {
         if chosen.len() == count {
             break;
         }
-        if chosen.iter().all(|it| it.2 != token.2) {
+
+        if chosen.iter().all(|other| other.rack != token.rack) {
             chosen.push(token);
-        } else if repeats > 0 && chosen.iter().all(|it| it.1 != token.1) {
+        } else if repeats > 0 && chosen.iter().all(|other| other.host != token.host) {
             repeats -= 1;
             chosen.push(token);
         }
     }
-    chosen.into_iter().map(|token| token.1)
+
+    chosen.into_iter().map(|token| token.host)
 }
 
 #[cfg(test)]
@@ -76,7 +89,8 @@ mod tests {
     /// Host N has the token 10 × N. Returns the replicas of each range as digits.
     fn replicas(racks: &[(&str, &str)], copies: &[(&str, &str)]) -> Vec<String> {
         let hosts = || (1..).map(Uuid::from_u128);
-        let tokens = hosts().zip(1..).map(|(host, it)| (host, vec![10 * it])).take(racks.len());
+        let tokens =
+            hosts().zip(1..).map(|(host, number)| (host, vec![10 * number])).take(racks.len());
         let at = |(dc, rack): &(&str, &str)| Location {
             data_center: Some((*dc).into()),
             rack: Some((*rack).into()),
@@ -84,7 +98,8 @@ mod tests {
         };
         let copies = copies.iter().map(|(place, count)| ((*place).into(), (*count).into()));
         let members = hosts().zip(racks.iter().map(at)).collect();
-        let digits = |it: Range| it.replicas.iter().map(|it| it.as_u128().to_string()).collect();
+        let digits =
+            |range: Range| range.replicas.iter().map(|host| host.as_u128().to_string()).collect();
         let ranges = ranges(&tokens.collect(), &members, &Replication::read(&copies.collect()));
         ranges.into_iter().map(digits).collect()
     }
