@@ -13,7 +13,7 @@ use prometheus_client::{
     registry::Registry,
 };
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     sync::{Arc, Mutex, PoisonError},
 };
 
@@ -31,99 +31,21 @@ struct ValueLabels {
 }
 
 /// All metrics. Clones share their values.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Metrics {
-    registry: Arc<Registry>,
     leads: Gauge,
-    phase: Family<ValueLabels, Gauge>,
-    nodes: Family<ValueLabels, Gauge>,
-    stalled: Family<ValueLabels, Gauge>,
-    blocked: Family<ValueLabels, Gauge>,
-    /// The reasons why the upgrade has to wait for a person. The metric `stalled` uses these
-    /// reasons as label values, in addition to the stall classes.
-    stall_reasons: CurrentValues,
-    /// The values of the metric `blocked`: the safety checks that forbid a recovery now.
-    refusals: CurrentValues,
-    health: Health,
-    evictions: Family<ValueLabels, Gauge>,
+    phase: ValueGauge,
+    nodes: ValueGauge,
+    stalled: ValueGauge,
+    blocked: ValueGauge,
     progress: Family<ObjectLabels, Gauge>,
+    health: ValueGauge,
+    problems: ValueGauge,
+    risks: ValueGauge,
+    may_fail: Family<ObjectLabels, Gauge>,
+    evictions: Family<ValueLabels, Gauge>,
     reconciles: Family<ObjectLabels, Counter>,
     failures: Family<ObjectLabels, Counter>,
-}
-
-impl Default for Metrics {
-    fn default() -> Self {
-        let mut registry = Registry::with_prefix("group0_operator");
-        let leads = Gauge::default();
-        let (phase, nodes) = (Family::default(), Family::default());
-        let (stalled, blocked) = (Family::default(), Family::default());
-        let (progress, reconciles, failures) =
-            (Family::default(), Family::default(), Family::default());
-        registry.register("leader", "1 if this process is the elected leader", leads.clone());
-        registry.register(
-            "upgrade_phase",
-            "1 for the present phase of the upgrade, 0 for all others",
-            phase.clone(),
-        );
-        registry.register("upgrade_nodes", "Nodes of the cluster by upgrade state", nodes.clone());
-        registry.register(
-            "upgrade_stalled",
-            "1 for the reason why the upgrade is stalled, 0 for all other reasons",
-            stalled.clone(),
-        );
-        registry.register(
-            "recovery_blocked",
-            "1 for each safety check that forbids a recovery",
-            blocked.clone(),
-        );
-        registry.register(
-            "upgrade_last_progress_timestamp_seconds",
-            "When the upgrade last made progress",
-            progress.clone(),
-        );
-        let health = Health::default();
-        registry.register(
-            "health",
-            "1 for the present health of the cluster",
-            health.status.clone(),
-        );
-        registry.register(
-            "health_problem",
-            "1 for each problem of the cluster",
-            health.problems.clone(),
-        );
-        registry.register("health_risk", "1 for each risk of the cluster", health.risks.clone());
-        registry.register(
-            "voters_may_fail",
-            "Voters that may fail before group 0 loses its majority; -1 if it has none",
-            health.may_fail.clone(),
-        );
-        let evictions = Family::default();
-        registry.register(
-            "eviction_blocked",
-            "1 for each pod whose eviction has been refused for long",
-            evictions.clone(),
-        );
-        registry.register("looks", "Reconciles of the Group0Upgrade", reconciles.clone());
-        registry.register("look_failures", "Reconciles that failed", failures.clone());
-        let (registry, stall_reasons, refusals) =
-            (Arc::new(registry), CurrentValues::default(), CurrentValues::default());
-        Self {
-            registry,
-            leads,
-            phase,
-            nodes,
-            stalled,
-            blocked,
-            stall_reasons,
-            refusals,
-            health,
-            evictions,
-            progress,
-            reconciles,
-            failures,
-        }
-    }
 }
 
 const PHASES: [Phase; 12] = [
@@ -144,26 +66,82 @@ const STATES: [&str; 4] =
     ["recovery", "use_pre_raft_procedures", "synchronize", "use_post_raft_procedures"];
 
 impl Metrics {
-    /// All metrics as text.
+    /// Returns all metrics as text.
     pub fn text(&self) -> String {
         let mut text = String::new();
         // Writing into a String cannot fail.
-        let _ = encode(&mut text, &self.registry);
+        let _ = encode(&mut text, &self.clone().registry());
         text
+    }
+
+    fn registry(self) -> Registry {
+        let mut registry = Registry::with_prefix("group0_operator");
+        registry.register("leader", "1 if this process is the elected leader", self.leads);
+
+        registry.register(
+            "upgrade_phase",
+            "1 for the present phase of the upgrade, 0 for all others",
+            self.phase.family,
+        );
+        registry.register(
+            "upgrade_nodes",
+            "Nodes of the cluster by upgrade state",
+            self.nodes.family,
+        );
+        registry.register(
+            "upgrade_stalled",
+            "1 for the reason why the upgrade is stalled, 0 for all other reasons",
+            self.stalled.family,
+        );
+        registry.register(
+            "recovery_blocked",
+            "1 for each safety check that forbids a recovery",
+            self.blocked.family,
+        );
+        registry.register(
+            "upgrade_last_progress_timestamp_seconds",
+            "When the upgrade last made progress",
+            self.progress,
+        );
+
+        registry.register("health", "1 for the present health of the cluster", self.health.family);
+        registry.register(
+            "health_problem",
+            "1 for each problem of the cluster",
+            self.problems.family,
+        );
+        registry.register("health_risk", "1 for each risk of the cluster", self.risks.family);
+        registry.register(
+            "voters_may_fail",
+            "Voters that may fail before group 0 loses its majority; -1 if it has none",
+            self.may_fail,
+        );
+        registry.register(
+            "eviction_blocked",
+            "1 for each pod whose eviction has been refused for long",
+            self.evictions,
+        );
+
+        registry.register("looks", "Reconciles of the Group0Upgrade", self.reconciles);
+        registry.register("look_failures", "Reconciles that failed", self.failures);
+        registry
+    }
+
+    const fn value_gauges(&self) -> [&ValueGauge; 7] {
+        let Self { phase, nodes, stalled, blocked, health, problems, risks, .. } = self;
+        [phase, nodes, stalled, blocked, health, problems, risks]
     }
 
     /// Records whether this process is the leader. Also clears the gauges of each `Group0Upgrade`,
     /// because only the current leader reports them. The counters of reconciles are kept.
     pub fn lead(&self, leads: bool) {
         self.leads.set(leads.into());
-        for value_labels in [&self.phase, &self.nodes, &self.stalled, &self.blocked]
-            .into_iter()
-            .chain(self.health.families())
-        {
-            value_labels.clear();
+
+        for gauge in self.value_gauges() {
+            gauge.family.clear();
         }
         self.progress.clear();
-        self.health.may_fail.clear();
+        self.may_fail.clear();
     }
 
     /// Records the outcome of a reconcile.
@@ -175,39 +153,48 @@ impl Metrics {
     ) {
         let object = labels(object);
         self.reconciles.get_or_create(&object).inc();
-        for phase in PHASES {
-            self.phase
-                .get_or_create(&value_labels(&object, &phase.to_string()))
-                .set((phase == status.phase).into());
-        }
-        for state in STATES {
-            let count = status
-                .nodes
-                .iter()
-                .filter(|node| node.upgrade_state.as_deref() == Some(state))
-                .count();
-            self.nodes
-                .get_or_create(&value_labels(&object, state))
-                .set(i64::try_from(count).unwrap_or(i64::MAX));
-        }
-        let stalled = stalled(status);
-        for class in StallClass::ALL.iter().map(ToString::to_string) {
-            self.stalled
-                .get_or_create(&value_labels(&object, &class))
-                .set((stalled == Some(&class)).into());
-        }
-        let unclassed = stalled.filter(|value| StallClass::named(value).is_none());
-        self.stall_reasons.replace(
-            &self.stalled,
-            &object,
-            unclassed.map(str::to_owned).into_iter().collect(),
-        );
-        let refusals = blockers.iter().filter(|blocker| blocker.refuses_recovery());
-        let guards = refusals.map(|blocker| blocker.reason().to_owned()).collect();
-        self.refusals.replace(&self.blocked, &object, guards);
-        self.health.set(&object, status.health.as_ref());
         if let Some(at) = &status.last_progress_at {
             self.progress.get_or_create(&object).set(at.0.as_second());
+        }
+
+        let phases = PHASES.map(|phase| (phase.to_string(), (phase == status.phase).into()));
+        self.phase.replace(&object, phases.into());
+
+        let count = |state| {
+            let nodes = status.nodes.iter();
+            let count = nodes.filter(|node| node.upgrade_state.as_deref() == Some(state)).count();
+            i64::try_from(count).unwrap_or(i64::MAX)
+        };
+        self.nodes.replace(&object, STATES.map(|state| (state.into(), count(state))).into());
+
+        // Each class has a series at all times. The reason of a wait has one only while it holds.
+        let mut stalls: Series =
+            StallClass::ALL.iter().map(|class| (class.to_string(), 0)).collect();
+        stalls.extend(ones(stalled(status)));
+        self.stalled.replace(&object, stalls);
+
+        let refusals = blockers.iter().filter(|blocker| blocker.refuses_recovery());
+        self.blocked.replace(&object, ones(refusals.map(Blocker::reason)));
+
+        self.set_health(&object, status.health.as_ref());
+    }
+
+    fn set_health(&self, object: &ObjectLabels, health: Option<&HealthStatus>) {
+        let codes = |severity: Severity| {
+            let findings = health.into_iter().flat_map(|health| &health.findings);
+            let severe = findings.filter(|finding| finding.severity == severity.name());
+            ones(severe.map(|finding| finding.code.as_str()))
+        };
+        self.health.replace(object, ones(health.map(|health| health.status.as_str())));
+        self.problems.replace(object, codes(Severity::Problem));
+        self.risks.replace(object, codes(Severity::Risk));
+
+        if let Some(health) = health
+            && (health.status != "unknown" || health.voters_may_fail.is_some())
+        {
+            self.may_fail.get_or_create(object).set(health.voters_may_fail.unwrap_or(-1).into());
+        } else {
+            self.may_fail.remove(object);
         }
     }
 
@@ -229,79 +216,49 @@ impl Metrics {
     /// Removes the values of a deleted object.
     pub fn forget(&self, namespace: &str, name: &str) {
         let object = object(namespace, name);
-        for phase in PHASES {
-            self.phase.remove(&value_labels(&object, &phase.to_string()));
+
+        for gauge in self.value_gauges() {
+            gauge.replace(&object, Series::new());
         }
-        for state in STATES {
-            self.nodes.remove(&value_labels(&object, state));
+        for family in [&self.progress, &self.may_fail] {
+            family.remove(&object);
         }
-        for class in StallClass::ALL {
-            self.stalled.remove(&value_labels(&object, &class.to_string()));
+        for family in [&self.reconciles, &self.failures] {
+            family.remove(&object);
         }
-        self.stall_reasons.replace(&self.stalled, &object, BTreeSet::new());
-        self.refusals.replace(&self.blocked, &object, BTreeSet::new());
-        self.health.set(&object, None);
-        self.progress.remove(&object);
-        self.reconciles.remove(&object);
-        self.failures.remove(&object);
     }
 }
 
-/// The metrics of `status.health`.
+/// The numbers of one object in a gauge, by their label `value`.
+type Series = BTreeMap<String, i64>;
+
+fn ones<'a>(values: impl IntoIterator<Item = &'a str>) -> Series {
+    values.into_iter().map(|value| (value.to_owned(), 1)).collect()
+}
+
+/// A gauge with several series for each object.
 #[derive(Clone, Debug, Default)]
-struct Health {
-    status: Family<ValueLabels, Gauge>,
-    problems: Family<ValueLabels, Gauge>,
-    risks: Family<ValueLabels, Gauge>,
-    /// The values of these three.
-    current: [CurrentValues; 3],
-    may_fail: Family<ObjectLabels, Gauge>,
+struct ValueGauge {
+    family: Family<ValueLabels, Gauge>,
+    /// A family cannot list its series.
+    exported: Arc<Mutex<BTreeMap<ObjectLabels, Series>>>,
 }
 
-impl Health {
-    const fn families(&self) -> [&Family<ValueLabels, Gauge>; 3] {
-        [&self.status, &self.problems, &self.risks]
-    }
+impl ValueGauge {
+    /// Exports these series of the object, and no others.
+    fn replace(&self, object: &ObjectLabels, series: Series) {
+        let mut exported = self.exported.lock().unwrap_or_else(PoisonError::into_inner);
 
-    fn set(&self, object: &ObjectLabels, health: Option<&HealthStatus>) {
-        let codes = |severity: Severity| {
-            let findings = health.into_iter().flat_map(|health| &health.findings);
-            findings.filter(|it| it.severity == severity.name()).map(|it| it.code.clone()).collect()
-        };
-        let status = health.map(|health| health.status.clone()).into_iter().collect();
-        let values = [status, codes(Severity::Problem), codes(Severity::Risk)];
-        for ((family, current), values) in
-            self.families().into_iter().zip(&self.current).zip(values)
-        {
-            current.replace(family, object, values);
+        let former = exported.remove(object).unwrap_or_default();
+        for value in former.keys().filter(|value| !series.contains_key(*value)) {
+            self.family.remove(&value_labels(object, value));
         }
-        match health.filter(|it| it.status != "unknown" || it.voters_may_fail.is_some()) {
-            Some(it) => drop(
-                self.may_fail.get_or_create(object).set(it.voters_may_fail.unwrap_or(-1).into()),
-            ),
-            None => drop(self.may_fail.remove(object)),
+        for (value, number) in &series {
+            self.family.get_or_create(&value_labels(object, value)).set(*number);
         }
-    }
-}
 
-/// The values of a metric that are exported only while they hold, by object.
-#[derive(Clone, Debug, Default)]
-struct CurrentValues(Arc<Mutex<BTreeMap<ObjectLabels, BTreeSet<String>>>>);
-
-impl CurrentValues {
-    fn replace(
-        &self,
-        family: &Family<ValueLabels, Gauge>,
-        object: &ObjectLabels,
-        values: BTreeSet<String>,
-    ) {
-        let mut told = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let before = told.insert(object.clone(), values.clone()).unwrap_or_default();
-        for value in before.difference(&values) {
-            family.remove(&value_labels(object, value));
-        }
-        for value in values {
-            family.get_or_create(&value_labels(object, &value)).set(1);
+        if !series.is_empty() {
+            exported.insert(object.clone(), series);
         }
     }
 }
