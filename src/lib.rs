@@ -18,6 +18,7 @@ mod plan;
 mod reconcile;
 mod scylla;
 mod servers;
+mod signals;
 mod stored;
 pub mod testing;
 mod text;

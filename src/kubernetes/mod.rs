@@ -9,7 +9,7 @@ pub mod controller;
 pub mod observe;
 pub(crate) mod webhook;
 
-use crate::{error::Error, unique};
+use crate::{error::Error, signals::Signals, unique};
 use api::{kubeconfig, server::ApiServer};
 use clap::Args;
 use controller::{
@@ -21,7 +21,6 @@ use controller::{
 use kube::{Client, runtime::watcher};
 use std::{net::SocketAddr, time::Duration};
 use tokio::{
-    signal::unix::{SignalKind, signal},
     sync::{oneshot, watch},
     task::JoinSet,
 };
@@ -59,7 +58,7 @@ pub const FIELD_MANAGER: &str = "group0-operator";
 
 /// Waits until this process is elected, then performs the upgrades, until a signal ends it.
 pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
-    let end = shutdown_signal()?;
+    let mut signals = Signals::new()?;
     let (client, watches) = (connect().await?, connect_with(None).await?);
     let home =
         arguments.lease_namespace.clone().unwrap_or_else(|| client.default_namespace().to_owned());
@@ -99,7 +98,7 @@ pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
         () = candidate.run() => {}
         () = serve::serve(listener, metrics, readiness) => {}
         () = lead_when_elected(&leader) => {}
-        () = end => {}
+        name = signals.next() => tracing::info!("ended by {name}"),
     }
     drop(stop);
     let released = candidate.release().await;
@@ -138,21 +137,6 @@ fn unreachable(why: &str) -> Error {
     Error::failure(format!(
         "the API server cannot be reached: {why}; run in a pod, or set KUBECONFIG"
     ))
-}
-
-/// Handles signals from now on. The returned future ends with SIGINT or SIGTERM.
-fn shutdown_signal() -> Result<impl Future<Output = ()>, Error> {
-    let on = |kind| {
-        signal(kind).map_err(|error| Error::failure(format!("signals cannot be handled: {error}")))
-    };
-    let (mut interrupt, mut terminate) =
-        (on(SignalKind::interrupt())?, on(SignalKind::terminate())?);
-    Ok(async move {
-        tokio::select! {
-            _ = interrupt.recv() => tracing::info!("ended by SIGINT"),
-            _ = terminate.recv() => tracing::info!("ended by SIGTERM"),
-        }
-    })
 }
 
 async fn lead_when_elected(leader: &lead::Leader) {

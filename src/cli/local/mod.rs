@@ -36,6 +36,7 @@ use crate::{
         act::Platform as _,
         operator::{Operator, Reconciled},
     },
+    signals::Signals,
     unique,
 };
 use args::LocalArguments;
@@ -48,7 +49,6 @@ use std::{
     time::Duration,
 };
 use tokio::{
-    signal::unix::{Signal, SignalKind, signal},
     sync::Notify,
     time::{sleep, timeout},
 };
@@ -289,31 +289,5 @@ fn node_count(folder: &Folder, recorded: u32, requested: Option<u32>) -> Result<
         Some(requested) => Ok(requested),
         None if recorded != 0 => Ok(recorded),
         None => Ok(DEFAULT_NODES),
-    }
-}
-
-/// The signals that end this process early.
-struct Signals {
-    interrupt: Signal,
-    terminate: Signal,
-}
-
-impl Signals {
-    fn new() -> Result<Self, Error> {
-        let on = |kind| {
-            signal(kind)
-                .map_err(|error| Error::failure(format!("signals cannot be handled: {error}")))
-        };
-        Ok(Self {
-            interrupt: on(SignalKind::interrupt())?,
-            terminate: on(SignalKind::terminate())?,
-        })
-    }
-
-    async fn next(&mut self) -> &'static str {
-        tokio::select! {
-            _ = self.interrupt.recv() => "SIGINT",
-            _ = self.terminate.recv() => "SIGTERM",
-        }
     }
 }
