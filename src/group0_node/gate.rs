@@ -33,9 +33,8 @@ pub(super) fn blockers(
             (Err(why), false) => waiting.push(why),
         }
     }
-    waiting.extend(
-        others.iter().chain(&next_member).filter_map(|member| wrong_state(member, allowed)),
-    );
+    waiting
+        .extend(others.iter().chain(&next_member).filter_map(|member| member.wrong_state(allowed)));
     for a in &others {
         waiting
             .extend(others.iter().filter(|b| b.name != a.name).filter_map(|b| disconnected(a, b)));
@@ -47,18 +46,6 @@ pub(super) fn blockers(
     waiting
 }
 
-fn wrong_state(member: &Member<'_>, allowed: &[UpgradeState]) -> Option<Blocker> {
-    let node = || member.name.clone();
-    match &member.node.state {
-        Ok(UpgradeState::Recovery) => Some(Blocker::InRecovery { node: node() }),
-        Ok(state) if !allowed.contains(state) => {
-            Some(Blocker::UnexpectedState { node: node(), state: *state })
-        }
-        // An unknown state makes the node unhealthy.
-        Ok(_) | Err(_) => None,
-    }
-}
-
 fn sees_up(a: &Member<'_>, b: &Member<'_>) -> bool {
     a.node.peers.get(&b.node.host).is_some_and(|peer| peer.up)
 }
@@ -67,15 +54,7 @@ fn sees_up(a: &Member<'_>, b: &Member<'_>) -> bool {
 /// sees the second down, or has missed its latest restart. Also returns a blocker if the first node
 /// has not received the second node's schema since that restart.
 fn disconnected(a: &Member<'_>, b: &Member<'_>) -> Option<Blocker> {
-    let (by, of) = (a.name.clone(), b.name.clone());
-    match a.node.peers.get(&b.node.host) {
-        None => Some(Blocker::PeerSeesNodeDown { by, of }),
-        Some(peer) if !peer.up => Some(Blocker::PeerSeesNodeDown { by, of }),
-        Some(peer) if peer.generation != b.node.generation => {
-            Some(Blocker::PeerKnowsEarlierStart { by, of })
-        }
-        Some(_) => schema_not_exchanged(a, b),
-    }
+    a.misses(b).or_else(|| schema_not_exchanged(a, b))
 }
 
 fn schema_not_exchanged(a: &Member<'_>, b: &Member<'_>) -> Option<Blocker> {

@@ -104,7 +104,7 @@ guards! {
     /// is restarted first
     NodesReachable: StartAndNoReturn, false => unreachable_nodes,
     /// no node is in recovery mode or in the middle of an upgrade (`InRecovery`, `UnexpectedState`)
-    UpgradeState: StartAndNoReturn, false => |input: &PlanInput<'_>| blockers_of_members(input, state),
+    UpgradeState: StartAndNoReturn, false => not_pre_raft,
     /// no pod has `consistent_cluster_management` without `consistent_cluster_management_hold`; the
     /// node in such a pod could begin the upgrade by itself
     LeftoverRun: Start, true => |input: &PlanInput<'_>| blockers_of_members(input, leftover),
@@ -306,14 +306,8 @@ fn blockers_of_members(
     members(input).iter().filter_map(refuse).collect()
 }
 
-fn state(member: &Member<'_>) -> Option<Blocker> {
-    let node = member.name.clone();
-    match &member.node.state {
-        // An unknown state makes the node unhealthy.
-        Ok(UpgradeState::PreRaft) | Err(_) => None,
-        Ok(UpgradeState::Recovery) => Some(Blocker::InRecovery { node }),
-        Ok(state) => Some(Blocker::UnexpectedState { node, state: *state }),
-    }
+fn not_pre_raft(input: &PlanInput<'_>) -> Vec<Blocker> {
+    blockers_of_members(input, |member| member.wrong_state(&[UpgradeState::PreRaft]))
 }
 
 /// Returns a blocker if the pod has the Raft flag (`consistent_cluster_management`) but lacks the

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::plan::timing::answer_max;
 use crate::{
-    observation::{Pod, PodName, PodState},
+    observation::{Pod, PodName, PodState, UpgradeState},
     plan::{blocker::Blocker, timing::signed},
 };
 
@@ -17,6 +17,33 @@ pub(super) struct Member<'a> {
     pub name: &'a PodName,
     pub pod: &'a Pod,
     pub node: &'a ObservedNode,
+}
+
+impl Member<'_> {
+    pub fn wrong_state(&self, allowed: &[UpgradeState]) -> Option<Blocker> {
+        let node = self.name.clone();
+
+        match &self.node.state {
+            Ok(UpgradeState::Recovery) => Some(Blocker::InRecovery { node }),
+            Ok(state) if !allowed.contains(state) => {
+                Some(Blocker::UnexpectedState { node, state: *state })
+            }
+            // An unknown state makes the node unhealthy.
+            Ok(_) | Err(_) => None,
+        }
+    }
+
+    /// Returns a blocker if this node sees the other one down, or has missed its latest restart.
+    pub fn misses(&self, other: &Member<'_>) -> Option<Blocker> {
+        let by = self.name.clone();
+        let of = other.name.clone();
+
+        match self.node.peers.get(&other.node.host) {
+            Some(peer) if peer.up && peer.generation == other.node.generation => None,
+            Some(peer) if peer.up => Some(Blocker::PeerKnowsEarlierStart { by, of }),
+            _ => Some(Blocker::PeerSeesNodeDown { by, of }),
+        }
+    }
 }
 
 /// Returns an error if this release of the operator does not know the upgrade state that the node

@@ -137,16 +137,7 @@ impl<'a> StepContext<'a> {
         let pairs = self
             .members()
             .flat_map(|a| self.members().filter(|b| b.name != a.name).map(move |b| (a, b)));
-        pairs.filter_map(|(a, b)| not_seen_up(a, b)).collect()
-    }
-}
-
-fn not_seen_up(a: &Member<'_>, b: &Member<'_>) -> Option<Blocker> {
-    let (by, of) = (a.name.clone(), b.name.clone());
-    match a.node.peers.get(&b.node.host) {
-        Some(peer) if peer.up && peer.generation == b.node.generation => None,
-        Some(peer) if peer.up => Some(Blocker::PeerKnowsEarlierStart { by, of }),
-        _ => Some(Blocker::PeerSeesNodeDown { by, of }),
+        pairs.filter_map(|(a, b)| a.misses(b)).collect()
     }
 }
 
