@@ -6,6 +6,7 @@
 pub mod actions;
 pub mod api;
 pub mod controller;
+mod metrics;
 pub mod observe;
 pub(crate) mod webhook;
 
@@ -13,12 +14,11 @@ use crate::{error::Error, signals::Signals, unique};
 use api::{kubeconfig, server::ApiServer};
 use clap::Args;
 use controller::{
-    lead,
+    http, leader,
     lease::{Candidate, Leadership},
-    metrics::Metrics,
-    serve,
 };
 use kube::{Client, runtime::watcher};
+use metrics::Metrics;
 use std::{net::SocketAddr, time::Duration};
 use tokio::{
     sync::{oneshot, watch},
@@ -66,7 +66,7 @@ pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
         arguments.identity.clone().unwrap_or_else(|| format!("group0-operator-{}", unique::id()));
     let metrics = Metrics::default();
     let (mut candidate, leads) = Candidate::new(&client, &home, &arguments.lease, &identity);
-    let leader = lead::Leader {
+    let leader = leader::Leader {
         client,
         watches,
         forwards: connect_with(Some(FORWARD_SILENCE_MAX)).await?,
@@ -77,12 +77,12 @@ pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
         leads,
         metrics: metrics.clone(),
     };
-    let listener = serve::listen(arguments.http_address, "--http-address").await?;
+    let listener = http::listen(arguments.http_address, "--http-address").await?;
     let ((is_ready, readiness), (stop, stopped)) =
         (watch::channel(arguments.webhook.is_none()), oneshot::channel::<()>());
     let mut webhooks = JoinSet::new();
     if let Some(name) = &arguments.webhook {
-        let listener = serve::listen(arguments.webhook_address, "--webhook-address").await?;
+        let listener = http::listen(arguments.webhook_address, "--webhook-address").await?;
         let webhook = webhook::Webhook::new(
             &leader.client,
             name,
@@ -96,7 +96,7 @@ pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
     }
     tokio::select! {
         () = candidate.run() => {}
-        () = serve::serve(listener, metrics, readiness) => {}
+        () = http::serve(listener, metrics, readiness) => {}
         () = lead_when_elected(&leader) => {}
         name = signals.next() => tracing::info!("ended by {name}"),
     }
@@ -139,7 +139,7 @@ fn unreachable(why: &str) -> Error {
     ))
 }
 
-async fn lead_when_elected(leader: &lead::Leader) {
+async fn lead_when_elected(leader: &leader::Leader) {
     let (identity, metrics) = (&leader.identity, &leader.metrics);
     let mut leads: Leadership = leader.leads.clone();
     loop {

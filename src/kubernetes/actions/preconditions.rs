@@ -4,7 +4,9 @@
 use super::replacement;
 use crate::{
     crd::{ClusterRef, Group0Upgrade},
-    kubernetes::observe::{network::Network, observed::Reader, scylla_operator, set, settings},
+    kubernetes::observe::{
+        layout::scylla_yaml, network::Network, reader::Reader, scylla_operator, stateful_set,
+    },
     observation::{Part, Set},
     plan::act::Failure,
     scylla::consent::Consent,
@@ -170,7 +172,8 @@ async fn rehearse(client: &Client, reader: &Reader, cluster: &ClusterRef) -> Res
     for name in &cluster.stateful_sets {
         // The observation itself shows an unreadable StatefulSet, and one without a ConfigMap.
         let Ok(set) = reader.set(name) else { continue };
-        if set::replicas(&set) > 0 && !settings::find(client, &set, cluster).await.source.is_fixed()
+        if stateful_set::replicas(&set) > 0
+            && !scylla_yaml::find(client, &set, cluster).await.source.is_fixed()
         {
             replacement::rehearse(client, (&set, cluster)).await?;
         }

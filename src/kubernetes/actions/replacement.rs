@@ -9,12 +9,11 @@ use super::requests::{failure, patching};
 use crate::{
     crd::ClusterRef,
     kubernetes::{
-        api::namespace::namespace_of,
+        api::objects::namespace_of,
         observe::{
-            layout::{command::CommandLine, server_of},
+            layout::{command::CommandLine, scylla_yaml::SharedFile, server_of},
             network::cluster_ip,
             scylla_operator,
-            settings::SharedFile,
         },
     },
     plan::act::Failure,

@@ -3,7 +3,7 @@
 //! without such a precondition. If a request fails, the error says whether the request may still
 //! have taken effect.
 
-pub use crate::kubernetes::observe::set::OWNED_BY;
+pub use crate::kubernetes::observe::stateful_set::OWNED_BY;
 use crate::{
     crd::{FLAG, HOLD},
     error::api_error_text,

@@ -3,8 +3,8 @@
 pub(crate) mod certificate;
 pub mod credentials;
 pub(crate) mod kubeconfig;
-pub(crate) mod namespace;
 pub(crate) mod node_credentials;
+pub(crate) mod objects;
 pub(crate) mod presence;
 pub(crate) mod server;
 pub(crate) mod upgrades;

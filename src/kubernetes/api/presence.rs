@@ -1,7 +1,7 @@
 //! Finds out whether an operator runs. It writes no status while nothing changes, so only its Lease
 //! tells.
 
-use super::namespace::namespace_of;
+use super::objects::namespace_of;
 use crate::{
     crd::{ATTENDED_UNTIL, Group0Upgrade},
     error::api_error_text,

@@ -7,13 +7,13 @@
 use super::{
     lease::{Candidate, Leadership},
     platform::KubernetesPlatform,
-    upgrade,
+    task,
 };
 use crate::{
     crd::Group0Upgrade,
     kubernetes::{
         FIELD_MANAGER, FORWARD_SILENCE_MAX,
-        api::{namespace::namespace_of, presence::embedded_lease, server::ApiServer},
+        api::{objects::namespace_of, presence::embedded_lease, server::ApiServer},
         observe::caches::{Caches, ClusterCaches},
     },
     reconcile::operator::{Operator, Reconciled},
@@ -168,7 +168,7 @@ impl Task<'_> {
                     failures = 0;
                     self.state.send_replace(State::Serving);
 
-                    let wait = upgrade::wait(&self.platform, &plan, &mut self.changed);
+                    let wait = task::wait(&self.platform, &plan, &mut self.changed);
                     if plan.actions.is_empty() {
                         drop(timeout(READ_EVERY, wait).await);
                     } else {

@@ -1,6 +1,6 @@
 //! Reads the capacity of the PVCs of a pod.
 
-use super::{observed::Reader, pod};
+use super::{pod, reader::Reader};
 use std::collections::BTreeMap;
 
 /// Returns the bytes of each PVC that has a capacity, by its name.

@@ -1,8 +1,8 @@
 //! Reads from the status and the log of a pod why its server has ended.
 
 use super::{
-    observed::{Reader, container_of},
     pod::{failing_init_container, last_failure},
+    reader::{Reader, container_of},
 };
 use crate::{
     crd::{ClusterRef, Group0Upgrade},

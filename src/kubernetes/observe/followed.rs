@@ -1,6 +1,6 @@
 //! Keeps one follower for the node of each pod, in every dialect.
 
-use super::observed::{Cached, Member};
+use super::reader::{Cached, Member};
 use crate::{
     client::follow::Follow,
     observation::{NodeFacts, NodeView, Part, PodName},

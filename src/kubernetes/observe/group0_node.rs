@@ -2,7 +2,7 @@
 
 use super::{
     followed::Followed,
-    observed::{Cached, Member, Reader},
+    reader::{Cached, Member, Reader},
     template, writers,
 };
 use crate::{

@@ -5,8 +5,8 @@ use super::{
     kubernetes_node::{Machine, lacks_address},
     layout::{self, Disks, Rack, USERS_REVISION, command::CommandLine, image},
     network::{Names, Network},
-    observed::{Cached, Reader},
     pod::{address, is_admitted, node_name},
+    reader::{Cached, Reader},
     readiness, scylla_operator,
     template::{self, REVISION},
 };

@@ -1,8 +1,8 @@
 //! Reads the state of a pod's Kubernetes node, and how a person can fence a lost node there.
 
 use super::{
-    observed::Reader,
     pod::{OUT_OF_SERVICE, address, has_taint, node_name},
+    reader::Reader,
 };
 use crate::observation::Fence;
 use k8s_openapi::api::core::v1::{Node, Pod};

@@ -1,7 +1,7 @@
 //! Reads between two reconciles what only a rollout needs: the requests of clients, and the
 //! settings and the space of a server.
 
-use super::{capacity, observed::Reader};
+use super::{capacity, reader::Reader};
 use crate::{
     client::{
         follow::Follow,

@@ -1,4 +1,4 @@
-//! Turns the cached objects of Kubernetes into an observation: pods ([`pod`]), StatefulSets ([`set`]),
+//! Turns the cached objects of Kubernetes into an observation: pods ([`pod`]), StatefulSets ([`stateful_set`]),
 //! templates ([`template`]), and the [`layout`] of ScyllaDB pods. Follows the nodes in those pods.
 
 pub(crate) mod caches;
@@ -10,16 +10,16 @@ pub(crate) mod instances;
 pub(crate) mod kubernetes_node;
 pub(crate) mod layout;
 pub(crate) mod measurements;
+pub(crate) mod member_volumes;
 pub(crate) mod network;
-pub(crate) mod observed;
-pub(crate) mod places;
 pub(crate) mod pod;
 pub(crate) mod protected_sets;
+pub(crate) mod reader;
 pub(crate) mod readiness;
 pub(crate) mod scylla;
 pub(crate) mod scylla_operator;
-pub(crate) mod set;
-pub(crate) mod settings;
+pub(crate) mod server_container;
+pub(crate) mod stateful_set;
 pub(crate) mod template;
 pub(crate) mod volume;
 pub(crate) mod writers;

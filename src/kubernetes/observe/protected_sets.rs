@@ -1,8 +1,9 @@
 //! Reads from the caches what the admission policies must know about the StatefulSets of a cluster.
 
 use super::{
-    observed::{Cached, Reader, container_of},
-    pod, scylla_operator, set,
+    pod,
+    reader::{Cached, Reader, container_of},
+    scylla_operator, stateful_set,
 };
 use crate::{
     crd::{ClusterRef, Group0Upgrade, ProtectedSet},
@@ -84,7 +85,7 @@ fn described(set: &StatefulSet) -> ProtectedSet {
     ProtectedSet {
         pvc_prefixes: prefixes.take(PREFIXES_MAX).collect(),
         removable_ordinals: Vec::new(),
-        first_ordinal: Some(set::ordinals(set).start).filter(|start| *start != 0),
+        first_ordinal: Some(stateful_set::ordinals(set).start).filter(|start| *start != 0),
         deletes_scaled_pvcs: policy == Some("Delete"),
         allows_member_loss: set.annotations().get(OVERRULE).is_some_and(|value| value == "true"),
         is_managed: scylla_operator::manages(set),
@@ -110,7 +111,7 @@ fn add_spare_volumes(
         let (Some(ordinal), Some(volume)) = (ordinal, volume) else { continue };
 
         let pod = format!("{}-{ordinal}", protected.name);
-        if !set::ordinals(set).contains(&ordinal) && matches!(reader.pod(&pod), Ok(None)) {
+        if !stateful_set::ordinals(set).contains(&ordinal) && matches!(reader.pod(&pod), Ok(None)) {
             places.spare_volumes.insert(volume, pod);
         }
     }

@@ -4,7 +4,7 @@
 use super::{
     followed::Followed,
     measurements::{Measurements, Target},
-    observed::{Cached, Member},
+    reader::{Cached, Member},
 };
 use crate::{
     client::{

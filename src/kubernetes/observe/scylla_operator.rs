@@ -5,7 +5,7 @@ use crate::{
     error::api_error_text,
     kubernetes::{
         actions::requests::{failure, patching},
-        api::namespace::namespace_of,
+        api::objects::namespace_of,
     },
     observation::Writer,
     plan::act::Failure,

@@ -7,8 +7,8 @@ use crate::{
     error::api_error_text,
     group0_node::{ObservedNode, eviction::Eviction},
     kubernetes::{
-        api::{certificate::Certificate, namespace::namespace_of},
-        observe::{observed::container_of, pod},
+        api::{certificate::Certificate, objects::namespace_of},
+        observe::{pod, reader::container_of},
     },
     scylla::eviction::{Grant, RESERVED_FOR},
 };

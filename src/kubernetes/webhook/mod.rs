@@ -24,8 +24,8 @@ pub(super) use server::serve;
 
 use super::{
     actions::requests::find,
-    controller::metrics::Metrics,
-    observe::{observed::container_of, pod},
+    metrics::Metrics,
+    observe::{pod, reader::container_of},
 };
 use crate::{
     crd::Dialect,

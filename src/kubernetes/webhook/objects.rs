@@ -9,10 +9,10 @@ use crate::{
     error::api_error_text,
     kubernetes::{
         actions::requests::find,
-        api::namespace::namespace_of,
+        api::objects::namespace_of,
         observe::{
             layout::{Disks, Revisions},
-            pod, scylla_operator, set, template,
+            pod, scylla_operator, stateful_set, template,
         },
     },
     scylla::{
@@ -105,7 +105,7 @@ pub(super) async fn check_budget(client: &Client, pod: &Pod) -> Result<(), Strin
     let exhausted = budgets.iter().filter(|budget| {
         budget.status.as_ref().is_some_and(|status| status.disruptions_allowed == 0)
     });
-    match set::budgets(exhausted, std::slice::from_ref(pod.labels())).first() {
+    match stateful_set::budgets(exhausted, std::slice::from_ref(pod.labels())).first() {
         Some(name) => Err(format!("The disruption budget {name} allows no eviction now.")),
         None => Ok(()),
     }

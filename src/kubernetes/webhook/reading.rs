@@ -14,12 +14,12 @@ use crate::{
     crd::{ClusterRef, Group0Upgrade},
     error::api_error_text,
     kubernetes::{
-        api::{credentials::Stored, namespace::namespace_of},
+        api::{credentials::Stored, objects::namespace_of},
         observe::{
             layout::{Disks, Rack, Revisions},
             network::Network,
-            observed::ordinal,
             pod::address,
+            reader::ordinal,
         },
     },
     observation::{HostId, Layout},

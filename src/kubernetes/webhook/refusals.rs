@@ -3,7 +3,7 @@
 use crate::{
     crd::Group0Upgrade,
     error::api_error_text,
-    kubernetes::{actions::event, api::namespace::namespace_of, controller::metrics::Metrics},
+    kubernetes::{actions::event, api::objects::namespace_of, metrics::Metrics},
     plan::act::Event,
 };
 use kube::{Resource as _, ResourceExt as _, runtime::events::Recorder};

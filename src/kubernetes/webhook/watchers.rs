@@ -6,7 +6,7 @@ use crate::{
     error::api_error_text,
     kubernetes::{
         api::upgrades::{self, Listed},
-        observe::observed::ordinal,
+        observe::reader::ordinal,
         watches,
     },
 };

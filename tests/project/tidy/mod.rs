@@ -190,7 +190,7 @@ fn each_metric_and_alert_is_in_the_document() {
     let (text, chart) =
         (sources.text(DOCUMENT), sources.text("charts/group0-operator/alerts.yaml"));
     let registered =
-        [sources.text("src/kubernetes/controller/metrics.rs"), sources.text("node/src/metrics.rs")];
+        [sources.text("src/kubernetes/metrics.rs"), sources.text("node/src/metrics.rs")];
     let metrics = interface::differing_metrics(&registered, DOCUMENT, text);
     let unknown = interface::unknown_metrics(DASHBOARD, sources.text(DASHBOARD), text);
     let alerts = interface::untold_alerts(chart, ALERTS, sources.text(ALERTS));

@@ -13,7 +13,7 @@ use crate::{
     client::{rest::Connection, route::Route},
     crd::Group0Upgrade,
     error::api_error_text,
-    kubernetes::observe::observed::container_of,
+    kubernetes::observe::reader::container_of,
     reconcile::database::profile,
 };
 use futures::{StreamExt as _, stream};

@@ -5,7 +5,7 @@ use crate::{
     cli::kubectl::place::Cluster,
     crd::{Group0Upgrade, KIND},
     error::api_error_text,
-    kubernetes::observe::set,
+    kubernetes::observe::stateful_set,
 };
 use k8s_openapi::{
     NamespaceResourceScope,
@@ -43,7 +43,8 @@ impl Objects {
         })
         .await;
         let labels: Vec<_> = pods.iter().flatten().map(|pod| pod.labels().clone()).collect();
-        let budgets = list(cluster, |budget| !set::budgets([budget], &labels).is_empty()).await;
+        let budgets =
+            list(cluster, |budget| !stateful_set::budgets([budget], &labels).is_empty()).await;
         let prefixes: Vec<_> = sets.iter().flatten().flat_map(pvc_prefixes).collect();
         let pvcs =
             list(cluster, |pvc: &PersistentVolumeClaim| is_numbered(&pvc.name_any(), &prefixes))

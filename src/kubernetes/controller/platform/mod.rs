@@ -1,7 +1,7 @@
 //! Implements [`Platform`] for one `Group0Upgrade` in Kubernetes: reads and writes the object,
 //! observes its cluster, and carries out actions.
 
-mod database;
+mod scylla_pods;
 
 use crate::{
     crd::{Dialect, Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
@@ -11,10 +11,11 @@ use crate::{
         api::upgrades,
         observe::{
             caches::{Caches, ClusterCaches},
-            group0_node,
+            group0_node, member_volumes,
             network::Network,
-            observed::{Cached, Reader},
-            places, pod, scylla, set,
+            pod,
+            reader::{Cached, Reader},
+            scylla, stateful_set,
         },
         webhook::Proof,
     },
@@ -191,7 +192,8 @@ impl KubernetesPlatform {
         let sets: Vec<_> =
             spec.cluster_ref.stateful_sets.iter().map(|name| self.reader.set(name)).collect();
         let mut existing = BTreeSet::from([own.clone()]);
-        let owners = sets.iter().flatten().filter_map(|set| set.annotations().get(set::OWNED_BY));
+        let owners =
+            sets.iter().flatten().filter_map(|set| set.annotations().get(stateful_set::OWNED_BY));
 
         if owners.clone().any(|owner| !owner.is_empty() && *owner != own) {
             match self.upgrades().list_metadata(&ListParams::default()).await {
@@ -376,7 +378,8 @@ impl Platform for KubernetesPlatform {
                 let mut environment = group0_node::environment(&self.reader, &spec.cluster_ref);
                 environment.lease = Some(self.lease.clone());
                 environment.unusable_secret = self.group0.unusable_secret();
-                let places = places::read(&self.reader, &cached, &upgrade, &Network::default());
+                let places =
+                    member_volumes::read(&self.reader, &cached, &upgrade, &Network::default());
                 environment.places = Some(places.into());
 
                 Observed::Group0(Observation {

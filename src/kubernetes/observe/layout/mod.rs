@@ -7,24 +7,24 @@ pub(crate) mod image;
 pub(crate) mod mounts;
 pub(crate) mod rack_name;
 mod revisions;
+pub(crate) mod scylla_yaml;
 mod seeds;
-pub(crate) mod server;
 mod storage;
 
+pub(crate) use super::server_container::{server_in, server_of};
 pub(crate) use revisions::Revisions;
-pub(crate) use server::{server_in, server_of};
 pub(crate) use storage::Disks;
 
 use super::{
     network::Names,
     pod::{self, GATE},
     scylla_operator,
-    settings::{self, FoundFile},
+    server_container::NO_TEMPLATE,
     template,
 };
 use crate::{
     crd::ClusterRef,
-    kubernetes::api::namespace::namespace_of,
+    kubernetes::api::objects::namespace_of,
     observation::{
         Configuration, FileSource, Layout, Reading, SeedRole, Server, StopHook, Updater, User,
     },
@@ -36,7 +36,7 @@ use k8s_openapi::api::{
     core::v1::{Container, Pod, PodSpec, PodTemplateSpec},
 };
 use kube::{Client, ResourceExt as _};
-use server::NO_TEMPLATE;
+use scylla_yaml::FoundFile;
 
 /// The annotation of a pod template that `spec.rollout.revision` awaits, and that
 /// `status.completedRevision` repeats.
@@ -55,7 +55,7 @@ pub(crate) struct Rack<'a> {
 impl<'a> Rack<'a> {
     /// A cache could hide a revert, so this asks the API server for the file.
     pub async fn read(client: &Client, set: &'a StatefulSet, cluster: &'a ClusterRef) -> Self {
-        Self { set, cluster, file: settings::find(client, set, cluster).await }
+        Self { set, cluster, file: scylla_yaml::find(client, set, cluster).await }
     }
 
     /// Returns the file, if it has been read.
@@ -170,7 +170,7 @@ impl<'a> Rack<'a> {
 
     fn updater(&self) -> Updater {
         if !scylla_operator::manages(self.set) {
-            let is_on_delete = super::set::is_on_delete(self.set);
+            let is_on_delete = super::stateful_set::is_on_delete(self.set);
             return if is_on_delete { Updater::Nobody } else { Updater::Kubernetes };
         }
 

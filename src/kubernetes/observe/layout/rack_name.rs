@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     crd::ClusterRef,
-    kubernetes::{api::namespace::namespace_of, observe::template},
+    kubernetes::{api::objects::namespace_of, observe::template},
 };
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::ConfigMap};
 use kube::{Api, Client, ResourceExt as _};

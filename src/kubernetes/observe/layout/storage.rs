@@ -4,7 +4,7 @@ use crate::{
     error::api_error_text,
     kubernetes::{
         actions::requests::find,
-        observe::{observed::Reader, pod, volume},
+        observe::{pod, reader::Reader, volume},
     },
     observation::{Backing, Mount, PvcState, Reading, Storage},
     scylla::cluster::storage::LASTING_DATA,

@@ -2,8 +2,9 @@
 
 use super::{
     network::Network,
-    observed::{Cached, Reader, container_of},
-    pod, protected_sets, set,
+    pod, protected_sets,
+    reader::{Cached, Reader, container_of},
+    stateful_set,
 };
 use crate::{
     crd::{Group0Upgrade, MemberStatus, MemberVolume},
@@ -117,7 +118,7 @@ fn neighbours(
     let services: Vec<_> = listed.filter_map(|set| service(&set)).collect();
 
     let is_free = |set: &StatefulSet| {
-        let owner = set.annotations().get(set::OWNED_BY).filter(|owner| !owner.is_empty());
+        let owner = set.annotations().get(stateful_set::OWNED_BY).filter(|owner| !owner.is_empty());
         !cluster.stateful_sets.contains(&set.name_any())
             && owner.is_none_or(|owner| Some(owner) == object.metadata.uid.as_ref())
     };

@@ -4,15 +4,15 @@
 
 use super::{
     lease::Leadership,
-    metrics::Metrics,
     platform::KubernetesPlatform,
-    upgrade::{self, TaskContext},
+    task::{self, TaskContext},
 };
 use crate::{
     crd::Group0Upgrade,
     error::error_text,
     kubernetes::{
         FIELD_MANAGER,
+        metrics::Metrics,
         observe::caches::{Caches, ClusterCaches},
     },
 };
@@ -196,7 +196,7 @@ impl Tasks<'_> {
             metrics: self.leader.metrics.clone(),
         };
         let object = ObjectRef::new(&name.1).within(&name.0);
-        let task = self.set.spawn(upgrade::reconcile_until_deleted(platform, object, context));
+        let task = self.set.spawn(task::reconcile_until_deleted(platform, object, context));
         self.running.insert(name.clone(), Running { task, generation, wake });
     }
 

@@ -1,18 +1,13 @@
 //! Finds the `scylla.yaml` of ScyllaDB pods, and changes it in its ConfigMap. A container reads it
 //! at its next start.
 
-use super::{
-    layout::{
-        mounts::{self, Entry, FILE, Location},
-        server,
-    },
-    scylla_operator, writers,
-};
+use super::mounts::{self, Entry, FILE, Location};
 use crate::{
     crd::ClusterRef,
     kubernetes::{
         actions::requests::{failure, patching},
-        api::namespace::namespace_of,
+        api::objects::namespace_of,
+        observe::{scylla_operator, server_container, writers},
     },
     observation::{Configuration, FileSource},
     plan::act::Failure,
@@ -61,7 +56,7 @@ pub(crate) async fn find(client: &Client, set: &StatefulSet, cluster: &ClusterRe
         Some(map) if is_managed => {
             Ok(Location::AtPath(vec![Entry { map, key: FILE.into(), is_named: true }]))
         }
-        _ => server::location(set, cluster),
+        _ => server_container::location(set, cluster),
     };
     let (entries, volume, is_at_path) = match location {
         Ok(Location::AtPath(entries)) => (entries, None, true),

@@ -2,10 +2,10 @@
 //! deleted, or until this process is no longer the leader. Each object has a task of its own, so
 //! failed reconciles of one object do not delay the others.
 
-use super::{lease::Leadership, metrics::Metrics, platform::KubernetesPlatform};
+use super::{lease::Leadership, platform::KubernetesPlatform};
 use crate::{
     crd::{Group0Upgrade, Phase},
-    kubernetes::api::presence,
+    kubernetes::{api::presence, metrics::Metrics},
     plan::{
         Plan, RECONCILE_EVERY,
         act::{Event, Failure},

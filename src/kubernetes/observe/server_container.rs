@@ -1,9 +1,7 @@
 //! Finds the server's container with the options of a `Group0Upgrade`.
 
-use super::mounts;
-use crate::{
-    crd::ClusterRef, kubernetes::observe::template, observation::Reading, scylla::container,
-};
+use super::{layout::mounts, template};
+use crate::{crd::ClusterRef, observation::Reading, scylla::container};
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
     core::v1::{Container, PodSpec},
@@ -20,7 +18,7 @@ pub(crate) fn server_of<'a>(set: &'a StatefulSet, cluster: &ClusterRef) -> Readi
     server_in(template::pod_spec(set).ok_or(NO_TEMPLATE)?, cluster)
 }
 
-pub(super) const NO_TEMPLATE: &str = "the StatefulSet has no pod template";
+pub(crate) const NO_TEMPLATE: &str = "the StatefulSet has no pod template";
 
 /// Returns where the template of this StatefulSet has `scylla.yaml`.
 pub(in crate::kubernetes) fn location(

@@ -11,12 +11,12 @@ use crate::{
         observe::{
             crashes,
             instances::{self, Surroundings},
-            layout::rack_name,
+            layout::{rack_name, scylla_yaml::SharedFile},
+            member_volumes,
             network::Network,
-            observed::Cached,
-            places, pod,
+            pod,
+            reader::Cached,
             scylla::lacks_a_member,
-            settings::SharedFile,
             writers,
         },
     },
@@ -84,7 +84,7 @@ impl KubernetesPlatform {
         pods.refused_write =
             preconditions.refused_write(client, reader, upgrade, lacks_member).await;
         pods.copied = scylla.copied(cached, upgrade).await;
-        let places = places::read(reader, cached, upgrade, preconditions.services());
+        let places = member_volumes::read(reader, cached, upgrade, preconditions.services());
         pods.observed.environment.places = Some(places.into());
 
         pods.deployer = writers::marked(&upgrade.metadata);

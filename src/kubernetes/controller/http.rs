@@ -1,7 +1,6 @@
 //! `/live`, `/ready` and `/metrics`.
 
-use super::metrics::Metrics;
-use crate::error::Error;
+use crate::{error::Error, kubernetes::metrics::Metrics};
 use axum::{
     Router,
     extract::State,

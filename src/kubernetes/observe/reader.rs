@@ -5,7 +5,7 @@ use super::{
     caches::{Caches, ClusterCaches},
     layout,
     pod::{self, PodContext},
-    set, template, volume,
+    stateful_set, template, volume,
 };
 use crate::{
     crd::{ClusterRef, Dialect, Group0UpgradeSpec, Group0UpgradeStatus, MAX_NODES},
@@ -94,7 +94,7 @@ impl Reader {
     /// one. That is enough to detect that there are too many.
     fn members(&self, rack: usize, set: &StatefulSet) -> BTreeSet<PodName> {
         let name = set.name_any();
-        let mut ordinals: BTreeSet<_> = set::ordinals(set).take(MAX_NODES + 1).collect();
+        let mut ordinals: BTreeSet<_> = stateful_set::ordinals(set).take(MAX_NODES + 1).collect();
 
         // While the pods cannot be read, a surplus one is missed. But every other member is then
         // unknown, too.
@@ -132,7 +132,11 @@ impl Reader {
             match self.set(name) {
                 Ok(set) => {
                     pods.extend(self.members(rack, &set));
-                    sets.push(known(set::observed(&set, &cluster.container, upgrade_exists)));
+                    sets.push(known(stateful_set::observed(
+                        &set,
+                        &cluster.container,
+                        upgrade_exists,
+                    )));
                 }
                 Err(reason) => {
                     pods.extend(Self::former_members(rack, name, status));
@@ -276,7 +280,7 @@ impl Reader {
         }
 
         let budgets = self.caches.budgets.all()?;
-        Ok(set::budgets(budgets.iter().map(AsRef::as_ref), &labels))
+        Ok(stateful_set::budgets(budgets.iter().map(AsRef::as_ref), &labels))
     }
 }
 
