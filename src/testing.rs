@@ -42,7 +42,7 @@ pub mod client {
 
 /// The requests to Kubernetes.
 pub mod kubernetes {
-    pub use crate::kubernetes::FIELD_MANAGER;
+    pub use crate::kubernetes::{FIELD_MANAGER, observe::stateful_set::OWNED_BY};
 
     /// Those that change an object.
     pub mod actions {

@@ -2,6 +2,9 @@
 //!
 //! The [`controller`] reconciles each `Group0Upgrade`. It [`observe`]s the cluster, and carries out
 //! [`actions`]. Every process serves the [`webhook`] for drains.
+//!
+//! Each module imports only those before it: [`api`], [`observe`], [`actions`], [`metrics`],
+//! [`webhook`], [`controller`].
 
 pub mod actions;
 pub mod api;
@@ -17,7 +20,7 @@ use controller::{
     http, leader,
     lease::{Candidate, Leadership},
 };
-use kube::{Client, runtime::watcher};
+use kube::Client;
 use metrics::Metrics;
 use std::{net::SocketAddr, time::Duration};
 use tokio::{
@@ -106,17 +109,9 @@ pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
     released
 }
 
-/// The maximum duration of one watch, in seconds. The operator then begins a new watch. If a
-/// connection dies unnoticed, it is therefore replaced within this time.
-const WATCH_SECONDS: u32 = 30;
-
 /// The longest wait for an answer through a port-forward. A node answers a snapshot, a drain or a removal only at its end. Each
 /// other request to a node has a short limit of its own.
 const FORWARD_SILENCE_MAX: Duration = Duration::from_hours(1);
-
-fn watches() -> watcher::Config {
-    watcher::Config::default().timeout(WATCH_SECONDS)
-}
 
 /// Connects to the API server with the settings of `KUBECONFIG`, or with those of the pod in which
 /// this process runs. The returned client has a timeout for each response, so it cannot be used for

@@ -22,9 +22,10 @@ use crate::{
         },
         observe::{
             crashes,
-            layout::{self, Disks, Rack, Revisions},
+            layout::{Disks, Rack, Revisions},
             network::Network,
             scylla_operator::{self, CLUSTER_LABEL},
+            server_container::server_in,
         },
         webhook,
     },
@@ -453,7 +454,7 @@ fn candidates(set: &StatefulSet, reference: &ClusterRef, is_known: bool) -> Vec<
     }
 
     // The nodes can be read without their container. The layout says that it is not found.
-    let Some(container) = layout::server_in(pod, reference).ok().or(pod.containers.first()) else {
+    let Some(container) = server_in(pod, reference).ok().or(pod.containers.first()) else {
         return Vec::new();
     };
     let (name, first) = (

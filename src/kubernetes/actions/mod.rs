@@ -6,3 +6,4 @@ pub(crate) mod preconditions;
 #[doc(hidden)]
 pub mod replacement;
 pub mod requests;
+pub(crate) mod shared_file;

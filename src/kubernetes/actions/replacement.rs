@@ -5,21 +5,20 @@
 //! So the only seed is then the address of a Service, which leads to a survivor. It also outlasts
 //! that survivor's pod, which matters because a new node keeps its first seeds on its disk.
 
-use super::requests::{failure, patching};
+use super::{requests::patching, shared_file::SharedFile};
 use crate::{
     crd::ClusterRef,
     kubernetes::{
-        api::objects::namespace_of,
+        api::{errors::failure, objects::namespace_of},
         observe::{
-            layout::{command::CommandLine, scylla_yaml::SharedFile, server_of},
-            network::cluster_ip,
-            scylla_operator,
+            layout::command::CommandLine, network::cluster_ip, scylla_operator,
+            server_container::server_of,
         },
     },
     plan::act::Failure,
     scylla::{
         procedure::{
-            pods::NAME_LABEL,
+            pods::{NAME_LABEL, REPLACING_LABEL},
             writes::{LEADER_KEY, REPLACE_KEY},
         },
         settings::{FIXED_SEEDS, edited, has_fixed_seeds, has_seeds, peer_ports, with_seed},
@@ -103,7 +102,10 @@ impl<'a> Rack<'a> {
         if scylla_operator::manages(self.set) {
             // Release 0.2 has put the key into the ConfigMap.
             self.file.change(|text| edited(text, REPLACE_KEY, None)).await?;
-            return scylla_operator::set_replaced(&self.services, pod, host, self.dry_run).await;
+
+            let patch = Patch::Merge(json!({"metadata": {"labels": {REPLACING_LABEL: host}}}));
+            let labeled = self.services.patch(pod, &patching(self.dry_run), &patch).await;
+            return labeled.map(drop).map_err(|error| failure(&error));
         }
 
         // The Service must exist for as long as the file names its address.

@@ -3,11 +3,13 @@
 //! without such a precondition. If a request fails, the error says whether the request may still
 //! have taken effect.
 
-pub use crate::kubernetes::observe::stateful_set::OWNED_BY;
 use crate::{
     crd::{FLAG, HOLD},
-    error::api_error_text,
-    kubernetes::{FIELD_MANAGER, webhook::eviction_error},
+    kubernetes::{
+        FIELD_MANAGER,
+        api::errors::{eviction_error, failure},
+        observe::{pod::GATE, stateful_set::OWNED_BY},
+    },
     plan::act::Failure,
 };
 use k8s_openapi::{
@@ -21,7 +23,7 @@ use k8s_openapi::{
 };
 use kube::{
     Api, Error,
-    api::{DeleteParams, ListParams, ObjectMeta, Patch, PatchParams, PostParams},
+    api::{DeleteParams, ObjectMeta, Patch, PatchParams, PostParams},
 };
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -31,31 +33,6 @@ use std::fmt::Debug;
 /// requests that require an older version then fail. The operator writes a new value each time,
 /// because a patch that changes nothing creates no new version.
 const TOUCHED: &str = "group0.dev/epoch";
-
-/// Converts the error of a request to the API server. A request that the API server has refused
-/// certainly had no effect. After any other error, such as an unreadable answer, the outcome is
-/// unknown.
-pub fn failure(error: &Error) -> Failure {
-    match error {
-        Error::Api(status) if (400..500).contains(&status.code) && status.code != 408 => {
-            Failure::Refused(api_error_text(error))
-        }
-        Error::BuildRequest(_) => Failure::Refused(api_error_text(error)),
-        error => Failure::Unknown(api_error_text(error)),
-    }
-}
-
-/// Returns the object with this name. The operator may list some kinds of which it may not get one.
-pub(crate) async fn find<K: Clone + DeserializeOwned + Debug>(
-    api: Api<K>,
-    name: &str,
-) -> Result<Option<K>, String> {
-    let parameters = ListParams::default().fields(&format!("metadata.name={name}"));
-    match api.list(&parameters).await {
-        Ok(mut list) => Ok(list.items.pop()),
-        Err(error) => Err(format!("{name} cannot be read: {}.", api_error_text(&error))),
-    }
-}
 
 /// Returns the parameters of a patch in the operator's name.
 pub(crate) fn patching(dry_run: bool) -> PatchParams {
@@ -112,7 +89,7 @@ pub async fn touch_pod(pods: &Api<Pod>, name: &str, uid: &str, epoch: u64) -> Re
 
 /// Opens our readiness gate of the pod with this UID.
 pub async fn admit(pods: &Api<Pod>, name: &str, uid: &str) -> Result<(), Failure> {
-    let condition = json!({"type": crate::kubernetes::observe::pod::GATE, "status": "True"});
+    let condition = json!({"type": GATE, "status": "True"});
     let patch = json!({"metadata": {"uid": uid}, "status": {"conditions": [condition]}});
     done(pods.patch_status(name, &PatchParams::default(), &Patch::Strategic(patch)).await)
 }

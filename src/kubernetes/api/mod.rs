@@ -2,6 +2,7 @@
 
 pub(crate) mod certificate;
 pub mod credentials;
+pub(crate) mod errors;
 pub(crate) mod kubeconfig;
 pub(crate) mod node_credentials;
 pub(crate) mod objects;

@@ -84,7 +84,7 @@ impl Leader {
             set: JoinSet::new(),
         };
         let watches = self.apis().into_iter().enumerate().map(|(number, api)| {
-            watcher(api, crate::kubernetes::watches())
+            watcher(api, crate::kubernetes::api::objects::watches())
                 .default_backoff()
                 .map(move |event| (number, event))
                 .boxed()

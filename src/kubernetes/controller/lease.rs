@@ -5,7 +5,10 @@
 //! The Lease counts as expired if it has not changed for its whole duration. Each candidate
 //! measures this time by its own clock, so the clocks need not be synchronized.
 
-use crate::error::{Error, api_error_text};
+use crate::{
+    error::{Error, api_error_text},
+    kubernetes::api::objects::acquired,
+};
 use k8s_openapi::{
     api::coordination::v1::{Lease, LeaseSpec},
     apimachinery::pkg::apis::meta::v1::MicroTime,
@@ -163,14 +166,5 @@ impl Candidate {
                 .map_err(failed)?;
         }
         Ok(())
-    }
-}
-
-/// Whether the write succeeded. A conflict means that another process was faster.
-pub(crate) fn acquired<T>(result: Result<T, kube::Error>) -> Result<bool, kube::Error> {
-    match result {
-        Ok(_) => Ok(true),
-        Err(kube::Error::Api(status)) if status.code == 409 => Ok(false),
-        Err(error) => Err(error),
     }
 }

@@ -180,8 +180,10 @@ async fn watch_until_failure<K>(
 where
     K: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned + Send + Sync + 'static,
 {
-    let mut events =
-        pin!(watcher(api.clone(), crate::kubernetes::watches()).modify(drop_managed_fields));
+    let mut events = pin!(
+        watcher(api.clone(), crate::kubernetes::api::objects::watches())
+            .modify(drop_managed_fields)
+    );
     while let Some(event) = events.next().await {
         match event {
             Ok(event) => {

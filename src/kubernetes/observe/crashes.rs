@@ -2,7 +2,8 @@
 
 use super::{
     pod::{failing_init_container, last_failure},
-    reader::{Reader, container_of},
+    reader::Reader,
+    server_container::container_of,
 };
 use crate::{
     crd::{ClusterRef, Group0Upgrade},

@@ -3,11 +3,12 @@
 
 use super::{
     kubernetes_node::{Machine, lacks_address},
-    layout::{self, Disks, Rack, USERS_REVISION, command::CommandLine, image},
+    layout::{Disks, Rack, USERS_REVISION, command::CommandLine, image},
     network::{Names, Network},
     pod::{address, is_admitted, node_name},
     reader::{Cached, Reader},
     readiness, scylla_operator,
+    server_container::server_of,
     template::{self, REVISION},
 };
 use crate::{
@@ -123,7 +124,7 @@ fn command_settings(reader: &Reader, cached: &Cached, object: &Group0Upgrade) ->
 
     // If the usual name is wrong, kubectl refuses the command.
     let first_set = reader.rack(cluster, 0).ok();
-    let server = first_set.as_ref().and_then(|set| layout::server_of(set, cluster).ok());
+    let server = first_set.as_ref().and_then(|set| server_of(set, cluster).ok());
     let container_name = server.map_or(CONTAINER, |server| &server.name);
 
     let Commands(mut settings) = Commands::in_pods(&reader.namespace, container_name, cluster);
@@ -151,7 +152,7 @@ fn instance(
 ) -> Option<Instance> {
     let Rack { set, cluster, .. } = *rack;
     let pvcs = live_pvcs(reader, set, name).ok()?;
-    let server = layout::server_of(set, cluster).ok()?;
+    let server = server_of(set, cluster).ok()?;
 
     let mut probes = server.liveness_probe.iter().chain(&server.startup_probe);
     let newest_pvc = pvcs.iter().filter_map(|pvc| pvc.creation_timestamp()).max();

@@ -3,7 +3,8 @@
 use super::{
     network::Network,
     pod, protected_sets,
-    reader::{Cached, Reader, container_of},
+    reader::{Cached, Reader},
+    server_container::container_of,
     stateful_set,
 };
 use crate::{

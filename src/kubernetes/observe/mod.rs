@@ -1,5 +1,6 @@
-//! Turns the cached objects of Kubernetes into an observation: pods ([`pod`]), StatefulSets ([`stateful_set`]),
-//! templates ([`template`]), and the [`layout`] of ScyllaDB pods. Follows the nodes in those pods.
+//! Turns the cached objects of Kubernetes into an observation: pods ([`pod`]), StatefulSets
+//! ([`stateful_set`]), templates ([`template`]), and the [`layout`] of ScyllaDB pods. Follows the nodes
+//! in those pods. It changes no object.
 
 pub(crate) mod caches;
 pub(crate) mod capacity;

@@ -2,8 +2,10 @@
 
 use super::{
     pod,
-    reader::{Cached, Reader, container_of},
-    scylla_operator, stateful_set,
+    reader::{Cached, Reader},
+    scylla_operator,
+    server_container::container_of,
+    stateful_set,
 };
 use crate::{
     crd::{ClusterRef, Group0Upgrade, ProtectedSet},

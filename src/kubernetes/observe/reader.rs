@@ -3,12 +3,13 @@
 
 use super::{
     caches::{Caches, ClusterCaches},
-    layout,
     pod::{self, PodContext},
-    stateful_set, template, volume,
+    server_container::container_of,
+    stateful_set::{self, ordinal},
+    template, volume,
 };
 use crate::{
-    crd::{ClusterRef, Dialect, Group0UpgradeSpec, Group0UpgradeStatus, MAX_NODES},
+    crd::{ClusterRef, Group0UpgradeSpec, Group0UpgradeStatus, MAX_NODES},
     observation::{KubernetesNode, Part, Pod, PodName, Set},
 };
 use k8s_openapi::{
@@ -282,24 +283,6 @@ impl Reader {
         let budgets = self.caches.budgets.all()?;
         Ok(stateful_set::budgets(budgets.iter().map(AsRef::as_ref), &labels))
     }
-}
-
-/// Returns the container in which the node runs. If none is found, that is the name in `spec`, which
-/// no container has.
-pub fn container_of(pod: &ApiPod, cluster: &ClusterRef) -> String {
-    if cluster.dialect == Dialect::ScyllaDb
-        && let Some(spec) = &pod.spec
-        && let Ok(server) = layout::server_in(spec, cluster)
-    {
-        return server.name.clone();
-    }
-
-    cluster.container.clone()
-}
-
-/// Returns the ordinal of a pod, if its name fits this StatefulSet.
-pub(crate) fn ordinal(set: &str, pod: &str) -> Option<u32> {
-    pod.strip_prefix(set)?.strip_prefix('-')?.parse().ok()
 }
 
 fn controls(set: &StatefulSet, pod: &ApiPod) -> bool {

@@ -2,13 +2,7 @@
 
 use super::{template, writers};
 use crate::{
-    error::api_error_text,
-    kubernetes::{
-        actions::requests::{failure, patching},
-        api::objects::namespace_of,
-    },
-    observation::Writer,
-    plan::act::Failure,
+    error::api_error_text, kubernetes::api::objects::namespace_of, observation::Writer,
     scylla::procedure::pods::REPLACING_LABEL,
 };
 use k8s_openapi::{
@@ -20,7 +14,7 @@ use k8s_openapi::{
 };
 use kube::{
     Api, Client, Error, ResourceExt as _,
-    api::{ApiResource, DynamicObject, GroupVersionKind, Patch},
+    api::{ApiResource, DynamicObject, GroupVersionKind},
 };
 use std::sync::Arc;
 
@@ -150,17 +144,6 @@ pub(crate) fn leftover_label<'a>(
         namespace_of(set),
         names.join(" ")
     ))
-}
-
-/// Names the host that the next node in this pod replaces, or none.
-pub(crate) async fn set_replaced(
-    services: &Api<Service>,
-    pod: &str,
-    host: Option<&str>,
-    dry_run: bool,
-) -> Result<(), Failure> {
-    let patch = Patch::Merge(serde_json::json!({"metadata": {"labels": {REPLACING_LABEL: host}}}));
-    services.patch(pod, &patching(dry_run), &patch).await.map(drop).map_err(|error| failure(&error))
 }
 
 /// Returns the pods of this StatefulSet's cluster that belong to a job, such as a cleanup.

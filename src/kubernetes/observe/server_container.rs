@@ -1,10 +1,14 @@
 //! Finds the server's container with the options of a `Group0Upgrade`.
 
-use super::{layout::mounts, template};
-use crate::{crd::ClusterRef, observation::Reading, scylla::container};
+use super::template;
+use crate::{
+    crd::{ClusterRef, Dialect},
+    observation::Reading,
+    scylla::container,
+};
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
-    core::v1::{Container, PodSpec},
+    core::v1::{Container, Pod, PodSpec},
 };
 
 /// Returns the server's container in a pod, or in a template.
@@ -20,11 +24,15 @@ pub(crate) fn server_of<'a>(set: &'a StatefulSet, cluster: &ClusterRef) -> Readi
 
 pub(crate) const NO_TEMPLATE: &str = "the StatefulSet has no pod template";
 
-/// Returns where the template of this StatefulSet has `scylla.yaml`.
-pub(in crate::kubernetes) fn location(
-    set: &StatefulSet,
-    cluster: &ClusterRef,
-) -> Reading<mounts::Location> {
-    let pod = template::pod_spec(set).ok_or(NO_TEMPLATE)?;
-    Ok(mounts::location(pod, server_in(pod, cluster)?))
+/// Returns the container in which the node runs. If none is found, that is the name in `spec`, which
+/// no container has.
+pub fn container_of(pod: &Pod, cluster: &ClusterRef) -> String {
+    if cluster.dialect == Dialect::ScyllaDb
+        && let Some(spec) = &pod.spec
+        && let Ok(server) = server_in(spec, cluster)
+    {
+        return server.name.clone();
+    }
+
+    cluster.container.clone()
 }

@@ -92,6 +92,11 @@ pub fn budgets<'a>(
     names
 }
 
+/// Returns the ordinal of a pod, if its name fits this StatefulSet.
+pub(crate) fn ordinal(set: &str, pod: &str) -> Option<u32> {
+    pod.strip_prefix(set)?.strip_prefix('-')?.parse().ok()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -3,7 +3,7 @@
 
 use crate::{
     error::api_error_text,
-    kubernetes::controller::lease::acquired,
+    kubernetes::api::objects::acquired,
     scylla::eviction::{Grant, RESERVED_FOR},
 };
 use k8s_openapi::api::coordination::v1::Lease;

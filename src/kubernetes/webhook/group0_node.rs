@@ -8,7 +8,7 @@ use crate::{
     group0_node::{ObservedNode, eviction::Eviction},
     kubernetes::{
         api::{certificate::Certificate, objects::namespace_of},
-        observe::{pod, reader::container_of},
+        observe::{pod, server_container::container_of},
     },
     scylla::eviction::{Grant, RESERVED_FOR},
 };

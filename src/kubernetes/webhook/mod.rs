@@ -1,7 +1,7 @@
 //! The admission webhook by which a drain asks whether the pod of a node may stop.
 //!
 //! Every replica answers, whether it leads or not. It takes a new [`reading`] for each question,
-//! and stores each yes in the [`grant_store`] that all replicas share. [`server`] speaks to the API
+//! and stores each yes in the [`grants`] that all replicas share. [`server`] speaks to the API
 //! server, with a [`certificate`] of its own, and recognises it by a [`secret`]. [`watchers`] knows which
 //! pods concern us, and the [`registration`] asks for only their evictions. [`refusals`] reports a drain
 //! that waits for long. [`presence`] proves that the API server gets through.
@@ -18,14 +18,14 @@ mod secret;
 mod server;
 mod watchers;
 
+pub(super) use presence::Proof;
 pub(crate) use presence::state;
-pub(super) use presence::{Proof, eviction_error};
 pub(super) use server::serve;
 
 use super::{
-    actions::requests::find,
+    api::objects::find,
     metrics::Metrics,
-    observe::{pod, reader::container_of},
+    observe::{pod, server_container::container_of},
 };
 use crate::{
     crd::Dialect,

@@ -8,8 +8,7 @@ use crate::{
     crd::Group0Upgrade,
     error::api_error_text,
     kubernetes::{
-        actions::requests::find,
-        api::objects::namespace_of,
+        api::objects::{find, namespace_of},
         observe::{
             layout::{Disks, Revisions},
             pod, scylla_operator, stateful_set, template,

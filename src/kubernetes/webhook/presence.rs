@@ -1,8 +1,11 @@
 //! Finds out whether the webhook protects a namespace. Only an answer to the dry run of an eviction
 //! proves that the API server reaches it.
 
-use super::secret;
-use crate::{error::api_error_text, observation::Webhook};
+use crate::{
+    error::api_error_text,
+    kubernetes::api::errors::{WEBHOOK_NAME, eviction_error},
+    observation::Webhook,
+};
 use k8s_openapi::api::{
     admissionregistration::v1::ValidatingWebhookConfiguration, core::v1::Pod, policy::v1::Eviction,
 };
@@ -14,9 +17,6 @@ use kube::{
 use serde_json::Value;
 use std::{collections::BTreeMap, time::Duration};
 use tokio::time::{Instant, timeout};
-
-/// Its name in the chart.
-pub(super) const NAME: &str = "evictions.group0.dev";
 
 /// The pod that the dry run names. The API server asks its webhooks before it seeks a pod.
 pub(super) const PROBE: &str = "group0-webhook-probe-0";
@@ -65,19 +65,6 @@ impl Proof {
     }
 }
 
-/// Returns why an eviction has failed, and the next step if the API server could not call the webhook.
-pub(in crate::kubernetes) fn eviction_error(error: &kube::Error) -> String {
-    let text = secret::redacted(&api_error_text(error));
-    if !text.contains(&format!("failed calling webhook \"{NAME}\"")) {
-        return text;
-    }
-
-    format!(
-        "{text}. The API server does not reach the eviction webhook. If that lasts, open the \
-         chart's evictionWebhook.port of the operator's pods to it"
-    )
-}
-
 /// Returns the state for a command, which does not know the options of the operator.
 pub(crate) async fn state(client: &Client, namespace: &str) -> Webhook {
     match is_installed(client, namespace).await {
@@ -102,7 +89,7 @@ async fn dry_run(client: &Client, namespace: &str) -> Webhook {
 
     match answer {
         Err(kube::Error::Api(status)) if status.message.contains(ECHO) => Webhook::Reached,
-        Err(kube::Error::Api(status)) if status.message.contains(NAME) => {
+        Err(kube::Error::Api(status)) if status.message.contains(WEBHOOK_NAME) => {
             Webhook::Unreached("has failed at the call of the webhook".into())
         }
         Err(kube::Error::Api(status)) if status.code == 404 => {
@@ -126,6 +113,6 @@ async fn is_installed(client: &Client, namespace: &str) -> Result<bool, String> 
     Ok(webhooks.any(|webhook| {
         let selector = webhook.namespace_selector.map(Selector::try_from);
         let selects = selector.is_none_or(|selector| selector.is_ok_and(|it| it.matches(&labels)));
-        webhook.name == NAME && selects
+        webhook.name == WEBHOOK_NAME && selects
     }))
 }

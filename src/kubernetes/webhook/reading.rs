@@ -19,7 +19,7 @@ use crate::{
             layout::{Disks, Rack, Revisions},
             network::Network,
             pod::address,
-            reader::ordinal,
+            stateful_set::ordinal,
         },
     },
     observation::{HostId, Layout},

@@ -6,11 +6,17 @@
 
 use super::{
     certificate::{self, Certificate},
-    presence::{NAME, PROBE},
+    presence::PROBE,
     secret::{self, Accepted},
     watchers::{Sets, Watchers},
 };
-use crate::{error::api_error_text, kubernetes::FIELD_MANAGER};
+use crate::{
+    error::api_error_text,
+    kubernetes::{
+        FIELD_MANAGER,
+        api::errors::{WEBHOOK_NAME, redacted},
+    },
+};
 use k8s_openapi::{
     api::admissionregistration::v1::{
         MatchCondition, RuleWithOperations, ValidatingWebhook, ValidatingWebhookConfiguration,
@@ -89,7 +95,7 @@ impl Registration {
         let parameters =
             PostParams { field_manager: Some(FIELD_MANAGER.into()), ..PostParams::default() };
         let result = self.api.replace(&self.name, &parameters, &configuration).await;
-        result.map_err(|error| secret::redacted(&api_error_text(&error)))?;
+        result.map_err(|error| redacted(&api_error_text(&error)))?;
 
         self.learn(&written).await;
         Ok(Publication::Changed)
@@ -129,7 +135,9 @@ fn own_webhook(
     configuration: &mut ValidatingWebhookConfiguration,
 ) -> Result<&mut ValidatingWebhook, String> {
     let mut webhooks = configuration.webhooks.iter_mut().flatten();
-    webhooks.find(|webhook| webhook.name == NAME).ok_or(format!("it has no webhook {NAME}"))
+    webhooks
+        .find(|webhook| webhook.name == WEBHOOK_NAME)
+        .ok_or(format!("it has no webhook {WEBHOOK_NAME}"))
 }
 
 /// Lets this webhook get the evictions of these StatefulSets. Other conditions stay.

@@ -4,6 +4,7 @@
 //! The API server quotes that path when a call fails. So each replica replaces the secret when it
 //! starts, and the operator's own messages leave it out.
 
+use crate::kubernetes::api::errors::WEBHOOK_PATH;
 use hyper::Uri;
 use k8s_openapi::api::admissionregistration::v1::WebhookClientConfig;
 use sha2::{Digest as _, Sha256};
@@ -11,7 +12,6 @@ use std::time::Duration;
 use tokio::time::Instant;
 use tokio_rustls::rustls::crypto::ring;
 
-pub(super) const PATH: &str = "/evictions/";
 /// An API server learns of a new path within this time.
 const FORMER_LASTS: Duration = Duration::from_secs(10);
 
@@ -22,7 +22,7 @@ pub(super) fn of(config: &WebhookClientConfig) -> Option<&str> {
         None => config.url.as_ref()?,
     };
 
-    let (_, secret) = path.split_once(PATH)?;
+    let (_, secret) = path.split_once(WEBHOOK_PATH)?;
     Some(secret).filter(|secret| !secret.is_empty())
 }
 
@@ -31,7 +31,7 @@ pub(super) fn replace(config: &mut WebhookClientConfig) -> Result<(), String> {
     let mut random = [0; 16];
     let source = ring::default_provider().secure_random;
     source.fill(&mut random).map_err(|_| "the system gives no random numbers")?;
-    let path = format!("{PATH}{:032x}", u128::from_be_bytes(random));
+    let path = format!("{WEBHOOK_PATH}{:032x}", u128::from_be_bytes(random));
 
     if let Some(service) = &mut config.service {
         service.path = Some(path);
@@ -42,17 +42,6 @@ pub(super) fn replace(config: &mut WebhookClientConfig) -> Result<(), String> {
     let server = url.as_ref().and_then(Uri::authority).ok_or("its clientConfig names no host")?;
     config.url = Some(format!("https://{server}{path}"));
     Ok(())
-}
-
-/// Returns an error of the API server without the secret.
-pub(in crate::kubernetes) fn redacted(error: &str) -> String {
-    match error.split_once(PATH) {
-        Some((before, rest)) => {
-            let after = rest.trim_start_matches(|letter: char| letter.is_ascii_hexdigit());
-            format!("{before}{PATH}…{}", redacted(after))
-        }
-        None => error.to_owned(),
-    }
 }
 
 /// The secrets that this replica accepts.
@@ -83,6 +72,7 @@ impl Accepted {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::kubernetes::api::errors::redacted;
 
     #[test]
     fn a_replaced_secret_soon_ends() {

@@ -2,7 +2,8 @@
 //! replica is ready only once its certificate is trusted, and goes on answering while its Service
 //! drops it.
 
-use super::{ANSWER_MAX, Webhook, registration::Publication, secret};
+use super::{ANSWER_MAX, Webhook, registration::Publication};
+use crate::kubernetes::api::errors::WEBHOOK_PATH;
 use axum::{
     Json, Router,
     extract::{DefaultBodyLimit, Path, Request, State},
@@ -57,7 +58,7 @@ pub(in crate::kubernetes) async fn serve(
     let tls = watch::Sender::new(None);
     let sets_changed = Notify::new();
     let routes = Router::new()
-        .route(&format!("{}{{secret}}", secret::PATH), post(eviction))
+        .route(&format!("{}{{secret}}", WEBHOOK_PATH), post(eviction))
         .route_layer(middleware::from_fn_with_state(webhook.clone(), authenticate))
         .layer(DefaultBodyLimit::max(REVIEW_BYTES_MAX))
         .with_state(webhook.clone());

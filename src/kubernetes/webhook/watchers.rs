@@ -5,9 +5,11 @@ use crate::{
     crd::{Group0Upgrade, Phase},
     error::api_error_text,
     kubernetes::{
-        api::upgrades::{self, Listed},
-        observe::reader::ordinal,
-        watches,
+        api::{
+            objects::watches,
+            upgrades::{self, Listed},
+        },
+        observe::stateful_set::ordinal,
     },
 };
 use futures::{StreamExt as _, future::join_all, stream::select_all};

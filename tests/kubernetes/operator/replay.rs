@@ -5,7 +5,7 @@
 use crate::scene::{SET, Scene, UPGRADE};
 use group0_operator::testing::{
     crd::{Group0Upgrade, Group0UpgradeStatus},
-    kubernetes::actions::requests,
+    kubernetes::{OWNED_BY, actions::requests},
 };
 use group0_testkit::script::{Cluster, Deed, State, play, scripts};
 use k8s_openapi::api::{
@@ -185,7 +185,7 @@ impl Cluster for Real {
 
     async fn state(&mut self) -> State {
         let set = self.scene.set().await;
-        let owner = set.annotations().get(requests::OWNED_BY).cloned();
+        let owner = set.annotations().get(OWNED_BY).cloned();
         let present = self.scene.object().await.and_then(|object| object.uid());
         let uid = |pods: &[Pod]| -> Vec<_> { pods.iter().map(ResourceExt::uid).collect() };
         State {

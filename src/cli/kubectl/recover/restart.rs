@@ -5,7 +5,7 @@ use crate::{
     cli::kubectl::place::Cluster,
     crd::{ClusterRef, DueCommand, DueKind, Group0Upgrade},
     error::Error,
-    kubernetes::observe::{reader::container_of, scylla_operator::CLUSTER_LABEL},
+    kubernetes::observe::{scylla_operator::CLUSTER_LABEL, server_container::container_of},
     plan::blocker::BlockerKind,
     scylla::procedure::pods::restart_script,
 };

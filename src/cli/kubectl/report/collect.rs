@@ -13,7 +13,7 @@ use crate::{
     client::{rest::Connection, route::Route},
     crd::Group0Upgrade,
     error::api_error_text,
-    kubernetes::observe::reader::container_of,
+    kubernetes::observe::server_container::container_of,
     reconcile::database::profile,
 };
 use futures::{StreamExt as _, stream};

@@ -8,7 +8,7 @@ use crate::{
     error::api_error_text,
     kubernetes::{
         actions::{backup, event, preconditions::Preconditions, requests},
-        api::upgrades,
+        api::{errors, upgrades},
         observe::{
             caches::{Caches, ClusterCaches},
             group0_node, member_volumes,
@@ -235,7 +235,7 @@ impl KubernetesPlatform {
         self.upgrades()
             .replace_status(&self.name, &parameters, object)
             .await
-            .map_err(|error| requests::failure(&error))
+            .map_err(|error| errors::failure(&error))
     }
 
     async fn back_up(&self, node: &PodName, run_id: &str) -> Result<(), Failure> {
@@ -295,12 +295,12 @@ impl Platform for KubernetesPlatform {
         if matches!(error, kube::Error::SerdeError(_)) {
             let report =
                 upgrades::report_unreadable(&self.client, &self.reader.namespace, &self.name);
-            if let Some(message) = report.await.map_err(|error| requests::failure(&error))? {
+            if let Some(message) = report.await.map_err(|error| errors::failure(&error))? {
                 return Err(Failure::Refused(message));
             }
         }
 
-        Err(requests::failure(&error))
+        Err(errors::failure(&error))
     }
 
     /// With an older CRD, the API server would drop fields without an error. So a dry run first

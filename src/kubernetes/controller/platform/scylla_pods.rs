@@ -7,11 +7,13 @@ use crate::{
         actions::{
             replacement::{Replacement, announce},
             requests::{self, PodStop},
+            shared_file::SharedFile,
         },
+        api::errors,
         observe::{
             crashes,
             instances::{self, Surroundings},
-            layout::{rack_name, scylla_yaml::SharedFile},
+            layout::rack_name,
             member_volumes,
             network::Network,
             pod,
@@ -199,7 +201,7 @@ impl KubernetesPlatform {
         let api =
             Api::<PersistentVolumeClaim>::namespaced(self.client.clone(), &self.reader.namespace);
         let list = api.list_metadata(&ListParams::default()).await;
-        let list = list.map_err(|error| requests::failure(&error))?;
+        let list = list.map_err(|error| errors::failure(&error))?;
         let uids: Vec<_> = list.into_iter().filter_map(|pvc| pvc.metadata.uid).collect();
         let old_claims: Vec<_> = pvcs.iter().filter(|pvc| uids.contains(&pvc.uid)).collect();
         if old_claims.is_empty() {

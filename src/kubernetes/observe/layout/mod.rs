@@ -11,7 +11,6 @@ pub(crate) mod scylla_yaml;
 mod seeds;
 mod storage;
 
-pub(crate) use super::server_container::{server_in, server_of};
 pub(crate) use revisions::Revisions;
 pub(crate) use storage::Disks;
 
@@ -19,7 +18,7 @@ use super::{
     network::Names,
     pod::{self, GATE},
     scylla_operator,
-    server_container::NO_TEMPLATE,
+    server_container::{NO_TEMPLATE, server_in, server_of},
     template,
 };
 use crate::{

@@ -3,11 +3,14 @@
 
 use super::{
     command::{CommandLine, is_dynamic},
-    mounts, server_of,
+    mounts,
 };
 use crate::{
     crd::ClusterRef,
-    kubernetes::{api::objects::namespace_of, observe::template},
+    kubernetes::{
+        api::objects::namespace_of,
+        observe::{server_container::server_of, template},
+    },
 };
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::ConfigMap};
 use kube::{Api, Client, ResourceExt as _};

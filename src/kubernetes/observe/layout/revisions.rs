@@ -1,6 +1,6 @@
 //! Reads the templates of outdated pods for a program that has no cache.
 
-use crate::kubernetes::observe::{reader::ordinal, template::former_revision};
+use crate::kubernetes::observe::{stateful_set::ordinal, template::former_revision};
 use k8s_openapi::api::{
     apps::v1::{ControllerRevision, StatefulSet},
     core::v1::Pod,

@@ -3,7 +3,7 @@
 use crate::{
     error::api_error_text,
     kubernetes::{
-        actions::requests::find,
+        api::objects::find,
         observe::{pod, reader::Reader, volume},
     },
     observation::{Backing, Mount, PvcState, Reading, Storage},
