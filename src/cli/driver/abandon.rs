@@ -17,31 +17,38 @@ use crate::{
 /// `run` has the run, and the journal without it.
 pub(in crate::cli) async fn abandon(
     run: Option<(OpenRun, impl Recorded)>,
-    (mut journal_store, copies): (JournalStore<LiveStorage>, Copies),
+    mut journal_store: JournalStore<LiveStorage>,
+    copies: Copies,
     mut console: Console,
 ) -> Result<End, Error> {
     let Some((run, journal)) = run else {
         console.events.say("This command has no unfinished run here.");
         return Ok(Outcome::NotNeeded.with_code(0));
     };
+
     if let Err(why) = journal_store.hold(copies).await {
         console.yield_to(why);
         return Ok(Outcome::OtherRun.with_code(STOPPED.exit_code));
     }
+
     let effect =
         "Every node stays as it is. No later run knows of its halt, or of the work that it owes.";
     let entries =
         [run.progress].into_iter().chain(run.halt).chain([effect.into()]).map(Entry::Item);
     console.show_plan(vec![Section::new(format!("Abandon {}.", run.what), entries)]);
+
     if journal_store.is_dry_run() {
         return Ok(PLANNED);
-    } else if !console.confirms("Abandon it?").await {
+    }
+    if !console.confirms("Abandon it?").await {
         return Ok(NOT_CONFIRMED);
     }
-    journal_store.write(&journal).await.map_err(|it| Error::mistake(it.reason()))?;
+
+    journal_store.write(&journal).await.map_err(|failure| Error::mistake(failure.reason()))?;
     journal_store.confirm().await.map_err(|_| {
         Error::mistake("the machines have not taken the record; see `health --ssh`")
     })?;
+
     console.events.say("The run is abandoned.");
     Ok(COMPLETE)
 }

@@ -45,23 +45,29 @@ pub(in crate::cli) fn passed_on(words: impl Iterator<Item = String>) -> Vec<Stri
 pub(in crate::cli) fn next_steps(run: &OpenRun) -> [Option<String>; 2] {
     let Some(command) = run.command else { return [None, None] };
     let options = passed_on(run.options.iter().cloned());
-    let with = |direction: Option<&str>| {
-        let own =
-            [command.name()].into_iter().chain(direction).chain(options.iter().map(String::as_str));
-        again(&own.collect::<Vec<_>>(), &["hosts", "ssh"])
+    let line = |direction: Option<&str>| {
+        let mut own = vec![command.name()];
+        own.extend(direction);
+        own.extend(options.iter().map(String::as_str));
+        again(&own, &["hosts", "ssh"])
     };
-    let direction = if run.is_rollback { "--rollback" } else { "--resume" };
-    [
-        Some(with((command != RunCommand::Recover).then_some(direction))),
-        run.can_roll_back.then(|| with(Some("--rollback"))),
-    ]
+
+    let direction = match command {
+        RunCommand::Recover => None,
+        _ if run.is_rollback => Some("--rollback"),
+        _ => Some("--resume"),
+    };
+    [Some(line(direction)), run.can_roll_back.then(|| line(Some("--rollback")))]
 }
 
 pub(in crate::cli) fn recovery(survivors: &[String], dead: &[Uuid], has_hooks: bool) -> String {
-    let lost: Vec<_> = dead.iter().map(Uuid::to_string).collect();
-    let ssh = (!has_hooks || words::given().any(|it| it == "--ssh")).then_some("--ssh");
     let hosts = survivors.join(",");
-    let own: Vec<_> = ["recover", "--hosts", &hosts].into_iter().chain(ssh).collect();
+    let mut own = vec!["recover", "--hosts", &hosts];
+    if !has_hooks || words::given().any(|word| word == "--ssh") {
+        own.push("--ssh");
+    }
+
+    let lost: Vec<_> = dead.iter().map(Uuid::to_string).collect();
     format!("{} --lost {}", again(&own, &[]), lost.join(","))
 }
 
@@ -84,24 +90,25 @@ pub(in crate::cli) fn plan_of_upgrade(to: Target) -> String {
 
 /// Returns a command of this program with these words, the user's connection, and `also` these of the user's options.
 fn again(own: &[&str], also: &[&str]) -> String {
-    let mut words = words::given();
-    let line = words
-        .next()
-        .into_iter()
-        .chain(own.iter().map(ToString::to_string))
-        .chain(connection(words, also));
-    line.map(|it| shell_word(&it)).collect::<Vec<_>>().join(" ")
+    let mut given = words::given();
+    let program = given.next();
+
+    let mut line = Vec::from_iter(program);
+    line.extend(own.iter().map(ToString::to_string));
+    line.extend(connection(given, also));
+
+    let quoted: Vec<_> = line.iter().map(|word| shell_word(word)).collect();
+    quoted.join(" ")
 }
 
-/// Returns those words of a command line that say how to reach a node and its machine, and `also` these options.
+/// Returns those words of a command line that say how to reach a node and its server, and `also` these options.
 fn connection(words: impl Iterator<Item = String>, also: &[&str]) -> Vec<String> {
     const OTHERS: [&str; 6] = ["verbose", "hosts", "ssh", "save", "from", "output"];
     let shared = Hooks::augment_args(CheckArguments::augment_args(Command::new("")));
-    options(words, |name| {
-        also.contains(&name)
-            || (!OTHERS.contains(&name)
-                && shared.get_arguments().any(|it| it.get_long() == Some(name)))
-    })
+    let is_shared =
+        |name: &str| shared.get_arguments().any(|option| option.get_long() == Some(name));
+
+    options(words, |name| also.contains(&name) || (is_shared(name) && !OTHERS.contains(&name)))
 }
 
 /// Returns the wanted options of a command line, with their values.
@@ -114,23 +121,24 @@ fn options(
         RollArguments::augment_args(Command::new("")),
         UpgradeArguments::augment_args(Command::new("")),
     ];
+    let find = |word: &str| {
+        let name = word.strip_prefix("--")?.split('=').next()?;
+        all.iter().flat_map(Command::get_arguments).find(|option| option.get_long() == Some(name))
+    };
+
     let mut kept = Vec::new();
     while let Some(word) = words.next() {
-        let Some(name) = word.strip_prefix("--").and_then(|it| it.split('=').next()) else {
-            continue;
-        };
-        let Some(option) =
-            all.iter().flat_map(Command::get_arguments).find(|it| it.get_long() == Some(name))
-        else {
-            continue;
-        };
-        if is_wanted(name) {
-            let value = (option.get_action().takes_values() && !word.contains('='))
-                .then(|| words.next())
-                .flatten();
-            kept.extend([word].into_iter().chain(value));
+        if let Some(option) = find(&word)
+            && option.get_long().is_some_and(&is_wanted)
+        {
+            let value_follows = option.get_action().takes_values() && !word.contains('=');
+            kept.push(word);
+            if value_follows {
+                kept.extend(words.next());
+            }
         }
     }
+
     kept
 }
 

@@ -31,6 +31,7 @@ pub(crate) async fn with_result(
         result = Box::pin(run(events.clone())) => result,
         Some(end) = interrupt() => Ok(end),
     };
+
     match &result {
         Ok(end) => events.emit(Event::Result(*end)),
         Err(error) => with_error(output, error),
@@ -55,8 +56,9 @@ pub(super) async fn interrupt() -> Option<End> {
         }
         signal(SignalKind::hangup()).ok()?.recv().await
     };
-    let (mut key, mut end) =
-        (signal(SignalKind::interrupt()).ok()?, signal(SignalKind::terminate()).ok()?);
+    let mut key = signal(SignalKind::interrupt()).ok()?;
+    let mut end = signal(SignalKind::terminate()).ok()?;
+
     let code = tokio::select! {
         Some(()) = hangup => 129,
         _ = key.recv() => 130,
@@ -69,5 +71,10 @@ pub(super) async fn interrupt() -> Option<End> {
 fn ignores_hangup() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    mask.and_then(|it| u64::from_str_radix(it.trim(), 16).ok()).is_none_or(|it| it & 1 == 1)
+
+    match mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()) {
+        // The lowest bit stands for SIGHUP.
+        Some(ignored) => ignored & 1 == 1,
+        None => true,
+    }
 }

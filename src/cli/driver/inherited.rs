@@ -28,7 +28,7 @@ pub(in crate::cli) async fn confirm(
         trusted.add(&Command::all_of(&request.changes), place);
     }
 
-    let mut commands = stored.hand_down(request);
+    let mut commands = stored.inherited_commands(request);
     commands.retain(|command| !trusted.allows(command, place));
     if commands.is_empty() {
         return Ok(());

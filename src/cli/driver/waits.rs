@@ -53,46 +53,59 @@ impl Waits {
 
     /// Shows why the plan waits. Returns for how long that reason has held.
     pub fn show(&mut self, events: &Events, plan: &Plan, now: Timestamp) -> SignedDuration {
-        let advance = plan.journal.active_database_recovery().and_then(|it| it.advance.as_ref());
-        self.estimate = advance.map(|advance| Estimate::after(self.estimate.as_ref(), advance));
-
-        let is_due = |it: &&Advance| {
-            self.advance.as_ref().is_none_or(|(last, at)| {
-                last.unit != it.unit
-                    || now.duration_since(*at)
-                        >= if last == *it { STANDSTILL_EVERY } else { ADVANCE_EVERY }
-            })
-        };
-        if let Some(it @ Advance { unit, left, total, at }) = advance.filter(is_due) {
-            if let Some(line) = self.advance.as_ref().and_then(|(last, _)| growth(last, it)) {
-                events.say(line);
-            }
-            events.emit(Event::Progress {
-                done: total.saturating_sub(*left),
-                total: *total,
-                unit: unit.clone(),
-                last_advance: *at,
-                expected_end: self.estimate.as_ref().and_then(|estimate| estimate.end),
-            });
-            self.advance = Some((it.clone(), now));
+        let recovery = plan.journal.active_database_recovery();
+        match recovery.and_then(|recovery| recovery.advance.as_ref()) {
+            Some(advance) => self.show_advance(events, advance, now),
+            None => self.estimate = None,
         }
-        let text = plan.report.blockers.first().map(|blocker| match blocker {
+
+        // A plan without a reason keeps the former one.
+        let reason = plan.report.blockers.first().map(|blocker| match blocker {
             Blocker::RecoveryStepRunning { step } => step.clone(),
             other => other.to_string(),
         });
-        let same =
-            self.waiting.take().filter(|(known, ..)| text.as_ref().is_none_or(|it| it == known));
-        self.waiting = same.or(text.map(|text| (text, now)));
+        if let Some(reason) = reason
+            && self.waiting.as_ref().is_none_or(|(former, _)| *former != reason)
+        {
+            self.waiting = Some((reason, now));
+        }
+
         if !plan.actions.is_empty() && plan.journal.failed_action.is_none() {
             self.shown.clear();
             self.waiting = None;
         }
-        let Some((text, since)) = &self.waiting else { return SignedDuration::ZERO };
+
+        let Some((reason, since)) = &self.waiting else { return SignedDuration::ZERO };
         let lasted = now.duration_since(*since);
         if lasted >= SHOW_AFTER && plan.actions.is_empty() {
-            self.remind(events, format!("waiting: {text}"), now);
+            self.remind(events, format!("waiting: {reason}"), now);
         }
         lasted
+    }
+
+    fn show_advance(&mut self, events: &Events, advance: &Advance, now: Timestamp) {
+        let estimate = Estimate::after(self.estimate.as_ref(), advance);
+        let expected_end = estimate.end;
+        self.estimate = Some(estimate);
+
+        if let Some((last, shown_at)) = &self.advance {
+            let pause = if last == advance { STANDSTILL_EVERY } else { ADVANCE_EVERY };
+            if last.unit == advance.unit && now.duration_since(*shown_at) < pause {
+                return;
+            }
+            if let Some(line) = growth(last, advance) {
+                events.say(line);
+            }
+        }
+
+        events.emit(Event::Progress {
+            done: advance.total.saturating_sub(advance.left),
+            total: advance.total,
+            unit: advance.unit.clone(),
+            last_advance: advance.at,
+            expected_end,
+        });
+        self.advance = Some((advance.clone(), now));
     }
 }
 
@@ -127,14 +140,13 @@ fn only_a_grown_total_of_the_same_step_is_explained() {
 #[test]
 fn a_long_wait_is_repeated_every_five_minutes() {
     let (sender, said) = std::sync::mpsc::channel();
-    let (events, mut waits) =
-        (Events(std::sync::Arc::new(move |it| sender.send(it).unwrap())), Waits::default());
+    let events = Events(std::sync::Arc::new(move |event| sender.send(event).unwrap()));
+    let mut waits = Waits::default();
+
     for minute in 0..=20 {
-        waits.remind(
-            &events,
-            "it starts".into(),
-            Timestamp::UNIX_EPOCH + SignedDuration::from_mins(minute),
-        );
+        let now = Timestamp::UNIX_EPOCH + SignedDuration::from_mins(minute);
+        waits.remind(&events, "it starts".into(), now);
     }
+
     assert_eq!(said.try_iter().count(), 5);
 }

@@ -109,7 +109,7 @@ async fn start(arguments: &RecoverArguments, events: Events) -> Result<End, Erro
         let run = stored
             .and_then(|object| object.open_runs().pop())
             .map(|run| (run, RecoveryJournal::default()));
-        return abandon(run, (journal_store, cluster.copies()), console).await;
+        return abandon(run, journal_store, cluster.copies(), console).await;
     }
 
     Box::pin(carry_out(Run { arguments, source, cluster, journal_store, stored, facts, console }))

@@ -100,7 +100,7 @@ pub(super) async fn start(
 
     if options.abandon {
         let run = stored.open_runs().into_iter().next().zip(stored.abandoned(&request));
-        return abandon(run, (store, cluster.copies()), console).await;
+        return abandon(run, store, cluster.copies(), console).await;
     }
     if request.undoes.is_some() && store.has_later(RollJournal::KIND) {
         events.say(

@@ -13,7 +13,7 @@ mod restart;
 mod snapshot;
 
 use super::{
-    host::{Connections, Host, inspections::Inspections, restarts::Restarts},
+    host::{Connections, Host, inspections::Inspections, restart::Restarts},
     journal::{RunJournal, file, storage::LiveStorage},
     readers::Reader,
 };

@@ -5,7 +5,7 @@ use crate::{
     observation::{PodName, Service},
     plan::act::Failure,
     scylla::recovery::version_upgrade::lacks,
-    servers::host::{Restart, script::Script},
+    servers::host::{restart::Restart, script::Script},
     stored::journal::Install,
 };
 use std::collections::BTreeMap;

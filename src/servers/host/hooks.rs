@@ -1,4 +1,4 @@
-//! The user's own commands for a machine. Each runs on this computer in `sh`, and gets its values as variables,
+//! The user's own commands for a server. Each runs on this computer in `sh`, and gets its values as variables,
 //! so none becomes code.
 
 use crate::{
@@ -23,7 +23,7 @@ use tokio::{process::Command, time::timeout};
 /// The output of a command is passed on so often.
 const RELAY_EVERY: Duration = Duration::from_millis(100);
 
-/// How the machines are operated. A command of the user wins over its built-in form.
+/// How the servers are operated. A command of the user wins over its built-in form.
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "The machines (your commands win over ssh and systemd)")]
 pub(crate) struct Hooks {
@@ -68,16 +68,21 @@ pub(crate) struct Hooks {
     /// Whether the output of these commands goes to standard error, because a program reads ours.
     #[arg(skip)]
     pub keeps_output_clean: bool,
-    /// Whether the machines are only read, which needs no sudo.
+    /// Whether the servers are only read, which needs no sudo.
     #[arg(skip)]
     pub only_reads: bool,
 }
 
 /// systemctl would take `*` for a pattern, and restart every unit that matches.
 pub(crate) fn unit(text: &str) -> Result<String, &'static str> {
-    let is_name = text.starts_with(|it: char| it.is_ascii_alphanumeric())
-        && text.chars().all(|it| it.is_ascii_alphanumeric() || ":-_.@\\".contains(it));
-    is_name.then(|| text.into()).ok_or("give the name of one systemd unit, such as scylla-server")
+    let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || ":-_.@\\".contains(letter);
+    if !text.starts_with(|first: char| first.is_ascii_alphanumeric())
+        || !text.chars().all(is_allowed)
+    {
+        return Err("give the name of one systemd unit, such as scylla-server");
+    }
+
+    Ok(text.into())
 }
 
 impl Hooks {
@@ -92,8 +97,10 @@ impl Hooks {
 
     /// Describes what these commands and ssh can do together.
     pub fn access(&self, has_ssh: bool) -> HostAccess {
-        let (has_hooks, can_restart) = (self.run_server(), has_ssh || self.run_server());
+        let has_hooks = self.run_server();
+        let can_restart = has_ssh || has_hooks;
         let keeps_copy = self.configure.is_none() && (has_ssh || !has_hooks);
+
         let lacks = |hook: &Option<String>| has_hooks && hook.is_none();
         let capabilities = [
             (Capability::Restart, !can_restart),
@@ -128,22 +135,25 @@ impl Hooks {
             let [output, errors] = [NamedTempFile::new()?, NamedTempFile::new()?];
             let mut child = command.stdout(output.reopen()?).stderr(errors.reopen()?).spawn()?;
             let [mut output, mut errors] = [output, errors].map(NamedTempFile::into_file);
+
             loop {
                 let ended = timeout(RELAY_EVERY, child.wait()).await;
                 let screen: &mut dyn Write =
                     if self.keeps_output_clean { &mut io::stderr() } else { &mut io::stdout() };
                 drop(io::copy(&mut output, screen).and_then(|_| screen.flush()));
                 drop(io::copy(&mut errors, &mut io::stderr()));
+
                 if let Ok(status) = ended {
                     return status;
                 }
             }
         };
-        let ended = run.await.map_err(|it| not_started(&it))?;
-        ended
-            .success()
-            .then_some(())
-            .ok_or_else(|| Failure::Refused(format!("your command ended with {ended}")))
+
+        let status = run.await.map_err(|error| not_started(&error))?;
+        if !status.success() {
+            return Err(Failure::Refused(format!("your command ended with {status}")));
+        }
+        Ok(())
     }
 }
 
@@ -153,8 +163,9 @@ pub(super) fn shell(command: &str, route: &Route) -> Command {
 
 fn shell_after(prelude: &str, command: &str, route: &Route) -> Command {
     // Arguments and variables may have passwords.
-    let program = command.split_whitespace().next().filter(|it| !it.contains('='));
+    let program = command.split_whitespace().next().filter(|word| !word.contains('='));
     wire::log(route, format!("your command, on this computer: {} …", program.unwrap_or_default()));
+
     let mut shell = Command::new("sh");
     shell
         .args(["-c", &[prelude, command].concat()])
@@ -183,15 +194,17 @@ pub(super) async fn captured(command: &mut Command) -> Result<(Output, Option<i3
             .stderr(errors.reopen()?)
             .status()
             .await?;
+
         let errors = String::from_utf8_lossy(&fs::read(errors)?).into_owned();
         Ok((Output { is_success: ended.success(), bytes: fs::read(bytes)?, errors }, ended.code()))
     };
-    run.await.map_err(|it| not_started(&it))
+
+    run.await.map_err(|error| not_started(&error))
 }
 
 /// Returns the output of the command of this option, or why it has failed.
 pub(super) async fn read(option: &str, command: &mut Command) -> Result<Output, String> {
-    let (output, _) = captured(command).await.map_err(|it| it.reason().to_owned())?;
+    let (output, _) = captured(command).await.map_err(|failure| failure.reason().to_owned())?;
     if output.is_success {
         Ok(output)
     } else {

@@ -1,4 +1,4 @@
-//! Keeps the last inspection of each machine. A plan asks for a new one, because each costs a session and sudo.
+//! Keeps the last inspection of each server. A plan asks for a new one, because each costs a session and sudo.
 
 use super::{Host, SESSIONS_MAX, hooks::Hooks};
 use crate::{
@@ -11,27 +11,24 @@ use futures::{StreamExt as _, stream};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Inspects each machine once that ssh reaches, for a command that has no plan yet.
+/// Inspects each server once that ssh reaches, for a command that has no plan yet.
 pub(crate) async fn read<'a>(
     access: &Access,
     hooks: &Hooks,
     routes: impl Iterator<Item = (&'a String, &'a Route)>,
 ) -> Vec<(&'a String, Inspection)> {
-    let reached = routes.filter(|(_, route)| route.ssh().is_some());
-    let all: Vec<_> =
-        reached
-            .map(|(name, route)| async move {
-                (name, Host { access, hooks, route }.inspect(None).await)
-            })
-            .collect();
+    let mut sessions = Vec::new();
+    for (name, route) in routes.filter(|(_, route)| route.ssh().is_some()) {
+        sessions.push(async move { (name, Host { access, hooks, route }.inspect(None).await) });
+    }
 
-    stream::iter(all).buffered(SESSIONS_MAX).collect().await
+    stream::iter(sessions).buffered(SESSIONS_MAX).collect().await
 }
 
 #[derive(Default)]
 pub(crate) struct Inspections {
     all: BTreeMap<PodName, (Inspection, Timestamp)>,
-    /// The machines that were inspected for the present observation.
+    /// The servers that were inspected for the present observation.
     fresh: BTreeSet<PodName>,
 }
 
@@ -45,23 +42,30 @@ impl Inspections {
     /// Begins an observation with these inspections.
     pub fn renew(&mut self, new: impl IntoIterator<Item = (PodName, Inspection)>, now: Timestamp) {
         self.fresh.clear();
-        for (node, seen) in new {
+        for (node, inspection) in new {
             self.fresh.insert(node.clone());
-            self.all.insert(node, (seen, now));
+            self.all.insert(node, (inspection, now));
         }
     }
 
     /// Forgets the file that a successful action has changed.
     pub fn outdate(&mut self, action: &Action) {
-        self.all.retain(|node, _| !action.can_be_reverted() || action.pod() != Some(node));
+        if action.can_be_reverted()
+            && let Some(node) = action.pod()
+        {
+            self.all.remove(node);
+        }
     }
 
     pub fn of(&self, node: &PodName, now: Timestamp) -> Option<Inspection> {
-        let (seen, at) = self.all.get(node)?;
-        let age = now.duration_since(*at).abs().max(SignedDuration::from_millis(1));
-        Some(Inspection {
-            age: if self.fresh.contains(node) { SignedDuration::ZERO } else { age },
-            ..seen.clone()
-        })
+        let (inspection, at) = self.all.get(node)?;
+
+        // The age zero tells a step that the inspection belongs to its own observation.
+        let age = if self.fresh.contains(node) {
+            SignedDuration::ZERO
+        } else {
+            now.duration_since(*at).abs().max(SignedDuration::from_millis(1))
+        };
+        Some(Inspection { age, ..inspection.clone() })
     }
 }

@@ -1,4 +1,4 @@
-//! Reads the log of the server on a machine.
+//! Reads the log of ScyllaDB on a server.
 
 use super::{
     Host,
@@ -21,37 +21,39 @@ impl Host<'_> {
         let seconds = seconds.to_string();
         let output = match &self.hooks.show_log {
             Some(command) => {
-                hooks::read("--show-log", shell(command, self.route).env("LOG_SECONDS", seconds))
-                    .await
-                    .ok()?
+                let mut hook = shell(command, self.route);
+                hooks::read("--show-log", hook.env("LOG_SECONDS", seconds)).await.ok()?
             }
             None => self.built_in()?.log(&seconds, &SIGNS).await.ok()?,
         };
+
         Some(lines(&(output.text() + &output.errors)))
     }
 
     /// Returns the first error of the newest process, if it has started within this time, and has ended.
     pub async fn last_error(self, seconds: i64) -> Option<String> {
         let lines = self.log(seconds).await?;
-        lines[lines.iter().rposition(|it| it.contains(START))?..]
-            .iter()
-            .find(|it| is_end(it))
-            .cloned()
+        let last_start = lines.iter().rposition(|line| line.contains(START))?;
+
+        lines.into_iter().skip(last_start).find(|line| is_end(line))
     }
 
     /// Returns the last line of the user's `--show-log`, without the words that look like a time.
     pub(super) async fn last_message(self) -> Option<String> {
         self.hooks.show_log.as_ref()?;
-        let is_time =
-            |it: &&str| it.starts_with(|it: char| it.is_ascii_digit()) && it.contains(':');
-        Some(self.log(60).await?.pop()?.split(' ').filter(|it| !is_time(it)).collect())
+        let line = self.log(60).await?.pop()?;
+
+        let is_time = |word: &str| {
+            word.starts_with(|first: char| first.is_ascii_digit()) && word.contains(':')
+        };
+        Some(line.split(' ').filter(|word| !is_time(word)).collect())
     }
 
     /// Says that the server still stops, and returns the command that ends it. `None` if it has stopped.
     pub(super) async fn slow_stop(self) -> Option<(String, String)> {
-        let (step, kill) = if let Some(machine) = self.manager() {
-            let kill = format!("sudo systemctl kill -s KILL {}", shell_word(machine.unit));
-            (lines(&machine.stopping().await?).pop(), kill)
+        let (step, kill) = if let Some(systemd) = self.manager() {
+            let kill = format!("sudo systemctl kill -s KILL {}", shell_word(systemd.unit));
+            (lines(&systemd.stopping().await?).pop(), kill)
         } else {
             // Only the log shows which half of the user's command runs.
             let log = self.log(60).await?;

@@ -19,12 +19,12 @@ pub(crate) struct Script<'a> {
 }
 
 fn text(variables: &[(&str, &str)], script: &str) -> String {
-    let bytes: Vec<_> = variables.iter().map(|(name, it)| (*name, it.as_bytes())).collect();
+    let bytes: Vec<_> = variables.iter().map(|(name, value)| (*name, value.as_bytes())).collect();
     String::from_utf8_lossy(&with_variables(&bytes, script)).into()
 }
 
 fn interpreter(script: &str) -> &str {
-    script.lines().next().and_then(|it| it.strip_prefix("#!")).unwrap_or("sh -e")
+    script.lines().next().and_then(|line| line.strip_prefix("#!")).unwrap_or("sh -e")
 }
 
 impl<'a> Script<'a> {
@@ -40,15 +40,18 @@ impl<'a> Script<'a> {
             "dnf" => Some(DNF),
             _ => self.local(),
         };
-        let command = script.map_or_else(
-            || self.name.into(),
-            |it| {
-                text(
-                    &[("script", it), ("interpreter", interpreter(it)), ("arguments", arguments)],
-                    include_str!("run-script.sh"),
-                )
-            },
-        );
+        let command = match script {
+            Some(script) => {
+                let variables = [
+                    ("script", script),
+                    ("interpreter", interpreter(script)),
+                    ("arguments", arguments),
+                ];
+                text(&variables, include_str!("run-script.sh"))
+            }
+            None => self.name.into(),
+        };
+
         let Some(release) = release else { return command };
         let mut variables = vec![("export RELEASE", release)];
         if let Ok(Target { series, .. }) = release.parse()

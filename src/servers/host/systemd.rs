@@ -1,7 +1,7 @@
-//! The built-in form of a machine: ssh, sudo and systemd, as ScyllaDB's packages install them. Nothing here
+//! The built-in form of a server: ssh, sudo and systemd, as ScyllaDB's packages install them. Nothing here
 //! touches the node's data.
 
-use super::Restart;
+use super::restart::Restart;
 use crate::{
     client::{
         scylla::ask::Access,
@@ -23,11 +23,12 @@ use crate::{
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use sha2::{Digest as _, Sha256};
+use std::time::Duration;
 use uuid::Uuid;
 
 #[derive(Clone, Copy)]
 pub(super) struct Systemd<'a> {
-    pub machine: &'a SshMachine,
+    pub server: &'a SshMachine,
     pub unit: &'a str,
     /// The path of `scylla.yaml`, if the user has given it.
     pub file: Option<&'a str>,
@@ -44,11 +45,9 @@ fn succeeded(output: Output) -> Result<Output, Failure> {
 
 /// Keeps all lines of an error that the script has worded.
 fn reported(output: Output) -> Result<Output, Failure> {
-    let own: Vec<_> = output
-        .errors
-        .lines()
-        .skip_while(|it| !it.starts_with("the ") && !it.starts_with("it "))
-        .collect();
+    let is_own = |line: &str| line.starts_with("the ") || line.starts_with("it ");
+    let own: Vec<_> = output.errors.lines().skip_while(|line| !is_own(line)).collect();
+
     if output.is_success || own.is_empty() {
         succeeded(output)
     } else {
@@ -64,6 +63,7 @@ fn before(time: Timestamp, millis: &str) -> Option<Timestamp> {
 fn start_failure(line: &str, asked_at: Timestamp) -> Option<StartFailure> {
     let (kind, rest) = line.split_once(' ')?;
     let (age, text) = rest.split_once(' ')?;
+
     let text = match kind {
         "crash" => format!(
             "the server has crashed {}, and systemd has started it again",
@@ -83,93 +83,100 @@ impl Systemd<'_> {
         script: &str,
     ) -> Result<Output, Failure> {
         let user = if matches!(self.user, User::Root) { " as root" } else { "" };
-        wire::log(self.machine.host(), format!("ssh{user}: {purpose}"));
-        self.machine.run(self.user, &with_variables(variables, script)).await.map_err(|why| {
-            match why.cause {
-                Cause::Broken(_) => Failure::Unknown(why.to_string()),
-                _ => Failure::Refused(why.to_string()),
-            }
+        wire::log(self.server.host(), format!("ssh{user}: {purpose}"));
+
+        let result = self.server.run(self.user, &with_variables(variables, script)).await;
+        result.map_err(|why| match why.cause {
+            Cause::Broken(_) => Failure::Unknown(why.to_string()),
+            _ => Failure::Refused(why.to_string()),
         })
     }
 
+    /// Runs a task of `systemd.sh`, and leaves its exit code to the caller.
     async fn attempt(self, task: &str, variables: &[(&str, &str)]) -> Result<Output, Failure> {
-        let own =
-            [("task", task), ("unit", self.unit), ("given_file", self.file.unwrap_or_default())];
+        let own = [("task", task), ("unit", self.unit), ("given_file", self.file.unwrap_or(""))];
         let all: Vec<_> =
             own.iter().chain(variables).map(|(name, value)| (*name, value.as_bytes())).collect();
-        self.run(&format!("systemd.sh {task} {}", self.unit), &all, include_str!("systemd.sh"))
-            .await
+
+        let purpose = format!("systemd.sh {task} {}", self.unit);
+        self.run(&purpose, &all, include_str!("systemd.sh")).await
     }
 
     async fn task(self, task: &str, variables: &[(&str, &str)]) -> Result<Output, Failure> {
         succeeded(self.attempt(task, variables).await?)
     }
 
-    /// Fails unless ssh leads to the machine of this very node. A `HostName` in the user's settings
+    /// Fails unless ssh leads to the server of this very node. A `HostName` in the user's settings
     /// can lead elsewhere.
     pub async fn identify(self, access: &Access, own: Uuid) -> Result<(), Failure> {
-        let is_own = if let Some(host) = access.host_on(self.machine).await {
+        let is_own = if let Some(host) = access.host_on(self.server).await {
             host == own
         } else {
             let info = self.nodetool(access.api_port, "info").await?.text();
             info.contains(&own.to_string()) || self.has_crashed_at_own_address().await?
         };
 
-        is_own.then_some(()).ok_or_else(|| {
-            Failure::Refused(format!(
-                "on the machine that ssh reaches, neither the REST API nor `nodetool info` shows \
-                 host {own}. If the node has just crashed, run this command again. Otherwise check \
-                 your settings of ssh, and --api-port"
-            ))
-        })
+        if is_own {
+            return Ok(());
+        }
+        Err(Failure::Refused(format!(
+            "on the machine that ssh reaches, neither the REST API nor `nodetool info` shows host \
+             {own}. If the node has just crashed, run this command again. Otherwise check your \
+             settings of ssh, and --api-port"
+        )))
     }
 
     /// A server in a crash loop can answer a reading, and be gone a moment later. Only the address
-    /// then shows whose machine this is.
+    /// then shows whose server this is.
     async fn has_crashed_at_own_address(self) -> Result<bool, Failure> {
         let addresses = self.task("crashed-at", &[]).await?.text();
-        Ok(addresses.split_whitespace().any(|address| address == self.machine.host()))
+        Ok(addresses.split_whitespace().any(|address| address == self.server.host()))
     }
 
     /// Returns the state of the service without anything from the log, and the file.
     pub async fn inspect(self) -> Result<(Inspection, Result<Configuration, String>), Failure> {
         let asked_at = Timestamp::now();
         let output = self.task("inspect", &[]).await?;
-        let mut parts = output.bytes.splitn(8, |it| *it == b'\n');
+
+        // Seven lines come first. The rest is the file.
+        let mut parts = output.bytes.splitn(8, |byte| *byte == b'\n');
         let [state, detail, process_token, last, downtime, path, access] = [(); 7]
             .map(|()| String::from_utf8_lossy(parts.next().unwrap_or_default()).into_owned());
+
+        let file = match parts.next() {
+            Some(bytes) if access != "none" => Ok(Configuration {
+                is_writable: access == "write",
+                ..Configuration::new(path, bytes.into())
+            }),
+            _ => Err(format!("{path} does not exist, or may not be read")),
+        };
+
         let service = match state.as_str() {
             "active" => Service::Runs(detail),
             "failed" | "inactive" => Service::Ended(detail),
             _ => Service::Busy,
         };
-        let file = match parts.next().filter(|_| access != "none") {
-            Some(bytes) => Ok(Configuration {
-                is_writable: access == "write",
-                ..Configuration::new(path, bytes.into())
-            }),
-            None => Err(format!("{path} does not exist, or may not be read")),
-        };
-        let seen = Inspection {
+        let mut inspection = Inspection {
             service: Some(service),
-            start_failure: start_failure(&last, asked_at).filter(|_| !process_token.is_empty()),
-            process_token: Some(process_token).filter(|it| !it.is_empty()),
             shows_crashes_since: last.strip_prefix("none ").and_then(|age| before(asked_at, age)),
             downtime: downtime
                 .split_once(' ')
                 .and_then(|(stop, start)| before(asked_at, stop).zip(before(asked_at, start))),
             ..Inspection::default()
         };
-        Ok((seen, file))
+        if !process_token.is_empty() {
+            inspection.process_token = Some(process_token);
+            inspection.start_failure = start_failure(&last, asked_at);
+        }
+
+        Ok((inspection, file))
     }
 
-    /// Returns the lines of the task `survey`.
-    pub async fn cluster_facts(self, folder: &str, measures: bool) -> Option<[String; 4]> {
-        let text = self
-            .task("survey", &[("folder", folder), ("measures", flag(measures))])
-            .await
-            .ok()?
-            .text();
+    /// Returns four lines: the missing CPU flags, the release, the free space, and the size of the data.
+    pub async fn release_and_space(self, folder: &str, measures_data: bool) -> Option<[String; 4]> {
+        let variables = [("folder", folder), ("measures", flag(measures_data))];
+        let text = self.task("survey", &variables).await.ok()?.text();
+
         let mut lines = text.lines();
         Some([(); 4].map(|()| lines.next().unwrap_or_default().into()))
     }
@@ -179,15 +186,9 @@ impl Systemd<'_> {
     }
 
     /// Returns for how long the running command has printed nothing.
-    pub async fn silence(self) -> Option<std::time::Duration> {
-        self.task("silence", &[])
-            .await
-            .ok()?
-            .text()
-            .trim()
-            .parse()
-            .ok()
-            .map(std::time::Duration::from_secs)
+    pub async fn silence(self) -> Option<Duration> {
+        let seconds = self.task("silence", &[]).await.ok()?.text();
+        seconds.trim().parse().ok().map(Duration::from_secs)
     }
 
     pub async fn packages(self, script: &str) -> Result<String, Failure> {
@@ -195,15 +196,13 @@ impl Systemd<'_> {
     }
 
     pub async fn check(self, script: &str) -> Result<(), Failure> {
-        succeeded(
-            self.run(
-                "check that the script of the install or the preparation can run",
-                &[],
-                script,
-            )
-            .await?,
-        )
-        .map(drop)
+        let purpose = "check that the script of the install or the preparation can run";
+        succeeded(self.run(purpose, &[], script).await?).map(drop)
+    }
+
+    async fn read_file(self) -> Result<Configuration, Failure> {
+        let (_, file) = self.inspect().await?;
+        file.map_err(Failure::Refused)
     }
 
     /// Changes `scylla.yaml`. With a tag, one copy has the file from before all changes with that tag.
@@ -213,15 +212,19 @@ impl Systemd<'_> {
         roll: Option<(&str, &Settings)>,
     ) -> Result<(), Failure> {
         let (tag, replaced) = roll.unzip();
-        let file = self.inspect().await?.1.map_err(Failure::Refused)?;
+        let file = self.read_file().await?;
         let after = file.changed(settings).map_err(Failure::Refused)?;
-        let copy = tag.map(|it| file.copy(it)).unwrap_or_default();
-        if tag.is_some() {
+
+        let mut copy = String::new();
+        if let Some(tag) = tag {
+            copy = file.copy(tag);
             self.task("keep", &[("file", &file.place), ("copy", &copy)]).await?;
         }
+
         if file.has_all(settings) {
             return Ok(());
-        } else if replaced.is_some_and(|it| !file.has_all(it)) {
+        }
+        if replaced.is_some_and(|expected| !file.has_all(expected)) {
             return Err(Failure::Refused(format!("{} was changed meanwhile", file.place)));
         }
         self.replace_file(&file, &after, &copy).await
@@ -229,7 +232,7 @@ impl Systemd<'_> {
 
     /// Takes the key of a replacement and the `lost` seeds out of `scylla.yaml`.
     pub async fn tidy(self, lost: &[String], seeds: &[String]) -> Result<(), Failure> {
-        let file = self.inspect().await?.1.map_err(Failure::Refused)?;
+        let file = self.read_file().await?;
         let keys = [REPLACE_KEY, IGNORE_KEY].map(|key| (key.to_owned(), None));
         let without_keys = file.changed(&keys.into()).map_err(Failure::Refused)?;
 
@@ -255,10 +258,10 @@ impl Systemd<'_> {
             ("text", after),
             ("kept", copy.as_bytes()),
         ];
-        succeeded(
-            self.run("replace scylla.yaml", &variables, include_str!("replace-file.sh")).await?,
-        )
-        .map(drop)
+
+        let output =
+            self.run("replace scylla.yaml", &variables, include_str!("replace-file.sh")).await?;
+        succeeded(output).map(drop)
     }
 
     pub async fn prepare(self, command: &str) -> Result<(), Failure> {
@@ -272,6 +275,7 @@ impl Systemd<'_> {
             ("command", order.install.as_deref().unwrap_or_default()),
             ("needs_clean_stop", flag(order.needs_clean_stop)),
         ];
+
         let output = reported(self.attempt("restart", &variables).await?)?;
         Ok(output.text().trim() != "failed")
     }

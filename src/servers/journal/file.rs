@@ -4,6 +4,7 @@ use crate::error::Error;
 use group0_types::text::decode;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{
+    fmt::Display,
     fs::{self, File, TryLockError},
     io::{self, Write as _},
     os::unix::fs::OpenOptionsExt as _,
@@ -42,34 +43,37 @@ impl JournalFile {
     /// Locks the file. Also returns its object, if it exists.
     pub fn open<T: DeserializeOwned>(path: &Path) -> Result<(Self, Option<T>), Error> {
         let wrong = |why: String| Error::mistake(format!("{}: {why}", path.display()));
+
         let lock = File::create(beside(path, "lock"))
-            .map_err(|it| wrong(format!("cannot be written: {it}")))?;
+            .map_err(|error| wrong(format!("cannot be written: {error}")))?;
         take(&lock).map_err(|error| match error {
             TryLockError::WouldBlock => {
                 wrong("another process uses this journal; wait for it, or end it".into())
             }
             TryLockError::Error(error) => wrong(format!("cannot be locked: {error}")),
         })?;
-        let mut content = serde_json::Value::Null;
-        let object = match fs::read(path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+
+        let mut file =
+            Self { path: path.to_owned(), _lock: lock, content: serde_json::Value::Null };
+        let bytes = match fs::read(path) {
+            Ok(bytes) => bytes,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok((file, None)),
             Err(error) => return Err(wrong(format!("cannot be read: {error}"))),
-            Ok(bytes) => {
-                let text = decode(&bytes).map_err(String::from);
-                let object = text.and_then(|(text, _)| {
-                    content = serde_json::from_str(&text).unwrap_or_default();
-                    serde_json::from_str(&text).map_err(|it| it.to_string())
-                });
-                Some(object.map_err(|why| {
-                    wrong(format!("is no journal ({why}); give another file with --journal"))
-                })?)
-            }
         };
-        Ok((Self { path: path.to_owned(), _lock: lock, content }, object))
+
+        let no_journal = |why: &dyn Display| {
+            wrong(format!("is no journal ({why}); give another file with --journal"))
+        };
+        let (text, _) = decode(&bytes).map_err(|why| no_journal(&why))?;
+        let object = serde_json::from_str(&text).map_err(|why| no_journal(&why))?;
+        file.content = serde_json::from_str(&text).map_err(|why| no_journal(&why))?;
+
+        Ok((file, Some(object)))
     }
 
     pub fn write(&self, object: &impl Serialize) -> Result<(), String> {
-        replace(&self.path, &serde_json::to_vec_pretty(object).map_err(|it| it.to_string())?)
+        let text = serde_json::to_vec_pretty(object).map_err(|error| error.to_string())?;
+        replace(&self.path, &text)
     }
 }
 
@@ -90,13 +94,16 @@ fn take(lock: &File) -> Result<(), TryLockError> {
 pub(crate) fn replace(path: &Path, text: &[u8]) -> Result<(), String> {
     let write = || {
         let new = beside(path, "new");
+
         // A file that a killed run has left would keep its mode.
         drop(fs::remove_file(&new));
         let mut file = File::options().write(true).create_new(true).mode(0o600).open(&new)?;
         file.write_all(text).and_then(|()| file.sync_all())?;
+
         fs::rename(&new, path)?;
         File::open(std::path::absolute(path)?.parent().unwrap_or(Path::new("/")))?.sync_all()
     };
+
     write().map_err(|error: io::Error| format!("{} cannot be written: {error}", path.display()))
 }
 

@@ -57,7 +57,7 @@ pub(super) struct Entry {
 
 impl Record {
     pub(super) fn open_runs(&self) -> impl Iterator<Item = &OpenRun> {
-        self.runs.values().flat_map(|it| &it.open)
+        self.runs.values().flat_map(|entry| &entry.open)
     }
 }
 

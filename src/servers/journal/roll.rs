@@ -8,11 +8,11 @@ use super::{
 use crate::{
     error::Error,
     scylla::{
-        request::{Goal, Intent, Origin, Request},
+        request::{Goal, Intent, Origin, Request, Target},
         upgrade::roll::summary,
     },
     stored::{
-        journal::{Comparison, Job, Journal, Maintenance, Roll, TurnStage},
+        journal::{Comparison, Job, Journal, Maintenance, Roll, Turn, TurnStage},
         open_run::{OpenRun, RunCommand},
     },
     text::listed,
@@ -53,32 +53,58 @@ struct StoredJob {
     roll: Roll,
 }
 
+impl StoredJob {
+    /// Lets the job install `target` in place of its own release, if that is the same install.
+    fn retarget(&mut self, target: Target) {
+        let Goal::Release(former) = &mut self.job.goal else { return };
+        let has_release = |turn: &Turn| {
+            turn.returned.is_some() || matches!(turn.stage, TurnStage::Done | TurnStage::Restarting)
+        };
+
+        // Another patch level keeps the halts of the install. So does any release while no node has one.
+        if former.series == target.series || !self.roll.turns.iter().any(has_release) {
+            *former = target;
+        }
+    }
+}
+
 impl RollJournal {
+    fn job(&self) -> Option<&Job> {
+        Some(&self.job.as_ref()?.job)
+    }
+
+    fn roll(&self) -> Option<&Roll> {
+        Some(&self.job.as_ref()?.roll)
+    }
+
     fn origin(&self) -> Origin {
-        let of_job = self.job.as_ref().map_or(Origin::Upgrade, |it| it.job.origin());
-        self.intent.as_ref().map_or(of_job, |it| it.origin)
+        match (&self.intent, self.job()) {
+            (Some(intent), _) => intent.origin,
+            (None, Some(job)) => job.origin(),
+            (None, None) => Origin::Upgrade,
+        }
     }
 
     /// Whether this request continues, corrects or undoes its run.
     fn concerns(&self, request: &Request) -> bool {
-        let job = self.job.as_ref().map(|it| &it.job);
-        let mut changes =
-            job.map(|it| &it.changes).into_iter().chain(self.intent.as_ref().map(|it| &it.changes));
-        self.origin() == request.origin()
-            && if request.undoes.is_some() {
-                self.run.is_open
-                    || job.is_some_and(|it| it.undoes.is_none() && !it.former.is_empty())
-            } else {
-                self.run.is_open
-                    && (request.resumes
-                        || request.is_upgrade
-                        || changes.any(|it| it.overlaps(&request.changes)))
-            }
+        if self.origin() != request.origin() {
+            return false;
+        }
+
+        if request.undoes.is_some() {
+            let can_undo =
+                self.job().is_some_and(|job| job.undoes.is_none() && !job.former.is_empty());
+            return self.run.is_open || can_undo;
+        }
+
+        let overlaps = self.job().is_some_and(|job| job.changes.overlaps(&request.changes))
+            || self.intent.as_ref().is_some_and(|intent| intent.changes.overlaps(&request.changes));
+        self.run.is_open && (request.resumes || request.is_upgrade || overlaps)
     }
 
     fn has_node_away(&self) -> bool {
         self.run.is_open
-            && self.job.iter().any(|it| it.roll.in_stage(TurnStage::Restarting).next().is_some())
+            && self.roll().is_some_and(|roll| roll.in_stage(TurnStage::Restarting).next().is_some())
     }
 
     /// Returns the addresses at which the cluster of this request may be sought.
@@ -105,10 +131,12 @@ impl RollJournal {
         }
 
         let recorded = journal_store.newer(local.as_ref())?;
-        Ok(Self::needed(recorded.or(local), request)?.unwrap_or_else(|| {
-            journal_store.begin_anew();
-            Self::default()
-        }))
+        if let Some(journal) = Self::needed(recorded.or(local), request)? {
+            return Ok(journal);
+        }
+
+        journal_store.begin_anew();
+        Ok(Self::default())
     }
 
     /// Puts the run on top that this request concerns. Returns `None` if it has no use for any.
@@ -119,14 +147,17 @@ impl RollJournal {
                 "a later release has written this journal; continue with that release",
             ));
         }
+
         let mut aside = std::mem::take(&mut top.aside);
-        let concerned = aside.iter().chain([&top]).filter(|it| it.concerns(request)).count();
+        let concerned = aside.iter().chain([&top]).filter(|run| run.concerns(request)).count();
         if concerned > 1 && !request.resumes && request.undoes.is_none() {
             return Err(Error::mistake(
                 "this change concerns several unfinished rolls; first end them with --resume or --rollback",
             ));
-        } else if let Some(at) =
-            aside.iter().rposition(|it| it.concerns(request)).filter(|_| !top.concerns(request))
+        }
+
+        if !top.concerns(request)
+            && let Some(position) = aside.iter().rposition(|run| run.concerns(request))
         {
             if top.has_node_away() || top.run.owes_repair {
                 return Err(Error::mistake(format!(
@@ -135,14 +166,17 @@ impl RollJournal {
                     top.command().name()
                 )));
             }
-            let chosen = aside.remove(at);
+            let chosen = aside.remove(position);
             aside.push(std::mem::replace(&mut top, chosen));
         }
-        Ok(if top.run.is_open || request.undoes.is_some() {
-            Some(Self { aside, ..top })
+
+        if top.run.is_open || request.undoes.is_some() {
+            Ok(Some(Self { aside, ..top }))
+        } else if aside.is_empty() {
+            Ok(None)
         } else {
-            (!aside.is_empty()).then(|| Self { aside, ..Self::default() })
-        })
+            Ok(Some(Self { aside, ..Self::default() }))
+        }
     }
 
     /// Completes a request with `--resume`. Fails for any request if the run on top is forged.
@@ -155,17 +189,21 @@ impl RollJournal {
             ))
         })?;
 
-        let intent = match &self.intent {
-            _ if !request.resumes => return Ok(()),
-            _ if !self.concerns(request) => Err(
+        if !request.resumes {
+            return Ok(());
+        }
+        if !self.concerns(request) {
+            return Err(Error::mistake(
                 "this command has no unfinished run here; `health --ssh` shows the runs of the cluster",
-            ),
-            None => Err(
+            ));
+        }
+
+        let Some(intent) = self.intent.clone() else {
+            return Err(Error::mistake(
                 "a former release has begun this run; give its whole command in place of --resume",
-            ),
-            Some(it) => Ok(it.clone()),
+            ));
         };
-        intent.and_then(|it| request.resume(it)).map_err(Error::mistake)
+        request.resume(intent).map_err(Error::mistake)
     }
 
     fn check(&self) -> Result<(), &'static str> {
@@ -179,7 +217,7 @@ impl RollJournal {
     }
 
     /// Returns the commands that this completed request takes from the run on top.
-    pub fn hand_down(&mut self, request: &Request) -> Vec<Command> {
+    pub fn inherited_commands(&mut self, request: &Request) -> Vec<Command> {
         if request.resumes {
             return Command::all_of(&request.changes);
         }
@@ -194,109 +232,119 @@ impl RollJournal {
         Command::of_rollback(job, request)
     }
 
-    /// Whether the commands of the run on top were written for a computer, and not for a machine.
+    /// Whether the commands of the run on top were written for a computer, and not for a server.
     pub fn had_hooks(&self) -> bool {
         self.intent.as_ref().is_some_and(|intent| intent.has_hooks)
     }
 
     /// Ends the run on top, if this request concerns it. Its former values stay for a rollback.
     pub fn abandoned(mut self, request: &Request) -> Option<Self> {
-        self.concerns(request).then(|| {
-            self.run.is_open = false;
-            self.without_commands()
-        })
+        if !self.concerns(request) {
+            return None;
+        }
+
+        self.run.is_open = false;
+        Some(self.without_commands())
     }
 
     fn without_commands(mut self) -> Self {
-        if let Some(it) = self.job.as_mut().map(|it| &mut it.job.changes) {
-            (it.prepare, it.install, it.scripts) = Default::default();
+        if let Some(StoredJob { job, .. }) = &mut self.job {
+            job.changes.prepare = None;
+            job.changes.install = None;
+            job.changes.scripts.clear();
         }
+
         Self { intent: None, ..self }
     }
 
-    /// Returns the state with which this request continues it.
+    /// Returns the state with which this request continues the run on top.
     pub fn resume(&self, request: &Request, now: Timestamp) -> Journal {
-        let (mut job, mut roll) =
-            self.job.as_ref().map(|it| (it.job.clone(), it.roll.clone())).unzip();
-        if let Some(it) = &mut roll {
-            it.resume(now);
+        let mut run = Maintenance { job: None, ..self.run.clone() };
+        let mut journal = Journal::begin(unique::id().to_string(), now);
+
+        if let Some(mut stored) = self.job.clone() {
+            stored.roll.resume(now);
+            if let Some(target) = request.target {
+                stored.retarget(target);
+            }
+
+            // A former release has stored no tags.
+            if !stored.job.snapshots.is_empty() {
+                run.snapshot_tags.insert(stored.job.tag());
+            }
+            run.job = Some(stored.job);
+            journal.roll = Some(stored.roll);
         }
-        // Another patch level is the same install, with the same halts. So is any release while no node has one.
-        if let Some((Job { goal: Goal::Release(former), .. }, target)) =
-            job.as_mut().zip(request.target)
-            && (former.series == target.series
-                || roll.iter().flat_map(|it| &it.turns).all(|it| {
-                    it.returned.is_none()
-                        && !matches!(it.stage, TurnStage::Done | TurnStage::Restarting)
-                }))
-        {
-            *former = target;
-        }
-        let mut run = self.run.clone();
-        // A former release has stored no tags.
-        run.snapshot_tags.extend(job.iter().filter(|it| !it.snapshots.is_empty()).map(Job::tag));
-        let maintenance = Some(Box::new(Maintenance { job, ..run }));
+        journal.maintenance = Some(Box::new(run));
+
         // The person may have corrected a difference.
-        let comparison = self
-            .comparison
-            .clone()
-            .map(|it| if let Comparison::Differs(_) = it { Comparison::Due } else { it });
-        Journal { roll, comparison, maintenance, ..Journal::begin(unique::id().to_string(), now) }
+        journal.comparison = match &self.comparison {
+            Some(Comparison::Differs(_)) => Some(Comparison::Due),
+            other => other.clone(),
+        };
+
+        journal
     }
 
     /// Returns the next content of the file, if it must be written. Nothing is before an approval, and a
     /// finished run keeps its values for a rollback, but no command.
     pub fn after(&self, request: &Request, journal: &Journal, members: &Members) -> Option<Self> {
-        let run = journal
-            .maintenance
-            .as_deref()
-            .filter(|it| (it.is_open || self.run.is_open) && !request.is_dry_run)?;
-        let mut job =
-            run.job.clone().zip(journal.roll.clone()).map(|(job, roll)| StoredJob { job, roll });
-        let (mut intent, mut aside) = (self.intent.clone(), self.aside.clone());
-        if run.approved.is_some() {
-            aside.retain(|it| it.run.is_open);
-            let has_changes = self.origin() == Origin::Upgrade
-                || self.job.iter().any(|it| !it.job.former.is_empty());
-            if self.run.is_open
-                && self.run.approved.is_none()
-                && has_changes
-                && !self.concerns(request)
-            {
-                aside.push(Self { aside: Vec::new(), ..self.clone() });
-            }
-            job.take_if(|own| {
-                aside.iter().flat_map(|it| &it.job).any(|it| it.job.began_at == own.job.began_at)
-            });
-            intent = Some(request.intent());
-        } else if run.is_open
-            && self
-                .job
-                .as_ref()
-                .zip(job.as_ref())
-                .is_some_and(|(old, new)| old.job.goal != new.job.goal)
-        {
-            // Another release in --to may be a typing error.
+        let run = journal.maintenance.as_deref()?;
+        if request.is_dry_run || !(run.is_open || self.run.is_open) {
             return None;
-        } else if !run.is_open && !self.concerns(request) {
+        }
+
+        let is_rollback = run.is_open && run.job.as_ref().is_some_and(|job| job.undoes.is_some());
+        let mut next = Self {
+            group0_roll: if is_rollback { FORMAT } else { 1 },
+            run: run.clone(),
+            members: members.clone(),
+            job: run
+                .job
+                .clone()
+                .zip(journal.roll.clone())
+                .map(|(job, roll)| StoredJob { job, roll }),
+            comparison: journal.comparison.clone(),
+            intent: self.intent.clone(),
+            aside: self.aside.clone(),
+        };
+
+        if run.approved.is_some() {
+            next.intent = Some(request.intent());
+            next.take_over_from(self, request);
+        } else if run.is_open {
+            // Another release in --to may be a typing error.
+            if self.job().zip(next.job()).is_some_and(|(old, new)| old.goal != new.goal) {
+                return None;
+            }
+        } else if !self.concerns(request) {
             // A command that has found nothing to do does not end the run of another.
             return None;
         }
-        let group0_roll = if run.is_open && run.job.as_ref().is_some_and(|it| it.undoes.is_some()) {
-            FORMAT
-        } else {
-            1
-        };
-        let next = Self {
-            group0_roll,
-            run: run.clone(),
-            members: members.clone(),
-            job,
-            comparison: journal.comparison.clone(),
-            intent,
-            aside,
-        };
-        Some(if run.is_open { next } else { next.without_commands() }).filter(|it| it != self)
+
+        if !run.is_open {
+            next = next.without_commands();
+        }
+        (next != *self).then_some(next)
+    }
+
+    /// Sets the `former` run aside, if this approved one interrupts it.
+    fn take_over_from(&mut self, former: &Self, request: &Request) {
+        self.aside.retain(|other| other.run.is_open);
+
+        let has_changes = former.origin() == Origin::Upgrade
+            || former.job().is_some_and(|job| !job.former.is_empty());
+        let is_unfinished = former.run.is_open && former.run.approved.is_none() && has_changes;
+        if is_unfinished && !former.concerns(request) {
+            self.aside.push(Self { aside: Vec::new(), ..former.clone() });
+        }
+
+        // A job belongs to one run only.
+        if let Some(own) = self.job()
+            && self.aside.iter().filter_map(Self::job).any(|job| job.began_at == own.began_at)
+        {
+            self.job = None;
+        }
     }
 
     fn command(&self) -> RunCommand {
@@ -307,31 +355,56 @@ impl RollJournal {
     }
 
     fn what(&self) -> String {
-        let (job, intent) = (self.job.as_ref().map(|it| &it.job), self.intent.as_ref());
-        let installed = job.and_then(|it| {
-            if let Goal::Release(to) = it.undoes.unwrap_or(it.goal) { Some(to) } else { None }
-        });
-        let changes = job.map(|it| &it.changes).or(intent.map(|it| &it.changes));
-        let keys: Vec<_> = changes.iter().flat_map(|it| it.settings.keys()).collect();
-        match (self.origin(), intent.and_then(|it| it.target).or(installed)) {
-            (Origin::Upgrade, Some(to)) => format!("the upgrade to {to}"),
-            (Origin::Upgrade, None) => "the upgrade to Raft".into(),
-            (Origin::Roll, _) if keys.is_empty() => "a rolling restart".into(),
-            (Origin::Roll, _) => format!("the roll that changes {}", listed(&keys)),
+        let intent = self.intent.as_ref();
+
+        if self.origin() == Origin::Upgrade {
+            let installed = self.job().and_then(|job| match job.undoes.unwrap_or(job.goal) {
+                Goal::Release(target) => Some(target),
+                _ => None,
+            });
+            return match intent.and_then(|intent| intent.target).or(installed) {
+                Some(target) => format!("the upgrade to {target}"),
+                None => "the upgrade to Raft".into(),
+            };
+        }
+
+        let changes = self.job().map(|job| &job.changes).or(intent.map(|intent| &intent.changes));
+        let keys: Vec<_> = changes.iter().flat_map(|changes| changes.settings.keys()).collect();
+        if keys.is_empty() {
+            "a rolling restart".into()
+        } else {
+            format!("the roll that changes {}", listed(&keys))
         }
     }
 
+    fn progress(&self) -> String {
+        let mut text = self.roll().map_or_else(|| "No node has restarted.".into(), summary::states);
+
+        if self.run.owes_repair {
+            text += " system_auth still needs its repair, so logins may fail.";
+        }
+        if self.run.moving_at.is_some() {
+            text += " The move to Raft has begun.";
+        }
+        text
+    }
+
     fn open_run(&self) -> OpenRun {
-        let (job, intent) = (self.job.as_ref(), self.intent.as_ref());
-        let turns = || job.iter().flat_map(|it| &it.roll.turns);
-        let is_rollback =
-            intent.map_or(job.is_some_and(|it| it.job.undoes.is_some()), |it| it.is_rollback);
-        let owed = [
-            (self.run.owes_repair, "system_auth still needs its repair, so logins may fail."),
-            (self.run.moving_at.is_some(), "The move to Raft has begun."),
-        ];
-        let states =
-            job.map_or_else(|| "No node has restarted.".into(), |it| summary::states(&it.roll));
+        let intent = self.intent.as_ref();
+        let is_rollback = match intent {
+            Some(intent) => intent.is_rollback,
+            None => self.job().is_some_and(|job| job.undoes.is_some()),
+        };
+        let can_roll_back = self.job.as_ref().is_some_and(|StoredJob { job, roll }| {
+            summary::with_rollback("", job, roll).rollback.is_some()
+        });
+
+        let turns = self.roll().map_or(&[][..], |roll| &roll.turns);
+        let halt = turns.iter().find_map(|turn| {
+            Some(format!("{} has failed: {}", turn.node, turn.error.as_ref()?.lines().next()?))
+        });
+        let held = turns.iter().filter(|turn| turn.stage != TurnStage::Done && turn.is_touched());
+
         OpenRun {
             command: Some(self.command()),
             is_rollback,
@@ -340,21 +413,12 @@ impl RollJournal {
             } else {
                 self.what()
             },
-            progress: owed
-                .iter()
-                .filter(|it| it.0)
-                .fold(states, |all, it| format!("{all} {}", it.1)),
-            halt: turns().find_map(|it| {
-                Some(format!("{} has failed: {}", it.node, it.error.as_ref()?.lines().next()?))
-            }),
-            held: turns()
-                .filter(|it| it.stage != TurnStage::Done && it.is_touched())
-                .map(|it| it.host)
-                .collect(),
-            can_roll_back: job
-                .is_some_and(|it| summary::with_rollback("", &it.job, &it.roll).rollback.is_some()),
-            options: intent.map(|it| it.options.clone()).unwrap_or_default(),
-            has_own_commands: intent.is_some_and(|it| it.has_hooks || it.has_check),
+            progress: self.progress(),
+            halt,
+            held: held.map(|turn| turn.host).collect(),
+            can_roll_back,
+            options: intent.map(|intent| intent.options.clone()).unwrap_or_default(),
+            has_own_commands: intent.is_some_and(|intent| intent.has_hooks || intent.has_check),
             ..OpenRun::default()
         }
     }
@@ -364,11 +428,7 @@ impl Recorded for RollJournal {
     const KIND: Kind = Kind::Roll;
 
     fn open_runs(&self) -> Vec<OpenRun> {
-        [self]
-            .into_iter()
-            .chain(self.aside.iter().rev())
-            .filter(|it| it.run.is_open)
-            .map(Self::open_run)
-            .collect()
+        let latest_first = [self].into_iter().chain(self.aside.iter().rev());
+        latest_first.filter(|journal| journal.run.is_open).map(Self::open_run).collect()
     }
 }

@@ -1,7 +1,7 @@
-//! The real places of a journal: its file, and the machines under their lock.
+//! The real places of a journal: its file, and the servers under their lock.
 
 use super::{
-    copies::Copies,
+    copies::{Copies, Targets},
     file::JournalFile,
     record::Record,
     store::{JournalStore, Sent, Storage},
@@ -32,30 +32,33 @@ pub(crate) struct Opening {
 }
 
 impl JournalStore<LiveStorage> {
-    /// Reads the record on every machine. Also returns why an open one cannot be read.
+    /// Reads the record on every server. Also returns why an open one cannot be read.
     pub async fn open(
         Opening { command, file, is_dry_run, copies, events }: Opening,
     ) -> Result<(Self, Option<String>), Error> {
-        let found = copies.read(true, true).await;
+        let found = copies.read(Targets::All, true).await;
         if found.is_of_later_release {
             return Err(Error::mistake(
                 "a later release has written the record on the machines; continue with that release",
             ));
-        } else if let Some(why) = found.gap {
+        }
+        if let Some(why) = found.gap {
             events.say(format!(
                 "Not covered: the record of an unfinished run may be unread ({why})."
             ));
         }
+
         let local = file.as_ref().map_or(Value::Null, |file| file.content.clone());
-        let store = LiveStorage {
-            file: file.filter(|_| !is_dry_run),
+        let storage = LiveStorage {
+            file: if is_dry_run { None } else { file },
             lock: Lock::new(command, events.clone()),
             copies,
         };
+
         let unread = found.unread.map(|why| {
             printable(&format!("a run is unfinished, and its record cannot be read ({why})"))
         });
-        Ok((Self::new(store, found.record, &local, events), unread))
+        Ok((Self::new(storage, found.record, &local, events), unread))
     }
 
     pub const fn is_dry_run(&self) -> bool {
@@ -67,15 +70,17 @@ impl JournalStore<LiveStorage> {
         Some(&self.storage.file.as_ref()?.path)
     }
 
-    /// Takes the lock, or makes it whole again, on the machines that answer now. The error names the other run.
+    /// Takes the lock, or its lost leases, on the servers that answer now. The error names the other run.
     pub async fn hold(&mut self, copies: Copies) -> Result<(), String> {
         if self.is_dry_run() {
             return Ok(());
         }
+
         let was_unlocked = self.storage.lock.hold(&copies.routes).await?;
         if !copies.routes.is_empty() {
             self.storage.copies = copies;
         }
+
         self.verify(was_unlocked).await
     }
 }
@@ -98,6 +103,7 @@ impl Storage for LiveStorage {
     }
 
     async fn send(&mut self, record: &mut Record, base: u64, to_all: bool) -> Sent {
-        Box::pin(self.copies.write(record, base, to_all)).await
+        let targets = if to_all { Targets::All } else { Targets::Replicas };
+        Box::pin(self.copies.write(record, base, targets)).await
     }
 }

@@ -1,6 +1,6 @@
 //! Decides which text of a stored run may reach a shell.
 //!
-//! Root on any one machine can write the record, and a run copies the record into its local
+//! Root on any one server can write the record, and a run copies the record into its local
 //! journal. So neither proves who has written a command. Only [`Trusted`] does, because it never
 //! leaves the user's computer.
 
@@ -118,13 +118,14 @@ impl Trusted {
 
 /// Whether this name or address is neither an option of ssh nor code for a shell.
 pub(crate) fn is_address(text: &str) -> bool {
-    !text.starts_with('-') && text.chars().all(|it| it.is_alphanumeric() || ".-_:%[]@".contains(it))
+    let is_harmless = |letter: char| letter.is_alphanumeric() || ".-_:%[]@".contains(letter);
+    !text.starts_with('-') && text.chars().all(is_harmless)
 }
 
 /// Fails with the name of a value that this program never stores. So do the next two functions.
 pub(crate) fn check_tags(tags: &BTreeSet<String>) -> Result<(), &'static str> {
     // A tag becomes part of a printed command.
-    if tags.iter().flat_map(|tag| tag.chars()).all(|it| it.is_ascii_alphanumeric()) {
+    if tags.iter().flat_map(|tag| tag.chars()).all(|letter| letter.is_ascii_alphanumeric()) {
         Ok(())
     } else {
         Err("a snapshot tag")
@@ -149,7 +150,8 @@ pub(crate) fn check_job(job: &Job) -> Result<(), &'static str> {
     }
 
     // Scripts make paths and patterns from `$RELEASE`. The parser alone would accept any suffix.
-    let is_release = |text: &String| text.parse().is_ok_and(|it: Release| it.to_string() == *text);
+    let is_release =
+        |text: &String| text.parse().is_ok_and(|release: Release| release.to_string() == *text);
     if !job.former_release.iter().chain(job.former_releases.values()).all(is_release) {
         return Err("a release name");
     }

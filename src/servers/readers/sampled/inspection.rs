@@ -7,7 +7,7 @@ use crate::{
     plan::details::Needs,
     scylla::{facts::gossip_key::GOSSIP_KEY, request::Request, settings::values::top},
     servers::{
-        host::{Connections, Host, SESSIONS_MAX, read_in_time, restarts::Restarts, script::Script},
+        host::{Connections, Host, SESSIONS_MAX, read_in_time, restart::Restarts, script::Script},
         journal::{RunJournal, storage::LiveStorage},
     },
     stored::journal::{Maintenance, Roll, TurnStage},

@@ -13,7 +13,7 @@ use crate::{
         inventory::{Server, Servers},
     },
     servers::{
-        host::{Connections, restarts::Restarts},
+        host::{Connections, restart::Restarts},
         journal::{RunJournal, roll::Members, storage::LiveStorage},
     },
 };
