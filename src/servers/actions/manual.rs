@@ -4,7 +4,10 @@ use super::Execution;
 use crate::{
     plan::act::Failure,
     scylla::procedure::{pods::ignore_setting, writes::REPLACE_KEY},
-    servers::{host::Replacement, input},
+    servers::{
+        host::{Location, Replacement},
+        input,
+    },
     stored::journal::DatabaseTask,
 };
 
@@ -42,8 +45,7 @@ impl Execution<'_> {
 
 /// Describes the node that a person must start. Each line is a comment, so that pasting it runs nothing.
 fn new_node(replacement: &Replacement) -> Vec<String> {
-    let Replacement { lost, is_arbiter, seeds, release, ignored, data_center, rack, settings } =
-        replacement;
+    let Replacement { lost, is_arbiter, seeds, release, ignored, location, settings } = replacement;
 
     let mut file = vec![format!("{REPLACE_KEY}: {lost}"), format!("seeds: {seeds}")];
     file.extend(ignore_setting(ignored));
@@ -58,7 +60,14 @@ fn new_node(replacement: &Replacement) -> Vec<String> {
     ];
     lines.extend(file.iter().map(|setting| format!("  {setting}")));
     lines.push("Its cassandra-rackdc.properties, or else its snitch, must give:".into());
-    lines.extend([format!("  dc={data_center}"), format!("  rack={rack}")]);
+    match location {
+        Some(Location { data_center, rack }) => {
+            lines.extend([format!("  dc={data_center}"), format!("  rack={rack}")]);
+        }
+        None => {
+            lines.push("  the dc and the rack of the lost node, which no survivor lists".into())
+        }
+    }
 
     lines.iter().map(|line| format!("# {}", line.replace(['\n', '\r'], " "))).collect()
 }

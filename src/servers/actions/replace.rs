@@ -5,20 +5,27 @@ use crate::{
     observation::HostId,
     plan::act::Failure,
     scylla::{facts::node::Facts, release::Release},
-    servers::host::Replacement,
+    servers::host::{Location, Replacement},
     stored::journal::Mark,
 };
 use uuid::Uuid;
 
 impl Execution<'_> {
     pub(super) async fn replace(&mut self, host: HostId) -> Result<(), Failure> {
+        let replacement = self.replacement(host.0)?;
+        if replacement.seeds.is_empty() {
+            return Err(Failure::Refused(
+                "no survivor answers, so the new node has no seed".into(),
+            ));
+        }
+
         // A command that runs twice could wipe the new node. So its record comes first, and stays
         // after a failure.
         self.journal.update_recovery(|state| state.note(Mark::Replacement(host)));
         self.journal.save().await?;
         self.journal.store.confirm().await?;
 
-        let outcome = self.host.replace(&self.replacement(host.0)?).await;
+        let outcome = self.host.replace(&replacement).await;
         self.executor.hook_failure = outcome.err().map(|failure| failure.reason().to_owned());
         Ok(())
     }
@@ -29,8 +36,10 @@ impl Execution<'_> {
         let survivors = reader.survivors(&self.journal.lost_hosts());
         let survivors: Vec<_> = survivors.iter().map(|survivor| &survivor.facts).collect();
 
-        let mut peers = survivors.iter().flat_map(|facts| &facts.peers);
-        let peer = peers.find(|peer| peer.host_id == Some(lost));
+        let peers = survivors.iter().flat_map(|facts| &facts.peers);
+        let location = peers.filter(|peer| peer.host_id == Some(lost)).find_map(|peer| {
+            Some(Location { data_center: peer.data_center.clone()?, rack: peer.rack.clone()? })
+        });
 
         let seeds: Vec<_> = survivors.iter().copied().filter_map(own_address).collect();
         let releases = survivors.iter().filter_map(|facts| facts.version.parse::<Release>().ok());
@@ -47,8 +56,7 @@ impl Execution<'_> {
             seeds: seeds.join(","),
             release: releases.min().map(|release| release.to_string()).unwrap_or_default(),
             ignored: self.ignored_hosts(lost)?,
-            data_center: peer.and_then(|peer| peer.data_center.clone()).unwrap_or_default(),
-            rack: peer.and_then(|peer| peer.rack.clone()).unwrap_or_default(),
+            location,
             settings: options.map(|options| options.shared_by_members()).unwrap_or_default(),
         })
     }

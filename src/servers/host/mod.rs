@@ -53,10 +53,15 @@ pub(crate) struct Replacement {
     pub release: String,
     /// The other lost hosts, on a release that cannot exclude them.
     pub ignored: Vec<Uuid>,
-    pub data_center: String,
-    pub rack: String,
+    /// `None` if no survivor lists it.
+    pub location: Option<Location>,
     /// The lines of `scylla.yaml` in which it must agree with the survivors.
     pub settings: Vec<String>,
+}
+
+pub(crate) struct Location {
+    pub data_center: String,
+    pub rack: String,
 }
 
 /// The means to reach the nodes, their servers, and the user.
@@ -222,17 +227,26 @@ impl<'a> Host<'a> {
     }
 
     /// A replacement wipes a disk or orders a server, so it is never built in.
-    pub async fn replace(self, successor: &Replacement) -> Result<(), Failure> {
+    pub async fn replace(self, replacement: &Replacement) -> Result<(), Failure> {
         let command = self.hooks.replace.as_ref().ok_or_else(|| lacking("--replace"))?;
-        let ignored: Vec<_> = successor.ignored.iter().map(Uuid::to_string).collect();
+
+        // A node in another rack cannot replace the lost one, and the hook may wipe a disk first.
+        let Some(location) = &replacement.location else {
+            return Err(Failure::Refused(
+                "no survivor lists its data centre and its rack in system.peers, so your --replace \
+                 has not run. Leave that option out, and start the new node when you are asked"
+                    .into(),
+            ));
+        };
+        let ignored: Vec<_> = replacement.ignored.iter().map(Uuid::to_string).collect();
 
         let mut hook = lasting(command, self.route);
-        hook.env("HOST_ID", successor.lost.to_string())
-            .env("SEEDS", &successor.seeds)
-            .env("DC", &successor.data_center)
-            .env("RACK", &successor.rack)
-            .env("RELEASE", &successor.release)
-            .env("JOIN_RING", (!successor.is_arbiter).to_string())
+        hook.env("HOST_ID", replacement.lost.to_string())
+            .env("SEEDS", &replacement.seeds)
+            .env("DC", &location.data_center)
+            .env("RACK", &location.rack)
+            .env("RELEASE", &replacement.release)
+            .env("JOIN_RING", (!replacement.is_arbiter).to_string())
             .env("IGNORE", ignored.join(","));
         self.hooks.act(&mut hook).await
     }

@@ -78,6 +78,19 @@ def test_each_failed_replacement_ends_with_the_command_that_goes_on(outage):
     assert not outage.count("repair") and "Repair all data" in str(run.events[-1])
 
 
+def test_the_replace_hook_never_runs_without_the_rack_of_the_lost_node(outage):
+    lost = [node for node in outage.cluster.nodes if node.is_lost]
+    for node in lost:
+        node.rack = None
+    retry = outage.expect_stop(outage.command("--skip-repair"), "your --replace has not run")
+    assert not outage.count("replace")
+
+    with outage.server.changing():
+        for node in lost:
+            node.rack = "r1"
+    expect_whole_cluster(outage, outage.run(retry))
+
+
 def test_after_an_unforeseen_loss_of_a_last_replica_the_repair_waits_for_the_load(outage):
     """Nothing announces that the new group drops the survivor from the tablet of shop.a. Without ssh, a person loads it."""
     cluster = outage.cluster

@@ -49,7 +49,7 @@ def identity(node: Node) -> Row:
     number = int(node.address.rpartition(".")[2])
     return dict.fromkeys(ADDRESS_COLUMNS, node.address) | {
         "cluster_name": CLUSTER_NAME, "schema_version": str(UUID(int=1)), "host_id": node.host, "node": node.host,
-        "rack": "r1", "tokens": [str(number * 10**17)], "gossip_generation": node.generation}
+        "rack": node.rack, "tokens": [str(number * 10**17)], "gossip_generation": node.generation}
 
 
 def with_address(setting: Row, node: Node) -> Row:

@@ -47,6 +47,8 @@ class Node:
     generation: int = 0
     # Whether its peers take it for down although it runs.
     is_seen_down: bool = False
+    # As its peers list it. None stands for a row that lacks the value.
+    rack: str | None = "r1"
 
     def __post_init__(self) -> None:
         self.stored_group = self.group
