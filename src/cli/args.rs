@@ -7,11 +7,9 @@ use super::{
     help,
     kubectl::args::{ExplainArguments, Plugin},
     local::args::LocalCommand,
-    recover::args::RecoverArguments,
-    roll::args::RollArguments,
+    options::{recover::RecoverArguments, roll::RollArguments, upgrade::UpgradeArguments},
     snapshot::args::SnapshotArguments,
     terminal::{WIDTH, text_width, wrapped},
-    upgrade::args::UpgradeArguments,
 };
 use crate::{kubernetes::RunArguments, text::manual};
 use clap::{Args, Parser, Subcommand};

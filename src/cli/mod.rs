@@ -11,6 +11,7 @@ mod help;
 pub mod kubectl;
 pub mod line;
 pub mod local;
+mod options;
 pub mod program;
 mod recover;
 pub mod roll;

@@ -20,7 +20,6 @@ use crate::{
     stored::journal::{Journal, RecoveryState},
     text::{outline::Section, printable, shell_word},
 };
-use clap::Arg;
 use std::{collections::BTreeSet, path::Path, sync::Arc};
 use uuid::Uuid;
 
@@ -129,10 +128,4 @@ async fn ended_server(
         text += terminal::plan(&Section::lines(&next_step), "", WIDTH).trim_end();
     }
     Some(text)
-}
-
-/// Hides the options of `check` that mean nothing for a live cluster on servers.
-pub(crate) fn on_machines(option: Arg) -> Arg {
-    let others = ["namespace", "kubeconfig", "as_user", "as_groups", "credentials_secret", "from"];
-    if others.contains(&option.get_id().as_str()) { option.hide(true) } else { option }
 }

@@ -1,6 +1,6 @@
 //! The arguments of `check` and `recovery-plan`.
 
-use crate::cli::{connection::args::CheckArguments, recover::args::Lost};
+use crate::cli::{connection::args::CheckArguments, options::recover::Lost};
 use clap::{ArgMatches, Args, FromArgMatches};
 use uuid::Uuid;
 

@@ -2,7 +2,7 @@
 
 use crate::{
     cli::{
-        driver::commands::{self, plan_of_upgrade},
+        options::commands::{self, plan_of_upgrade},
         terminal::{self, table, wrapped},
     },
     crd::Protection,

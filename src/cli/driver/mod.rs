@@ -4,7 +4,6 @@
 //! procedure prints, asks, and chooses the exit code. It decides no action.
 
 pub(super) mod abandon;
-pub(super) mod commands;
 pub(super) mod console;
 pub(super) mod end;
 pub(super) mod inherited;

@@ -1,12 +1,13 @@
 //! The person's side of `roll` and `upgrade`.
 
 use super::{
-    Procedure, commands,
+    Procedure,
     console::Console,
     end::{COMPLETE, FORBIDDEN, HALTED, NOT_CONFIRMED, PAUSED, PLANNED, STOPPED},
     waits::{GIVE_UP_AFTER, Waits},
 };
 use crate::{
+    cli::options::commands,
     crd::Phase,
     error::Error,
     plan::{

@@ -2,12 +2,14 @@
 
 use crate::{
     cli::{
-        connection::args::{CheckArguments, seconds},
+        connection::args::CheckArguments,
+        options::{
+            stop_check::StopCheckOptions,
+            values::{code, time},
+        },
         terminal::Output,
     },
     plan::finding::{Code, Severity},
-    scylla::stop_check::answer::Consistency,
-    text::meant,
 };
 use clap::{
     ArgGroup, Args,
@@ -106,22 +108,6 @@ pub(crate) struct Remove {
     pub options: StopCheckOptions,
 }
 
-/// The options of both questions.
-#[derive(Args, Debug)]
-pub(crate) struct StopCheckOptions {
-    /// Ask again until the answer is yes, for at most this time.
-    #[arg(long, value_name = "DURATION", value_parser = time)]
-    pub wait: Option<Duration>,
-    /// The consistency levels that must keep working.
-    #[arg(long, value_name = "LEVEL", value_delimiter = ',', ignore_case = true)]
-    #[arg(default_value = "QUORUM,LOCAL_QUORUM", value_parser = levels())]
-    pub consistency: Vec<Consistency>,
-    /// A keyspace that may become unavailable, such as one with a single replica. Can be given
-    /// several times.
-    #[arg(long, value_name = "NAME", value_delimiter = ',')]
-    pub ignore_keyspace: Vec<String>,
-}
-
 pub(crate) fn formats() -> impl TypedValueParser<Value = Output> {
     PossibleValuesParser::new(["text", "json", "prometheus"]).map(|name| match &*name {
         "json" => Output::Json,
@@ -133,24 +119,4 @@ pub(crate) fn formats() -> impl TypedValueParser<Value = Output> {
 fn severities() -> impl TypedValueParser<Value = Severity> {
     let of = |name: String| if name == "risk" { Severity::Risk } else { Severity::Problem };
     PossibleValuesParser::new(["problem", "risk"]).map(of)
-}
-
-fn levels() -> impl TypedValueParser<Value = Consistency> {
-    PossibleValuesParser::new(Consistency::ALL.map(Consistency::name)).map(|name| {
-        let mut all = Consistency::ALL.into_iter();
-        all.find(|level| level.name().eq_ignore_ascii_case(&name)).unwrap_or(Consistency::Quorum)
-    })
-}
-
-pub(crate) fn code(text: &str) -> Result<Code, String> {
-    let known =
-        Code::ALL.iter().copied().find(|name| name.to_string().eq_ignore_ascii_case(text.trim()));
-    let names = Code::ALL.iter().copied().map(|name| name.to_string());
-
-    known.ok_or_else(|| format!("no finding has this code.{}", meant(text, names)))
-}
-
-/// Reads a duration that may be zero.
-pub(crate) fn time(text: &str) -> Result<Duration, String> {
-    if matches!(text, "0" | "0s") { Ok(Duration::ZERO) } else { seconds(text) }
 }

@@ -2,7 +2,7 @@
 
 use super::judged::Judged;
 use crate::{
-    cli::driver::commands,
+    cli::options::commands,
     scylla::{findings::finding::ExplainedFinding, health::Status},
     stored::open_run::OpenRun,
     text::{printable, printable_json},

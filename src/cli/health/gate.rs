@@ -1,12 +1,13 @@
 //! `ok-to-stop` and `ok-to-remove`: finds the nodes that the user means, and prints the answer.
 
-use super::args::{Remove, Stop, StopCheckOptions};
+use super::args::{Remove, Stop};
 use crate::{
     cli::{
         connection::{
             chosen::{in_place, named},
             source::{Cluster, Purpose, Source},
         },
+        options::stop_check::StopCheckOptions,
         terminal::{self, Output, text_width, wrapped},
     },
     error::Error,

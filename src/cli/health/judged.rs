@@ -2,7 +2,7 @@
 
 use super::args::HealthOptions;
 use crate::{
-    cli::{connection::source::Cluster, driver::commands},
+    cli::{connection::source::Cluster, options::commands},
     plan::finding::Code,
     scylla::{
         cluster::way::Way,

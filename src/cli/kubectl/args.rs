@@ -7,7 +7,7 @@ use crate::{
             HEALTH_EXIT_CODES, HealthOptions, Remove, STOP_CHECK_EXIT_CODES, Stop, formats,
         },
         help,
-        recover::args::risks,
+        options::recover::risks,
         snapshot::args::SnapshotTarget,
         terminal::{Output, WIDTH},
     },

@@ -1,7 +1,6 @@
 //! `recover` runs the operator's recovery on a ScyllaDB cluster on servers, with a person at the
 //! terminal. It opens the journal, has the plan reviewed, and drives the engine.
 
-pub(super) mod args;
 pub(super) mod dialogue;
 pub(super) mod object;
 pub(super) mod procedure;
@@ -20,6 +19,7 @@ use super::{
         drive,
         end::{NOT_CONFIRMED, with_result},
     },
+    options::recover::RecoverArguments,
     servers::{connections, demand_hosts, poll, read},
     terminal::Output,
 };
@@ -42,7 +42,6 @@ use crate::{
     stored::journal::Completion,
     text::outline::Section,
 };
-use args::RecoverArguments;
 use dialogue::Terms;
 use k8s_openapi::jiff::Timestamp;
 use procedure::{ARE_OFF, Recovery};

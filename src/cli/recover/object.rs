@@ -1,7 +1,7 @@
 //! Opens the journal of `recover`, and writes the options into it.
 
-use super::args::{NEWER_RELEASE, NO_SNAPSHOT, RecoverArguments};
 use crate::{
+    cli::options::recover::{NEWER_RELEASE, NO_SNAPSHOT, RecoverArguments},
     crd::ConfirmedDead,
     error::Error,
     servers::journal::{

@@ -4,14 +4,12 @@
 //! So it asks the planner itself, with the first reading. The engine plans only under the lock, and stores
 //! its result, which would replace the journal of the last recovery even after a refusal.
 
-use super::{
-    args::{LITTLE_SPACE, Lost, NO_SNAPSHOT, RecoverArguments},
-    situation, space, version_upgrade,
-};
+use super::{situation, space, version_upgrade};
 use crate::{
     cli::{
         connection::source::{Cluster, Source},
         driver::end::{NOT_NEEDED, RECOVERY_REFUSED},
+        options::recover::{LITTLE_SPACE, Lost, NO_SNAPSHOT, RecoverArguments},
     },
     error::Error,
     observation::HostId,

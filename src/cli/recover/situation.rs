@@ -1,9 +1,9 @@
 //! Gives the planner the reading of a command, and words its refusals.
 
-use super::args::Lost;
 use crate::{
     cli::{
         connection::source::Cluster,
+        options::recover::Lost,
         terminal::{self, WIDTH},
     },
     error::Error,

@@ -1,8 +1,10 @@
 //! The options of a recovery in which the survivors get a newer release.
 
-use super::args::{RecoverArguments, UNDOCUMENTED};
 use crate::{
-    cli::roll::values::script,
+    cli::options::{
+        recover::{RecoverArguments, UNDOCUMENTED},
+        values::script,
+    },
     error::Error,
     scylla::{
         recovery::{Situation, version_upgrade},

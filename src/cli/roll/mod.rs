@@ -1,9 +1,7 @@
 //! `roll` restarts the nodes of a ScyllaDB cluster on servers. It turns its options into a request
 //! for the engine.
 
-pub mod args;
 mod reader;
-pub(super) mod values;
 
 use super::{
     connection::{
@@ -12,8 +10,11 @@ use super::{
         ssh::Warnings,
     },
     driver::{
-        abandon::abandon, commands, console::Console, drive, end::with_result, inherited,
-        roll::Rolling,
+        abandon::abandon, console::Console, drive, end::with_result, inherited, roll::Rolling,
+    },
+    options::{
+        commands,
+        roll::{Options, RollArguments},
     },
     servers::connections,
     terminal::Output,
@@ -46,7 +47,6 @@ use crate::{
     },
     text::{meant, printable},
 };
-use args::{Options, RollArguments};
 use reader::MemberReader;
 use std::collections::BTreeSet;
 use uuid::Uuid;

@@ -10,15 +10,17 @@ pub use volumes::{BoundPvc, Volumes};
 use super::{
     connection::ssh::Warnings,
     driver::{Procedure, console::Console, drive, end::COMPLETE, inherited, roll::Rolling},
+    options::{
+        recover::{Lost, RecoverArguments},
+        roll::RollArguments,
+        upgrade::UpgradeArguments,
+    },
     recover::{
-        args::{Lost, RecoverArguments},
         dialogue::Terms,
         object::{declared, valid},
         procedure::Recovery,
         version_upgrade::lacks_consent,
     },
-    roll::args::RollArguments,
-    upgrade::args::UpgradeArguments,
 };
 use crate::{
     error::Error,

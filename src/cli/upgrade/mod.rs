@@ -1,12 +1,10 @@
 //! `upgrade` takes a ScyllaDB cluster on machines to Raft and to its next release. It starts as a
 //! [`roll`] does, with another request.
 
-pub(super) mod args;
 mod only_topology;
 
-use super::{driver::end::with_result, roll};
+use super::{driver::end::with_result, options::upgrade::UpgradeArguments, roll};
 use crate::error::Error;
-use args::UpgradeArguments;
 
 /// Does all that is left before the next release, and installs that. Returns the exit code.
 pub async fn upgrade(arguments: &UpgradeArguments) -> Result<u8, Error> {

@@ -5,7 +5,7 @@ use crate::{
     cli::{
         connection::source::Cluster,
         driver::{console::Console, drive, end::FORBIDDEN, topology::TopologyUpgrade},
-        roll::args::Options,
+        options::roll::Options,
         servers::{connections, demand_hosts, poll, read},
     },
     error::Error,

@@ -4,7 +4,7 @@ use super::{Run, dry_run};
 use crate::{
     cli::{
         kubectl::{change::source, write},
-        recover::args::{NEWER_RELEASE, NO_SNAPSHOT},
+        options::recover::{NEWER_RELEASE, NO_SNAPSHOT},
     },
     error::Error,
     scylla::release::version_upgrade::Target,

@@ -24,10 +24,8 @@ use super::{
 };
 use crate::{
     cli::{
-        recover::{
-            args::UNDOCUMENTED,
-            dialogue::{self, Answer, Terms},
-        },
+        options::recover::UNDOCUMENTED,
+        recover::dialogue::{self, Answer, Terms},
         terminal::{self, text_width},
     },
     crd::{DueCommand, DueKind, Group0Upgrade, Group0UpgradeStatus},

@@ -9,10 +9,8 @@ use crate::{
             place::Cluster,
             write::{self, Consent},
         },
-        recover::{
-            args::LITTLE_SPACE,
-            dialogue::{Answer, Dialogue},
-        },
+        options::recover::LITTLE_SPACE,
+        recover::dialogue::{Answer, Dialogue},
         terminal::{self, text_width},
     },
     crd::Group0Upgrade,

@@ -6,8 +6,8 @@ use crate::{
     cli::{
         connection::source::Purpose,
         kubectl::{change::is_declared, check::source, place::Cluster},
+        options::recover::Lost,
         recover::{
-            args::Lost,
             situation,
             space::{of_removals, unchecked},
         },

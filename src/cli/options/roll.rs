@@ -1,12 +1,12 @@
 //! The arguments of `roll`. `upgrade` has the same [`Options`].
 
-use super::values::{command, key, moment, risks, script, setting};
+use super::{
+    on_servers,
+    stop_check::StopCheckOptions,
+    values::{code, command, key, moment, risks, script, setting, time},
+};
 use crate::{
-    cli::{
-        connection::args::{CheckArguments, seconds},
-        health::args::{StopCheckOptions, code, time},
-        servers::on_machines,
-    },
+    cli::connection::args::{CheckArguments, seconds},
     error::Error,
     plan::finding::Code,
     scylla::request::{BeforeLast, Changes, Origin, Request, Risk, Settings},
@@ -31,24 +31,24 @@ pub(in crate::cli) const OF_THE_JOURNAL: [&str; 3] = ["rollback", "resume", "aba
 pub struct RollArguments {
     /// Addresses, names or host ids. The default is every node.
     #[arg(value_name = "NODE", value_delimiter = ',', conflicts_with_all = ["rack", "data_center", "rollback", "resume", "abandon"])]
-    pub(super) nodes: Vec<String>,
+    pub(crate) nodes: Vec<String>,
     /// Only the nodes of this rack.
     #[arg(long, value_name = "NAME", conflicts_with_all = OF_THE_JOURNAL)]
-    pub(super) rack: Option<String>,
+    pub(crate) rack: Option<String>,
     /// Only the nodes of this data centre.
     #[arg(long, value_name = "NAME", conflicts_with_all = OF_THE_JOURNAL)]
-    pub(super) data_center: Option<String>,
+    pub(crate) data_center: Option<String>,
     /// Sets a key of scylla.yaml to one line of YAML. MAP.KEY names one key of a map. Can be given several times.
     #[arg(long, value_name = "KEY=VALUE", value_parser = setting, conflicts_with_all = OF_THE_JOURNAL)]
-    pub(super) set: Vec<(String, String)>,
+    pub(crate) set: Vec<(String, String)>,
     /// Removes a key from scylla.yaml. Can be given several times.
     #[arg(long, value_name = "KEY", value_parser = key, conflicts_with_all = OF_THE_JOURNAL)]
-    pub(super) unset: Vec<String>,
+    pub(crate) unset: Vec<String>,
     /// The code of a finding of these nodes whose remedy is this very restart. Voters and replicas still count.
     #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code)]
-    pub(super) allow: Vec<Code>,
+    pub(crate) allow: Vec<Code>,
     #[command(flatten)]
-    pub(super) options: Options,
+    pub(in crate::cli) options: Options,
 }
 
 /// The options of both commands.
@@ -215,6 +215,6 @@ pub(in crate::cli) fn adapted(option: Arg) -> Arg {
              work has begun, and 0 before",
         ),
         "from" => option.requires("dry_run"),
-        _ => on_machines(option),
+        _ => on_servers(option),
     }
 }

@@ -1,10 +1,8 @@
 //! Writes the commands that lead on from a run, with the options that the user has given to it.
 
+use super::{recover::RecoverArguments, roll::RollArguments, upgrade::UpgradeArguments};
 use crate::{
-    cli::{
-        connection::args::CheckArguments, recover::args::RecoverArguments,
-        roll::args::RollArguments, upgrade::args::UpgradeArguments, words,
-    },
+    cli::{connection::args::CheckArguments, words},
     scylla::request::{Origin, Target},
     servers::host::hooks::Hooks,
     stored::open_run::{OpenRun, RunCommand},
@@ -76,7 +74,7 @@ pub(in crate::cli) fn upgrade() -> String {
     again(&["upgrade", "--ssh"], &["hosts"])
 }
 
-pub(super) fn rollback(origin: Origin) -> String {
+pub(crate) fn rollback(origin: Origin) -> String {
     const ALSO: [&str; 7] =
         ["hosts", "ssh", "journal", "consistency", "ignore-keyspace", "return-within", "allow"];
     again(&[if origin == Origin::Roll { "roll" } else { "upgrade" }, "--rollback"], &ALSO)

@@ -1,13 +1,15 @@
-//! Reads the values of the options of `roll` and `upgrade`.
+//! Reads the values of options.
 
 use crate::{
+    cli::connection::args::seconds,
     error::Error,
+    plan::finding::Code,
     scylla::request::{Risk, is_setting_key},
-    text::printable,
+    text::{meant, printable},
 };
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use std::{fs::File, io::Read as _};
+use std::{fs::File, io::Read as _, time::Duration};
 
 /// A script travels as one argument of `sh`, which Linux limits to 128 KiB.
 const SCRIPT_MAX: u64 = 64 << 10;
@@ -60,4 +62,17 @@ pub(in crate::cli) fn script(path: &str) -> Result<String, Error> {
     let text =
         text.trim_start_matches('\u{feff}').trim_start().replace("\r\n", "\n").replace('\r', "\n");
     if text.is_empty() { Err(wrong("is empty")) } else { Ok(text) }
+}
+
+pub(crate) fn code(text: &str) -> Result<Code, String> {
+    let known =
+        Code::ALL.iter().copied().find(|name| name.to_string().eq_ignore_ascii_case(text.trim()));
+    let names = Code::ALL.iter().copied().map(|name| name.to_string());
+
+    known.ok_or_else(|| format!("no finding has this code.{}", meant(text, names)))
+}
+
+/// Reads a duration that may be zero.
+pub(crate) fn time(text: &str) -> Result<Duration, String> {
+    if matches!(text, "0" | "0s") { Ok(Duration::ZERO) } else { seconds(text) }
 }

@@ -1,9 +1,8 @@
 //! The arguments of `recover`.
 
+use super::{on_servers, values::command};
 use crate::{
-    cli::{connection::args::CheckArguments, roll::values::command, servers::on_machines},
-    scylla::request::Target,
-    servers::host::hooks::Hooks,
+    cli::connection::args::CheckArguments, scylla::request::Target, servers::host::hooks::Hooks,
 };
 use clap::{
     Args,
@@ -20,7 +19,7 @@ pub(in crate::cli) const UNDOCUMENTED: &str = "undocumented";
 /// Arguments of `recover`.
 #[derive(Args, Debug)]
 #[command(override_usage = "group0-operator recover [OPTIONS] --hosts <HOST>")]
-#[command(about = None, long_about = None, mut_args = on_machines, after_help = "After a kill, run the same command again.\n\n\
+#[command(about = None, long_about = None, mut_args = on_servers, after_help = "After a kill, run the same command again.\n\n\
     Exit code: 0 if the cluster is recovered, or with --dry-run has a plan, 1 if no recovery is needed, 2 if a safety check refuses \
     it, a step has failed or the cluster is not whole at the end, 3 if the plan was not confirmed.")]
 pub struct RecoverArguments {
@@ -30,80 +29,80 @@ pub struct RecoverArguments {
     pub(in crate::cli) lost: Vec<Lost>,
     /// Only show the plan and the loss, or what forbids the recovery.
     #[arg(long)]
-    pub(super) dry_run: bool,
+    pub(crate) dry_run: bool,
     /// Forget the unfinished recovery, because you have finished it by hand.
     #[arg(long, conflicts_with = "lost")]
-    pub(super) abandon: bool,
+    pub(crate) abandon: bool,
     /// Show the commands for each node in the plan.
     #[arg(long)]
-    pub(super) show_commands: bool,
+    pub(crate) show_commands: bool,
     /// The file that keeps the approved plan, the loss and the progress.
     #[arg(long, value_name = "FILE", default_value = "group0-recovery.json")]
-    pub(super) journal: PathBuf,
+    pub(crate) journal: PathBuf,
     /// Do not ask. With this you confirm that every lost node is off, and stays off.
     #[arg(short, long)]
-    pub(super) yes: bool,
+    pub(crate) yes: bool,
     /// If no survivor's view can be read: you vouch that `nodetool status` on every survivor shows the
     /// lost nodes down. If one of them lives, the recovery splits the cluster. --yes does not imply this.
     #[arg(long)]
-    pub(super) assume_down: bool,
+    pub(crate) assume_down: bool,
     /// Remove the lost nodes, and wait for no new ones. With `recovery_leader`, a node is still replaced
     /// if a keyspace needs it.
     #[arg(long)]
-    pub(super) shrink: bool,
+    pub(crate) shrink: bool,
     /// Has no effect, because it is the default. Scripts for release 0.5 pass it.
     #[arg(long, hide = true, conflicts_with = "shrink")]
     add_nodes: bool,
     /// A lost host that gets a new node in spite of --shrink.
     #[arg(long, value_name = "HOST_ID", value_delimiter = ',')]
-    pub(super) replace_host: Vec<Uuid>,
+    pub(crate) replace_host: Vec<Uuid>,
     /// A lost host that is removed and gets no new node, if the cluster can do without it.
     #[arg(long, value_name = "HOST_ID", value_delimiter = ',')]
-    pub(super) remove_host: Vec<Uuid>,
+    pub(crate) remove_host: Vec<Uuid>,
     /// Begin a failed replacement again. Its message gives the number, which works once.
     #[arg(long, value_name = "NUMBER", overrides_with = "retry")]
-    pub(super) retry: Option<u32>,
+    pub(crate) retry: Option<u32>,
     /// Go on in spite of a risk that a refusal has named.
     #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = risks())]
-    pub(super) accept: Vec<String>,
+    pub(crate) accept: Vec<String>,
     /// Let the survivors rejoin with this release, such as 2026.1. That recovers 2025.1 with tablets.
     /// ScyllaDB does not document this way, so it needs --accept undocumented.
     #[arg(long, value_name = "RELEASE")]
-    pub(super) to: Option<Target>,
+    pub(crate) to: Option<Target>,
     /// Installs $RELEASE, as in `upgrade`: apt, dnf, a command, or a local script as @FILE. It may run
     /// again after a failure.
     #[arg(long, value_name = "COMMAND", value_parser = command)]
-    pub(super) install: Option<String>,
+    pub(crate) install: Option<String>,
     /// The Prometheus port of the nodes, which shows how far vnodes have been copied.
     #[arg(long, value_name = "PORT", default_value_t = 9180)]
-    pub(super) metrics_port: u16,
+    pub(crate) metrics_port: u16,
     /// Leave the final repair to another tool, such as ScyllaDB Manager.
     #[arg(long)]
-    pub(super) skip_repair: bool,
+    pub(crate) skip_repair: bool,
     #[command(flatten)]
-    pub(super) cluster: CheckArguments,
+    pub(crate) cluster: CheckArguments,
     #[command(flatten)]
-    pub(super) hooks: Hooks,
+    pub(crate) hooks: Hooks,
     /// Starts an empty node in the place of the lost $NODE, with replace_node_first_boot: $HOST_ID,
     /// seeds: $SEEDS and join_ring: $JOIN_RING, in $DC and $RACK, on $RELEASE. It runs once for each lost node, also if it fails.
     #[arg(long, value_name = "COMMAND")]
-    pub(super) replace: Option<String>,
+    pub(crate) replace: Option<String>,
     /// Runs nodetool $ARGUMENTS on $NODE, and prints its output. Without --ssh, it is used only if
     /// the REST API cannot be reached from here.
     #[arg(long, value_name = "COMMAND")]
-    pub(super) nodetool: Option<String>,
+    pub(crate) nodetool: Option<String>,
 }
 
 impl RecoverArguments {
-    pub(super) fn accepts(&self, risk: &str) -> bool {
+    pub(crate) fn accepts(&self, risk: &str) -> bool {
         self.accept.iter().any(|accepted| accepted == risk)
     }
 
-    pub(super) const fn replaces_none(&self) -> bool {
+    pub(crate) const fn replaces_none(&self) -> bool {
         self.shrink && self.replace_host.is_empty()
     }
 
-    pub(super) fn declared(&self) -> BTreeSet<Uuid> {
+    pub(crate) fn declared(&self) -> BTreeSet<Uuid> {
         self.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect()
     }
 }

@@ -1,13 +1,11 @@
 //! The arguments of `upgrade`.
 
+use super::{
+    roll::{AFTER_HELP, OF_THE_JOURNAL, Options, adapted},
+    values::command,
+};
 use crate::{
-    cli::{
-        connection::args::CheckArguments,
-        roll::{
-            args::{AFTER_HELP, OF_THE_JOURNAL, Options, adapted},
-            values::command,
-        },
-    },
+    cli::connection::args::CheckArguments,
     error::Error,
     scylla::request::{Changes, Origin, Request, Target},
 };
@@ -20,18 +18,18 @@ use clap::{Arg, Args, Command};
 pub struct UpgradeArguments {
     /// Go on to this release, such as 2026.2 or 2026.2.5.
     #[arg(long, value_name = "RELEASE", group = "direction", conflicts_with_all = OF_THE_JOURNAL)]
-    pub(super) to: Option<Target>,
+    pub(crate) to: Option<Target>,
     /// Installs $RELEASE: apt, dnf, a command, or a local script as @FILE. It runs as root on each machine, while
     /// its node is stopped. With --stop, it runs here, and gets $NODE.
     #[arg(long, value_name = "COMMAND", requires = "direction", value_parser = command)]
-    pub(super) install: Option<String>,
+    pub(crate) install: Option<String>,
     /// Only install the release, and leave the topology on gossip. 2026.1 is the last release that allows this.
     #[arg(long, requires = "to", conflicts_with_all = OF_THE_JOURNAL)]
     postpone_move: bool,
     /// Only move the topology to Raft. That restarts no node, and needs no sudo. The default of --journal is then
     /// group0-move.json.
     #[arg(long)]
-    pub(super) only_topology: bool,
+    pub(crate) only_topology: bool,
     /// Restart only nodes of this data centre, and end the run before any other.
     #[arg(long, value_name = "NAME", conflicts_with = "rollback")]
     data_center: Option<String>,
@@ -39,7 +37,7 @@ pub struct UpgradeArguments {
     #[arg(long, value_name = "TABLES", default_value = "all", value_parser = ["all", "system"])]
     snapshot: String,
     #[command(flatten)]
-    pub(super) options: Options,
+    pub(in crate::cli) options: Options,
 }
 
 impl UpgradeArguments {
