@@ -1,4 +1,4 @@
-//! The events of a command on machines. `-o json` prints one a line, so no field may be renamed.
+//! The events of a command on servers. `-o json` prints one a line, so no field may be renamed.
 
 use crate::{
     stored::journal::TurnStage,
@@ -26,7 +26,7 @@ pub(crate) enum Event {
     },
     Refused {
         text: String,
-        /// The text without its title, if it ends a run that the machines may have recorded.
+        /// The text without its title, if it ends a run that the servers may have recorded.
         #[serde(skip)]
         reasons: Option<String>,
     },

@@ -32,8 +32,10 @@ impl Console {
 
     /// Returns a function that gives the last text which was printed from now on, in one line.
     pub fn listen(&mut self) -> impl FnOnce() -> Option<String> + use<> {
-        let (last, events) = (Arc::new(Mutex::new(None)), self.events.clone());
+        let last = Arc::new(Mutex::new(None));
         let shared = last.clone();
+        let events = self.events.clone();
+
         self.events = Events(Arc::new(move |event| {
             let text = match &event {
                 Event::Message { text } | Event::Todo { text, .. } => Some(text.as_str()),
@@ -41,9 +43,10 @@ impl Console {
                 _ => None,
             };
             *shared.lock().unwrap_or_else(PoisonError::into_inner) =
-                text.map(|it| it.split_whitespace().collect::<Vec<_>>().join(" "));
+                text.map(|text| text.split_whitespace().collect::<Vec<_>>().join(" "));
             events.emit(event);
         }));
+
         move || last.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
@@ -58,6 +61,7 @@ impl Console {
         if std::mem::take(&mut self.is_confirmed) {
             return true;
         }
+
         let is_yes = self.asks(question).await;
         if !is_yes {
             self.events.show(vec![Section::new("Not confirmed, so this plan was not begun.", [])]);
@@ -126,6 +130,7 @@ fn as_json(event: &Event, last: &mut Value) -> String {
             }
         }
     }
+
     fields["time"] = json!(Timestamp::now());
     *last = fields;
     printable_json(&format!("{last}\n"))

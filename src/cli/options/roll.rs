@@ -130,8 +130,9 @@ impl Options {
                 changes.scripts.insert(name.clone(), script(path)?);
             }
         }
-        let (Self { cluster, hooks, dry_run, .. }, access) =
-            (self, self.hooks.access(self.cluster.ssh));
+
+        let Self { cluster, hooks, dry_run, .. } = self;
+        let access = hooks.access(cluster.ssh);
         let mistakes = [
             (
                 cluster.hosts.is_empty() && cluster.from.is_none(),
@@ -152,9 +153,10 @@ impl Options {
                 "add --ssh or --configure, by which scylla.yaml is changed",
             ),
         ];
-        if let Some((_, why)) = mistakes.into_iter().find(|it| it.0) {
+        if let Some((_, why)) = mistakes.into_iter().find(|(applies, _)| *applies) {
             return Err(Error::mistake(why));
         }
+
         let signed = |time: Duration| {
             time.min(Duration::from_hours(24 * 365)).try_into().unwrap_or(SignedDuration::MAX)
         };
@@ -195,7 +197,7 @@ impl RollArguments {
         let set = self.set.iter().map(|(key, value)| (key, Some(value)));
         for (key, value) in set.chain(self.unset.iter().map(|key| (key, None))) {
             let contains = |map: &str, key: &str| key.starts_with(&format!("{map}."));
-            if settings.keys().any(|it| contains(it, key) || contains(key, it))
+            if settings.keys().any(|other| contains(other, key) || contains(key, other))
                 || settings.insert(key.clone(), value.cloned()).is_some()
             {
                 return Err(Error::mistake(format!(
