@@ -3,6 +3,7 @@
 //!
 //! An import of a re-exported name counts as an import from the module that defines the name.
 //! A path inside a function or a type counts as an import, too. A module may use its parents.
+//! A folder counts as one module for those beside it.
 
 use crate::tidy::code::Code;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,11 +21,16 @@ pub fn imports(folder: &str, files: &BTreeMap<String, String>) -> Vec<String> {
     let within: Vec<_> = folder.split_terminator('/').skip(1).map(str::to_owned).collect();
     let exports: BTreeMap<_, _> =
         modules.iter().map(|(module, code)| (module.clone(), exports(module, code))).collect();
-    let graph: BTreeMap<&Vec<String>, BTreeSet<Vec<String>>> = modules
-        .iter()
-        .filter(|(module, _)| module.starts_with(&within) && **module != within)
-        .map(|(module, code)| (module, imported(module, code, &exports)))
-        .collect();
+
+    let mut graph = Graph::new();
+    for (module, code) in modules.iter().filter(|(module, _)| module.starts_with(&within)) {
+        for other in imported(module, code, &exports) {
+            if let Some((from, to)) = siblings(module, &other) {
+                graph.entry(from).or_default().insert(to);
+            }
+        }
+    }
+
     let circles: BTreeSet<Vec<String>> =
         graph.keys().filter_map(|start| circle(start, &graph)).collect();
     circles
@@ -38,13 +44,20 @@ pub fn imports(folder: &str, files: &BTreeMap<String, String>) -> Vec<String> {
         .collect()
 }
 
+type Graph = BTreeMap<Vec<String>, BTreeSet<Vec<String>>>;
+
+/// Returns the two children of one folder that contain these modules, unless one contains the other.
+fn siblings(from: &[String], to: &[String]) -> Option<(Vec<String>, Vec<String>)> {
+    let fork = from.iter().zip(to).position(|(from, to)| from != to)?;
+    Some((from[..=fork].to_vec(), to[..=fork].to_vec()))
+}
+
 /// Whether only tests compile this file of `src`.
 pub fn is_test(path: &str) -> bool {
     path.ends_with("/tests.rs") || path.contains("/recorded/") || path.contains("/simulator/")
 }
 
-/// Returns the module of a file: `model::crd::spec` for `model/crd/spec.rs`, and `model` for
-/// `model/mod.rs`.
+/// Returns the module of a file: `crd::spec` for `crd/spec.rs`, and `crd` for `crd/mod.rs`.
 pub fn module(path: &str) -> Vec<String> {
     let path = path.trim_end_matches('/').trim_end_matches(".rs").trim_end_matches("/mod");
     path.split('/').map(str::to_owned).collect()
@@ -134,10 +147,7 @@ fn defining(path: &[String], exports: &Exports) -> Vec<String> {
 }
 
 /// Returns the shortest chain of imports from a module back to itself, if there is one.
-fn circle(
-    start: &Vec<String>,
-    graph: &BTreeMap<&Vec<String>, BTreeSet<Vec<String>>>,
-) -> Option<Vec<String>> {
+fn circle(start: &Vec<String>, graph: &Graph) -> Option<Vec<String>> {
     let mut ways: Vec<Vec<&Vec<String>>> = vec![vec![start]];
     let mut seen = BTreeSet::new();
     while !ways.is_empty() {

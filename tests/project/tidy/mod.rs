@@ -105,11 +105,6 @@ fn imports_point_one_way() {
 }
 
 #[test]
-fn the_scylla_dialect_has_layers() {
-    tidy(&layers::wrong_way_in_scylla(&Sources::read().rust_map()));
-}
-
-#[test]
 fn no_step_knows_its_caller() {
     each(Sources::read().under(upgrade::FOLDER), upgrade::complaints);
 }

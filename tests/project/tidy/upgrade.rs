@@ -8,9 +8,9 @@ pub const FOLDER: &str = "src/scylla/upgrade/";
 /// Each part imports only those before it.
 const PARTS: [&str; 7] = ["reason", "context", "checks", "wording", "steps", "policy", "drivers"];
 
-/// The signs of an option, a spec, a stored format, a platform, and a text for a terminal.
+/// The signs of an option, a field of the spec, a stored format, a platform, and a text for a terminal.
 const OF_ONE_CALLER: [&str; 6] =
-    [" --", "spec.", "input.journal", "Platform", "is_on_machines", "Notice::"];
+    [" --", "input.request", "Journal", "Platform", "Inventory::", "Notice::"];
 
 fn part(path: &[String]) -> Option<usize> {
     let path = format!("src/{}", path.join("/"));
@@ -42,6 +42,6 @@ pub fn complaints(file: &str, text: &str) -> Vec<String> {
 fn a_step_that_knows_its_caller_is_found() {
     let found = |file: &str, code: &str| complaints(&format!("{FOLDER}{file}"), code).len();
     assert_eq!(found("steps/a.rs", "fn f() { super::super::drivers::decide() }"), 1);
-    assert_eq!(found("checks/a.rs", "fn f() { input.spec.cancel }"), 1);
-    assert_eq!(found("drivers/a.rs", "fn f() { super::super::steps::f(input.spec.cancel) }"), 0);
+    assert_eq!(found("checks/a.rs", "fn f() { input.request.is_cancelled }"), 1);
+    assert_eq!(found("drivers/a.rs", "fn f() { super::super::steps::f(input.request.is_cancelled) }"), 0);
 }
