@@ -68,7 +68,7 @@ class Git:
             "Patch": {"release": max(head.release, PATCH)},
             "Series": {"release": SERIES},
             "Harm": {"flaws": head.flaws | {flaw}},
-            "Cure": {"flaws": frozenset(), "setting": self.commits, "memory": max(head.memory, needed_memory)},
+            "Fix": {"flaws": frozenset(), "setting": self.commits, "memory": max(head.memory, needed_memory)},
         }[kind])
 
     def revert(self):

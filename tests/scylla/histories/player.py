@@ -36,7 +36,7 @@ class Player:
         self.stage.set_unready(set())
         if self.git.head.flaws or self.git.head.memory < self.needed_memory:
             self.stage.say("the team commits the cure")
-            self.happen("Commit", "Cure")
+            self.happen("Commit", "Fix")
         self.heal()
 
         assert not self.referee.violations, self.referee.violations
