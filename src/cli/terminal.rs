@@ -71,7 +71,6 @@ pub(crate) fn plan(lines: &[Line], margin: &str, width: usize) -> String {
             wrapped(text, indent, indent, width)
         }
         Line::Text(text) | Line::Item(text) => wrapped(text, &bullet, &under_bullet, width),
-        Line::Verbatim(text) => format!("{margin}{}\n", printable(text)),
         Line::Command(text) if text.is_empty() => "\n".to_owned(),
         Line::Command(text) => {
             format!("{}  {}\n", under_number.as_ref().unwrap_or(&under_bullet), printable(text))
@@ -237,9 +236,6 @@ mod tests {
 
         let steps = [Line::Step(10, "Cut it off".into()), item("now"), command("a")];
         assert_eq!(plan(&steps, " ", 12), " 10. Cut it\n     off\n     now\n       a\n");
-
-        let foreign = [Line::Verbatim("  a b c d e f \u{1b}".into())];
-        assert_eq!(plan(&foreign, " ", 12), "   a b c d e f \\u{1b}\n");
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! A plan for people: a list of [`Section`]s, which becomes a list of [`Line`]s for its output.
 //!
 //! `cli::terminal::plan` lays the lines out for a terminal. The status and the JSON field `lines` get
-//! their `Display` form, in which indentation marks items and commands. No code parses that form.
+//! their `Display` form, in which indentation marks items and commands.
 
 use serde::{Serialize, Serializer};
 use std::fmt;
@@ -17,8 +17,6 @@ pub(crate) enum Line {
     Step(usize, String),
     /// A line for a shell. People copy it, so it is never wrapped.
     Command(String),
-    /// A line that another process has written, with its indentation.
-    Verbatim(String),
 }
 
 impl Line {
@@ -26,9 +24,7 @@ impl Line {
     pub fn text(&self) -> String {
         match self {
             Self::Step(number, text) => format!("{number}. {text}"),
-            Self::Text(text) | Self::Item(text) | Self::Command(text) | Self::Verbatim(text) => {
-                text.clone()
-            }
+            Self::Text(text) | Self::Item(text) | Self::Command(text) => text.clone(),
         }
     }
 }
@@ -36,7 +32,7 @@ impl Line {
 impl fmt::Display for Line {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let indentation = match self {
-            Self::Text(_) | Self::Verbatim(_) => "",
+            Self::Text(_) => "",
             Self::Item(_) | Self::Step(..) => "  ",
             Self::Command(_) => "    ",
         };

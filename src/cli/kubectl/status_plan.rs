@@ -1,24 +1,24 @@
 //! The plans in the status of a `Group0Upgrade`, as lines for a terminal.
 
-use crate::{
-    crd::{Dialect, Group0Upgrade},
-    text::outline::Line,
-};
+use crate::{crd::Group0Upgrade, text::outline::Line};
 
 /// Returns a field that has one sentence a line.
 pub(super) fn sentences(field: &[String]) -> Vec<Line> {
     field.iter().cloned().map(Line::Text).collect()
 }
 
-/// Returns `status.recovery.plan`. That of ScyllaDB has commands among its lines, so none is wrapped.
+/// Returns `status.recovery.plan`.
 pub(super) fn of_recovery(object: &Group0Upgrade) -> Vec<Line> {
-    let Some(recovery) = object.status.as_ref().and_then(|status| status.recovery.as_ref()) else {
-        return Vec::new();
-    };
+    let recovery = object.status.as_ref().and_then(|status| status.recovery.as_ref());
+    recovery.iter().flat_map(|recovery| &recovery.plan).map(|line| read(line)).collect()
+}
 
-    if object.spec.cluster_ref.dialect == Dialect::ScyllaDb {
-        recovery.plan.iter().cloned().map(Line::Verbatim).collect()
+fn read(line: &str) -> Line {
+    if let Some(command) = line.strip_prefix("    ") {
+        Line::Command(command.into())
+    } else if let Some(item) = line.strip_prefix("  ") {
+        Line::Item(item.into())
     } else {
-        sentences(&recovery.plan)
+        Line::Text(line.into())
     }
 }

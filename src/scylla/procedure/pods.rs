@@ -39,6 +39,11 @@ pub(crate) fn seed_service(set: &str) -> String {
     format!("{set}-seed")
 }
 
+/// Whether this command of a stored plan applies that manifest.
+pub(crate) fn is_isolation(command: &str) -> bool {
+    command.contains(POLICY_TYPE)
+}
+
 /// Returns the name of the NetworkPolicy that isolates a pod.
 pub(crate) fn policy_of(pod: &str) -> String {
     format!("lost-{pod}")

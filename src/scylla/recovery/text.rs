@@ -25,7 +25,7 @@ const OF_MINORITY: &str = "Group 0 has its majority, and stays. A survivor resta
      the plan, and only if the pre-stop check allows it.";
 
 /// The title of the section that lists how a plan differs from the approved one.
-pub(super) const CHANGED: &str =
+pub(crate) const CHANGED: &str =
     "The plan has changed since its approval. All else stays as approved:";
 
 /// The number of keyspaces in one line. A line of the status has room for so many names of the

@@ -14,7 +14,8 @@ use crate::{
         terminal::{self, text_width},
     },
     crd::Group0Upgrade,
-    text::outline::Section,
+    scylla::{procedure::pods::is_isolation, recovery::text},
+    text::outline::{Line, Section},
 };
 use k8s_openapi::jiff::Timestamp;
 use std::io::{self, IsTerminal as _};
@@ -32,6 +33,17 @@ impl Dialogue for Question<'_> {
         let mut change = decide(self.object, &Request::Approve, Timestamp::now())
             .map_err(|refusal| refusal.text().to_owned())?;
         change.follows = self.consequences().await?;
+
+        // `kubectl group0 plan` has the other commands.
+        let writers = || self.object.status.iter().flat_map(|status| &status.other_writers);
+        let is_suspension =
+            |command: &str| writers().any(|writer| writer.command.as_deref() == Some(command));
+        change.shown.retain(|line| match line {
+            Line::Command(command) => is_isolation(command) || is_suspension(command),
+            _ => true,
+        });
+
+        keep_only_changes(&mut change.shown);
 
         terminal::write(&write::announcement(self.object, &change, text_width()));
         self.change = Some(change);
@@ -69,9 +81,6 @@ impl Question<'_> {
 
         let mut sentences = vec![
             "You vouch that the lost nodes are off or isolated, and stay so.".to_owned(),
-            "The recovery runs the commands of its steps itself. Only the isolation, and the \
-             suspension of other writers, are yours."
-                .into(),
             deletion.into(),
         ];
         let restarts = !recovery.is_some_and(|recovery| recovery.keeps_group);
@@ -100,4 +109,15 @@ impl Question<'_> {
 
         Ok(sentences)
     }
+}
+
+/// Shortens a plan that has changed since its approval to its differences, commands and summary.
+fn keep_only_changes(lines: &mut Vec<Line>) {
+    let is_title = |line: &Line| matches!(line, Line::Text(_));
+    let Some(first) = lines.iter().position(|line| line.text() == text::CHANGED) else { return };
+    let Some(summary) = lines.iter().rposition(is_title) else { return };
+
+    let length = lines[first + 1..].iter().position(is_title).unwrap_or_default();
+    let unchanged = (first + 1 + length).min(summary)..summary;
+    lines.extract_if(unchanged, |line| !matches!(line, Line::Command(_))).for_each(drop);
 }
