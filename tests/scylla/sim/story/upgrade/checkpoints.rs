@@ -314,6 +314,17 @@ fn each_released_journal_is_written_back_unchanged() {
     }
 }
 
+/// The file of `recover` has the form of a `Group0Upgrade`. Every release reads only `status.journal`
+/// of its status, and a server has neither a pod nor a StatefulSet.
+fn is_only_of_pods(path: &str) -> bool {
+    let Some(field) = path.strip_prefix("/runs/recovery/journal/status/") else { return false };
+
+    match field.strip_prefix("journal") {
+        Some(field) => field.starts_with("/sets") || field.ends_with("/hostPodUID"),
+        None => true,
+    }
+}
+
 /// A colleague with the former release may take a run over, and a chart may be rolled back.
 #[test]
 fn a_run_still_stores_each_field_that_a_release_has_stored_in_it() {
@@ -324,7 +335,8 @@ fn a_run_still_stores_each_field_that_a_release_has_stored_in_it() {
         today.insert("/runs/recovery/journal/spec/recovery/carryOut".into());
 
         for checkpoints in scenario.recordings() {
-            let missing = &stored_paths(&checkpoints) - &today;
+            let mut missing = &stored_paths(&checkpoints) - &today;
+            missing.retain(|path| !is_only_of_pods(path));
             assert!(missing.is_empty(), "{} no longer stores {missing:#?}", scenario.name);
         }
     }
