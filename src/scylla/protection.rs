@@ -1,13 +1,10 @@
 //! Answers "what is guarded?" for a cluster of pods: its images, settings, clients, drains and
-//! recovery. The status of a rollout and `check` give the same lines, and each gap has its cure.
+//! recovery. The status of a rollout and `check` give the same lines, and each gap has its fix.
 
 use super::{
-    cluster::{
-        impediments::{NAME_CONTAINER, REMOVE_HOOK},
-        storage,
-    },
+    cluster::impediments::{NAME_CONTAINER, REMOVE_HOOK},
     facts::cluster::ClusterFacts,
-    findings::finding::ExplainedFinding,
+    findings::{finding::ExplainedFinding, storage},
     procedure::pods::without_rollout,
     release::{Release, version_upgrade::Target},
 };
@@ -45,8 +42,11 @@ struct Pod<'a> {
     running: Option<Release>,
 }
 
-/// A missing protection, and its cure.
-struct Gap(String, String);
+const IMAGES: &str = Protection::IMAGES;
+const SETTINGS: &str = "settings";
+const CLIENTS: &str = "clients";
+const DRAINS: &str = "drains";
+const RECOVERY: &str = "recovery";
 
 /// Returns a line for each gap, and one for each subject that has none. `findings` are those of
 /// `health`.
@@ -61,7 +61,7 @@ pub(crate) fn of(
         let next = match &layout.next {
             Ok(next) => next,
             Err(reason) => {
-                return vec![gap("everything", Gap(reason.clone(), NAME_CONTAINER.into()))];
+                return vec![unguarded("everything", reason, NAME_CONTAINER)];
             }
         };
 
@@ -74,12 +74,12 @@ pub(crate) fn of(
     }
 
     let subjects = [
-        (Protection::IMAGES, image_gaps(&pods), images(&pods)),
-        ("settings", setting_gaps(&pods), settings(&pods)),
-        ("clients", Vec::from_iter(client_gap(&pods, &setup.clients)), clients(&setup.clients)),
-        ("drains", drain_gaps(&pods, &setup.webhook), "the webhook judges each eviction".into()),
+        (IMAGES, image_gaps(&pods), images(&pods)),
+        (SETTINGS, setting_gaps(&pods), settings(&pods)),
+        (CLIENTS, Vec::from_iter(client_gap(&pods, &setup.clients)), clients(&setup.clients)),
+        (DRAINS, drain_gaps(&pods, &setup.webhook), "the webhook judges each eviction".into()),
         (
-            "recovery",
+            RECOVERY,
             recovery_gaps(cluster_facts, &pods, findings, setup),
             "`kubectl group0 recover` can run".into(),
         ),
@@ -92,7 +92,7 @@ pub(crate) fn of(
         }
 
         // The pods of one StatefulSet have the same gaps.
-        for line in gaps.into_iter().map(|found| gap(subject, found)) {
+        for line in gaps {
             if !lines.contains(&line) {
                 lines.push(line);
             }
@@ -107,12 +107,12 @@ pub(crate) fn without_rollouts() -> Protection {
     let cause = "this object checks no change of an image or a setting";
     let fix = "Set spec.rollout to {enabled: true, requireClients: true}. The operator then \
                 restarts each outdated pod. To decline, set spec.rollout.enabled to false.";
-    gap(Protection::IMAGES, Gap(cause.into(), fix.into()))
+    unguarded(IMAGES, cause, fix)
 }
 
-fn gap(subject: &str, Gap(message, fix): Gap) -> Protection {
-    let message = message.trim_end_matches('.').into();
-    Protection { subject: subject.into(), guarded: false, message, fix: Some(fix) }
+fn unguarded(subject: &str, cause: &str, fix: &str) -> Protection {
+    let message = cause.trim_end_matches('.').into();
+    Protection { subject: subject.into(), guarded: false, message, fix: Some(fix.into()) }
 }
 
 fn images(pods: &[Pod<'_>]) -> String {
@@ -134,34 +134,35 @@ fn images(pods: &[Pod<'_>]) -> String {
     text
 }
 
-fn image_gaps(pods: &[Pod<'_>]) -> Vec<Gap> {
+fn image_gaps(pods: &[Pod<'_>]) -> Vec<Protection> {
     let updaters = pods.iter().filter_map(updater_gap);
     updaters.chain(pods.iter().filter_map(release_gap)).collect()
 }
 
-fn updater_gap(pod: &Pod<'_>) -> Option<Gap> {
+fn updater_gap(pod: &Pod<'_>) -> Option<Protection> {
     let Layout { namespace, set, .. } = pod.layout;
 
     match pod.layout.updater {
         Updater::Nobody | Updater::HeldScyllaOperator => None,
         Updater::Kubernetes => {
             let patch = without_rollout("kubectl", &shell_word(namespace), pod.name);
-            Some(Gap(
-                format!("Kubernetes rolls each change of the StatefulSet {set} out by itself"),
-                format!("Set the updateStrategy OnDelete in Git, after `{patch}`."),
+            Some(unguarded(
+                IMAGES,
+                &format!("Kubernetes rolls each change of the StatefulSet {set} out by itself"),
+                &format!("Set the updateStrategy OnDelete in Git, after `{patch}`."),
             ))
         }
-        Updater::ScyllaOperator => Some(Gap(
-            "nothing holds a rollout of scylla-operator".into(),
+        Updater::ScyllaOperator => Some(unguarded(
+            IMAGES,
+            "nothing holds a rollout of scylla-operator",
             "Add readinessGates: [{conditionType: group0.dev/rollout}] to the ScyllaCluster, once \
-             the Group0Upgrade exists."
-                .into(),
+             the Group0Upgrade exists.",
         )),
     }
 }
 
 /// Finds an image with which a mere restart can bring another release.
-fn release_gap(pod: &Pod<'_>) -> Option<Gap> {
+fn release_gap(pod: &Pod<'_>) -> Option<Protection> {
     let claimed = pod.next.release.as_ref().map(|release| release.parse::<Target>());
     let is_current = pod.layout.is_outdated == Ok(false);
 
@@ -176,14 +177,14 @@ fn release_gap(pod: &Pod<'_>) -> Option<Gap> {
         (Ok(_), _) => return None,
     };
 
-    Some(Gap(
-        format!(
+    Some(unguarded(
+        IMAGES,
+        &format!(
             "{cause}. A restart can give one pod a new release without a snapshot. The next pod \
              then waits for your approval"
         ),
         "Give the image the tag of its whole release. Beside a digest or a tag of your own, keep \
-         the annotation group0.dev/release of the pod template up to date."
-            .into(),
+         the annotation group0.dev/release of the pod template up to date.",
     ))
 }
 
@@ -210,18 +211,18 @@ fn settings(pods: &[Pod<'_>]) -> String {
     format!("one pod at a time gets a change of {}", listed(&sources))
 }
 
-fn setting_gaps(pods: &[Pod<'_>]) -> Vec<Gap> {
+fn setting_gaps(pods: &[Pod<'_>]) -> Vec<Protection> {
     if pods.iter().any(|pod| pod.layout.is_managed()) {
         let cause =
             "scylla-operator restarts the pods for a setting, and only a new release is held";
-        return vec![Gap(cause.into(), TRY_ELSEWHERE.into())];
+        return vec![unguarded(SETTINGS, cause, TRY_ELSEWHERE)];
     }
 
     let mut gaps = Vec::new();
     for pod in pods {
         if pod.layout.updater == Updater::Kubernetes {
             let cause = format!("the StatefulSet {} has RollingUpdate", pod.layout.set);
-            gaps.push(Gap(cause, "Set OnDelete, as for images.".into()));
+            gaps.push(unguarded(SETTINGS, &cause, "Set OnDelete, as for images."));
         }
         gaps.extend(source_gap(pod));
     }
@@ -231,12 +232,12 @@ fn setting_gaps(pods: &[Pod<'_>]) -> Vec<Gap> {
 
 const TRY_ELSEWHERE: &str = "Try each change on another cluster first.";
 
-fn source_gap(pod: &Pod<'_>) -> Option<Gap> {
+fn source_gap(pod: &Pod<'_>) -> Option<Protection> {
     if let FileSource::Unread(reason) = &pod.layout.file {
-        return Some(Gap(
-            format!("scylla.yaml cannot be read: {reason}"),
-            "The operator gets that permission from its chart, with scylla.portForward=true."
-                .into(),
+        return Some(unguarded(
+            SETTINGS,
+            &format!("scylla.yaml cannot be read: {reason}"),
+            "The operator gets that permission from its chart, with scylla.portForward=true.",
         ));
     }
     if pod.layout.unwatched.is_empty() || pod.next.checksum.is_some() {
@@ -249,14 +250,14 @@ fn source_gap(pod: &Pod<'_>) -> Option<Gap> {
         }
         _ => String::new(),
     };
-    Some(Gap(
-        format!(
+    Some(unguarded(
+        SETTINGS,
+        &format!(
             "{file}No rollout follows a change of {}, and any restart applies it",
             listed(&pod.layout.unwatched)
         ),
         "Put a checksum of that content into an annotation of the pod template, such as \
-         checksum/config."
-            .into(),
+         checksum/config.",
     ))
 }
 
@@ -269,34 +270,37 @@ fn clients(clients: &Clients) -> String {
     format!("a rollout halts when requests fail on a changed pod{condition}. That needs clients")
 }
 
-fn client_gap(pods: &[Pod<'_>], clients: &Clients) -> Option<Gap> {
+fn client_gap(pods: &[Pod<'_>], clients: &Clients) -> Option<Protection> {
     if pods.iter().any(|pod| pod.layout.is_managed()) {
         let cause = "under scylla-operator, no request of a client is counted";
-        return Some(Gap(
-            cause.into(),
-            "Watch your applications before you approve the last pod.".into(),
+        return Some(unguarded(
+            CLIENTS,
+            cause,
+            "Watch your applications before you approve the last pod.",
         ));
     }
 
     if let Some(pod) = pods.iter().find(|pod| pod.layout.updater == Updater::Kubernetes) {
         let cause = format!("the RollingUpdate of {} waits for no client", pod.layout.set);
-        return Some(Gap(cause, "Set OnDelete, as for images.".into()));
+        return Some(unguarded(CLIENTS, &cause, "Set OnDelete, as for images."));
     }
 
     match clients {
         Clients::Counted | Clients::Untried => None,
-        Clients::Ignored => Some(Gap(
-            "spec.rollout.watchSeconds is 0, so failing requests halt nothing".into(),
-            "Remove that field.".into(),
+        Clients::Ignored => Some(unguarded(
+            CLIENTS,
+            "spec.rollout.watchSeconds is 0, so failing requests halt nothing",
+            "Remove that field.",
         )),
-        Clients::Unreadable(reason) => Some(Gap(
-            format!("{reason}, so a rollout would stop no pod"),
-            "Open prometheus_port to the operator, or set spec.rollout.watchSeconds to 0.".into(),
+        Clients::Unreadable(reason) => Some(unguarded(
+            CLIENTS,
+            &format!("{reason}, so a rollout would stop no pod"),
+            "Open prometheus_port to the operator, or set spec.rollout.watchSeconds to 0.",
         )),
     }
 }
 
-fn drain_gaps(pods: &[Pod<'_>], webhook: &Webhook) -> Vec<Gap> {
+fn drain_gaps(pods: &[Pod<'_>], webhook: &Webhook) -> Vec<Protection> {
     const ENABLE: &str =
         "Install the operator's chart for this namespace, and leave evictionWebhook.enabled on.";
     const OPEN: &str = "Let the API server reach the operator's pods at the chart's \
@@ -311,15 +315,19 @@ fn drain_gaps(pods: &[Pod<'_>], webhook: &Webhook) -> Vec<Gap> {
             let cause = format!(
                 "the API server does not reach the webhook: the dry run of an eviction {outcome}"
             );
-            vec![Gap(cause, OPEN.into())]
+            vec![unguarded(DRAINS, &cause, OPEN)]
         }
         Webhook::Off => {
             let cause =
                 "no webhook judges evictions, so a drain can stop any pod, and give it any change";
-            vec![Gap(cause.into(), ENABLE.into())]
+            vec![unguarded(DRAINS, cause, ENABLE)]
         }
         Webhook::Unknown(reason) => {
-            vec![Gap(format!("it is unknown whether the webhook is on: {reason}"), ENABLE.into())]
+            vec![unguarded(
+                DRAINS,
+                &format!("it is unknown whether the webhook is on: {reason}"),
+                ENABLE,
+            )]
         }
     };
 
@@ -330,9 +338,9 @@ fn drain_gaps(pods: &[Pod<'_>], webhook: &Webhook) -> Vec<Gap> {
                 "a stop hook of the container {container} decommissions the node, so no rollout \
                  and no drain may stop it"
             );
-            gaps.push(Gap(cause, REMOVE_HOOK.into()));
+            gaps.push(unguarded(DRAINS, &cause, REMOVE_HOOK));
         } else if let Err(reason) = &pod.next.stop_hook {
-            gaps.push(Gap(reason.clone(), VOUCH.into()));
+            gaps.push(unguarded(DRAINS, reason, VOUCH));
         }
     }
 
@@ -344,24 +352,24 @@ fn recovery_gaps(
     pods: &[Pod<'_>],
     findings: &[ExplainedFinding],
     setup: &Setup,
-) -> Vec<Gap> {
+) -> Vec<Protection> {
     if pods.iter().all(|pod| pod.running.is_none()) {
-        return vec![Gap("no node answers".into(), "`kubectl group0 health` says why.".into())];
+        return vec![unguarded(RECOVERY, "no node answers", "`kubectl group0 health` says why.")];
     }
 
     // Without a majority, `health` looks for no obstacle, so their absence proves nothing.
     if findings.iter().any(|finding| finding.code == Code::QuorumLost) {
         let fix = "`kubectl group0 recover --dry-run` shows the plan, or each obstacle.";
-        return vec![Gap("the majority is lost already".into(), fix.into())];
+        return vec![unguarded(RECOVERY, "the majority is lost already", fix)];
     }
 
     let mut gaps = Vec::new();
-    for (_, fault) in storage::faults(cluster_facts) {
-        gaps.push(Gap(fault.cause, fault.remedy));
+    for (_, finding) in storage::of_pods(cluster_facts) {
+        gaps.push(unguarded(RECOVERY, &finding.message, &finding.remedy));
     }
     for finding in findings {
         if matches!(finding.code, Code::RecoveryObstacle | Code::NoRecovery) {
-            gaps.push(Gap(finding.message.clone(), finding.remedy.clone()));
+            gaps.push(unguarded(RECOVERY, &finding.message, &finding.remedy));
         }
     }
 
@@ -370,7 +378,7 @@ fn recovery_gaps(
         && let Some(lack) = &setup.unprepared
     {
         let fix = "Give clusterRef.scylla.credentialsSecretRef the login of a superuser.";
-        gaps.push(Gap(lack.clone(), fix.into()));
+        gaps.push(unguarded(RECOVERY, lack, fix));
     }
 
     gaps

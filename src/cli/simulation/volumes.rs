@@ -8,7 +8,7 @@ use crate::{
         PvcState, SeedRole, Server, StopHook, Storage, Updater, User,
     },
     reconcile::database::Observed,
-    scylla::{cluster::storage::USUAL_FOLDER, inventory::Pods},
+    scylla::{findings::storage::USUAL_FOLDER, inventory::Pods},
 };
 use k8s_openapi::jiff::Timestamp;
 use std::{collections::BTreeMap, net::IpAddr};

@@ -19,8 +19,8 @@ use crate::{
     error::Error,
     observation::Configuration,
     scylla::{
-        cluster::storage::USUAL_FOLDER,
         facts::answer::{Node, ReadFailure},
+        findings::storage::USUAL_FOLDER,
     },
     servers::host::{hooks::Hooks, inspections},
     stored::journal::SnapshotLoad,

@@ -15,8 +15,8 @@ use crate::{
         },
     },
     scylla::{
-        cluster::storage,
         eviction::{Eviction, ReplacementPod},
+        findings::storage,
     },
 };
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Pod, policy::v1::PodDisruptionBudget};
@@ -84,8 +84,8 @@ pub(super) async fn check_volumes(
 
     // A PVC that is gone has nothing left to lose.
     let mut existing = pod::own_pvcs(pod).filter(|pvc| pvcs.contains_key(*pvc));
-    match existing.find_map(|pvc| storage::pvc_fault(&volumes, pvc)) {
-        Some(fault) => Err(format!("{} {}", fault.cause, fault.remedy)),
+    match existing.find_map(|pvc| storage::of_pvc(&volumes, pvc)) {
+        Some(finding) => Err(finding.text()),
         None => Ok(()),
     }
 }

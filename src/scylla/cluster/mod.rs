@@ -1,8 +1,7 @@
 //! The one [`view`] of a cluster, made from the answers of its nodes: [`members`] with their [`liveness`],
 //! [`voters`] and [`operations`].
 //!
-//! [`start`] says whether a node would start again, [`storage`] whether it would find its data, and
-//! [`absence`] what it has missed.
+//! [`start`] says whether a node would start again, and [`absence`] what it has missed.
 
 pub(crate) mod absence;
 pub(crate) mod audit_writes;
@@ -12,9 +11,8 @@ pub(crate) mod interrupted_join;
 pub(crate) mod liveness;
 pub(crate) mod members;
 pub(crate) mod operations;
-pub(crate) mod shortfall;
+pub(crate) mod replication;
 pub(crate) mod start;
-pub(crate) mod storage;
 pub(crate) mod upgrade_path;
 pub(crate) mod view;
 pub(crate) mod voters;

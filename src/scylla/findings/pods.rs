@@ -8,7 +8,7 @@ use crate::{
     plan::finding::Code,
     scylla::{
         cluster::{
-            downgrade::Downgrade, impediments, members::Member, shortfall::USUAL_COPIES,
+            downgrade::Downgrade, impediments, members::Member, replication::USUAL_COPIES,
             way::is_left_to_person,
         },
         facts::{

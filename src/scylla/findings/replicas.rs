@@ -1,16 +1,16 @@
-//! Findings about keyspaces whose replicas cannot all exist. Clients then fail, and the move to Raft
-//! hangs if it reads such a keyspace.
+//! Findings about the replicas of system keyspaces. The move to Raft hangs if it reads a keyspace
+//! whose replicas cannot all exist.
 
 use super::{
     Cluster,
-    finding::{ExplainedFinding, Fix, Grade},
+    finding::{ExplainedFinding, Fix},
 };
 use crate::{
     plan::finding::Code,
     scylla::{
         cluster::{
-            members::{Member, UNKNOWN_PLACE},
-            shortfall::{self, Counts, USUAL_COPIES, alter, possible, usual},
+            members::Member,
+            replication::{Counts, USUAL_COPIES, alter, possible, usual},
         },
         facts::{
             node::{Facts, Migration, Table},
@@ -22,26 +22,6 @@ use crate::{
 use std::collections::{BTreeMap, BTreeSet};
 
 impl Cluster<'_> {
-    /// Checks the keyspaces of users. `group0-node` stores no rows.
-    pub(super) fn shortfalls(&self) -> Vec<ExplainedFinding> {
-        let Some(activity) = &self.cluster_facts.activity else { return Vec::new() };
-        if self.reference.is_group0_node() || !self.reference.unread.is_empty() {
-            return Vec::new();
-        }
-
-        let data_centers = self.members.iter().map(|member| {
-            (member.data_center != UNKNOWN_PLACE).then_some(member.data_center.as_str())
-        });
-
-        let mut findings = Vec::new();
-        for shortfall in shortfall::of(&activity.keyspaces, data_centers) {
-            let grade = if shortfall.fails_quorum { Grade::Certain } else { Grade::Suspected };
-            let finding = ExplainedFinding::new(Code::TooFewNodes, shortfall.message);
-            findings.push(finding.remedy(shortfall.remedy).graded(grade).fixed_by(Fix::Change));
-        }
-        findings
-    }
-
     /// A recovery must log in to the survivors, and `system_auth` may have the role only on a lost
     /// node.
     pub(super) fn few_auth_replicas(&self) -> Option<ExplainedFinding> {

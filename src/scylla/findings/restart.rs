@@ -1,14 +1,10 @@
-//! Findings about nodes that serve, but would not return from a stop: the server would refuse its
-//! start, or the new pod would lack the data.
+//! Findings about nodes that serve, but whose server would refuse its next start.
 
 use super::{
     Cluster,
     finding::{ExplainedFinding, Fix, Grade},
 };
-use crate::{
-    plan::finding::Code,
-    scylla::cluster::{start::Violation, storage},
-};
+use crate::{plan::finding::Code, scylla::cluster::start::Violation};
 use std::collections::BTreeMap;
 
 /// So many violations get a finding. Each keyspace can have one.
@@ -70,21 +66,5 @@ impl Cluster<'_> {
         };
 
         format!("{} {time}", violation.remedy)
-    }
-
-    pub(super) fn ephemeral_data(&self) -> Vec<ExplainedFinding> {
-        let mut by_fault = BTreeMap::<_, Vec<_>>::new();
-        for (name, fault) in storage::faults(self.cluster_facts) {
-            by_fault.entry(fault).or_default().push(name.clone());
-        }
-
-        // The user may have kept the volume by other means, so its own name in `--allow` passes this.
-        let mut findings = Vec::new();
-        for (fault, pods) in by_fault {
-            let message = format!("A stop of the pod would lose its node. {}", fault.cause);
-            let finding = ExplainedFinding::of_nodes(Code::DataNotKept, pods, message);
-            findings.push(finding.remedy(fault.remedy).fixed_by(Fix::Stop));
-        }
-        findings
     }
 }

@@ -10,13 +10,14 @@ use super::{
 use crate::{
     plan::finding::RefusalCode,
     scylla::{
-        cluster::{storage, view::View},
+        cluster::view::View,
         facts::{
             cluster::Probe,
             node::Member,
             quorum,
             states::{Mode, Standing},
         },
+        findings::storage,
     },
     text::listed,
 };
@@ -229,13 +230,13 @@ impl SafetyChecks<'_> {
             refusals.push(Refusal { code: RefusalCode::WouldNotStart, nodes, message, next_step });
         }
 
-        for (name, fault) in storage::faults(self.situation.cluster_facts)
+        for (name, finding) in storage::of_pods(self.situation.cluster_facts)
             .into_iter()
             .filter(|(name, _)| survives(name))
         {
             let message = format!(
-                "A recovery recreates this pod, which would lose its data. {} {}",
-                fault.cause, fault.remedy
+                "A recovery recreates this pod, which would lose its data. {}",
+                finding.text()
             );
             refusals.push(Refusal::new(RefusalCode::WouldNotStart, vec![name.clone()], message));
         }

@@ -8,11 +8,11 @@ use super::{
 };
 use crate::{
     scylla::{
-        cluster::shortfall,
         facts::{
             answer::{Node, ReadFailure},
             node::Migration,
         },
+        findings::{finding::ExplainedFinding, shortfall},
         procedure::{commands::Commands, pods},
         release::Behavior,
     },
@@ -76,7 +76,7 @@ pub(super) fn failing_clients(survivors: &[Survivor<'_>], lost: &BTreeSet<Uuid>)
     let places = members.values().map(|member| member.data_center.as_deref());
 
     let shortfalls = shortfall::of(&newest.details.keyspaces, places);
-    shortfalls.iter().map(|lack| format!("{} {}", lack.message, lack.remedy)).collect()
+    shortfalls.iter().map(ExplainedFinding::text).collect()
 }
 
 /// Returns the work that gives the first lost pod a new node.

@@ -7,7 +7,7 @@ use crate::{
         observe::{pod, reader::Reader, volume},
     },
     observation::{Backing, Mount, PvcState, Reading, Storage},
-    scylla::cluster::storage::LASTING_DATA,
+    scylla::findings::storage::LASTING_DATA,
 };
 use futures::future::join_all;
 use k8s_openapi::api::{

@@ -2,7 +2,7 @@
 //! has one replica by default.
 
 use crate::scylla::{
-    cluster::{shortfall::USUAL_COPIES, view::View},
+    cluster::{replication::USUAL_COPIES, view::View},
     coverage::Check,
     facts::{
         node::Migration,

@@ -5,7 +5,7 @@ use super::{inspections::READ_AFTER, preflight::FREE_MIN};
 use crate::{
     observation::Space,
     scylla::{
-        cluster::storage,
+        findings::storage,
         request::Risk,
         upgrade::{
             context::{ActiveRoll, Context},

@@ -6,7 +6,7 @@ use crate::{
     crd::Phase,
     observation::PodState,
     scylla::{
-        cluster::shortfall::alter,
+        cluster::replication::alter,
         facts::placement::{AUTH, Replication},
         supervisor::Stop,
         upgrade::{

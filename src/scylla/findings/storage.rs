@@ -1,10 +1,18 @@
-//! Says whether the successor of a pod finds the data of its node.
+//! Findings about pods whose replacement would not find the data of their node.
 
+use super::{
+    Cluster,
+    finding::{ExplainedFinding, Fix},
+};
 use crate::{
     observation::{Backing, Mount, PvcState, Server, Storage},
+    plan::finding::Code,
     scylla::facts::cluster::ClusterFacts,
 };
-use std::path::{Path, PathBuf};
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
 
 /// The annotation of a StatefulSet with which a person vouches for its template.
 pub(crate) const LASTING_DATA: &str = "group0.dev/lasting-data";
@@ -14,17 +22,28 @@ pub(crate) const USUAL_FOLDER: &str = "/var/lib/scylla/data";
 const MOVE: &str = "Add a StatefulSet with volumeClaimTemplates, and decommission these nodes one \
                     after the other.";
 
-/// Why the data of a node would not outlast its pod.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Fault {
-    pub cause: String,
-    pub remedy: String,
+/// The user may have kept the volume by other means, so `--allow` passes this finding.
+fn data_not_kept(cause: String, remedy: impl Into<String>) -> ExplainedFinding {
+    ExplainedFinding::new(Code::DataNotKept, cause).remedy(remedy).fixed_by(Fix::Stop)
+}
+
+impl Cluster<'_> {
+    /// Pods with the same cause share a finding.
+    pub(super) fn ephemeral_data(&self) -> Vec<ExplainedFinding> {
+        let mut by_text = BTreeMap::new();
+        for (pod, mut finding) in of_pods(self.cluster_facts) {
+            finding.message.insert_str(0, "A stop of the pod would lose its node. ");
+            by_text.entry(finding.text()).or_insert(finding).nodes.push(pod.clone());
+        }
+
+        by_text.into_values().collect()
+    }
 }
 
 /// Returns each pod whose node answers, and would lose its data in a stop. The pod of a dead node
-/// is left out, because a replacement deletes its claims on purpose.
-pub(crate) fn faults(cluster_facts: &ClusterFacts) -> Vec<(&String, Fault)> {
-    let mut faults = Vec::new();
+/// is left out, because a replacement deletes its PVCs on purpose.
+pub(crate) fn of_pods(cluster_facts: &ClusterFacts) -> Vec<(&String, ExplainedFinding)> {
+    let mut findings = Vec::new();
 
     for node in &cluster_facts.nodes {
         let (Ok(facts), Some(pod)) = (&node.answer, cluster_facts.pods.get(&node.name)) else {
@@ -39,10 +58,10 @@ pub(crate) fn faults(cluster_facts: &ClusterFacts) -> Vec<(&String, Fault)> {
             cluster_facts.vitals.get(&facts.host_id).and_then(|vitals| vitals.options.as_ref());
         let folder = options.and_then(|options| options.data_folder());
         let pod = Pod { present, next: layout.next.as_ref().ok(), storage };
-        faults.extend(pod.fault(folder).map(|fault| (&node.name, fault)));
+        findings.extend(pod.finding(folder).map(|finding| (&node.name, finding)));
     }
 
-    faults
+    findings
 }
 
 /// Returns the PVC with the data of the host in this pod.
@@ -82,14 +101,14 @@ fn place<'a>(server: &'a Server, folder: &str) -> Option<(&'a Mount, PathBuf)> {
 
 impl Pod<'_> {
     /// `told` is the folder that the server has named.
-    fn fault(&self, told: Option<&str>) -> Option<Fault> {
+    fn finding(&self, told: Option<&str>) -> Option<ExplainedFinding> {
         let folder = told.unwrap_or_else(|| self.likely_folder());
         let found = place(self.present, folder);
 
         if let Some((mount, _)) = &found
-            && let Some(fault) = self.of_objects(mount)
+            && let Some(finding) = self.of_objects(mount)
         {
-            return Some(fault);
+            return Some(finding);
         }
         if self.storage.is_vouched {
             return None;
@@ -100,7 +119,7 @@ impl Pod<'_> {
             "{remedy} If the successor does find the data, give the StatefulSet the annotation \
              {LASTING_DATA}=true."
         );
-        Some(Fault { cause, remedy })
+        Some(data_not_kept(cause, remedy))
     }
 
     /// Without the server's word, a lasting volume at any path may have the data.
@@ -146,48 +165,43 @@ impl Pod<'_> {
         }
     }
 
-    fn of_objects(&self, mount: &Mount) -> Option<Fault> {
+    fn of_objects(&self, mount: &Mount) -> Option<ExplainedFinding> {
         match &mount.backing {
-            Backing::Pvc(pvc) => pvc_fault(self.storage, pvc),
-            Backing::HostPath { .. } => going_fault(self.storage, &mount.volume),
+            Backing::Pvc(pvc) => of_pvc(self.storage, pvc),
+            Backing::HostPath { .. } => of_local_volume(self.storage, &mount.volume),
             Backing::Network | Backing::Scratch(_) => None,
         }
     }
 }
 
 /// Returns why this PVC would not outlast its pod.
-pub(crate) fn pvc_fault(storage: &Storage, pvc: &str) -> Option<Fault> {
-    // The gate names claims that cannot be read.
+pub(crate) fn of_pvc(storage: &Storage, pvc: &str) -> Option<ExplainedFinding> {
+    // The pre-stop check names PVCs that cannot be read.
     let cause = match storage.pvcs.as_ref().ok()?.get(pvc) {
         Some(PvcState::Lasting) => return None,
-        Some(PvcState::OnGoingMachine) => return going_fault(storage, pvc),
+        Some(PvcState::OnGoingMachine) => return of_local_volume(storage, pvc),
         Some(PvcState::Deleted) => "is being deleted, and lasts only as long as the pod",
         Some(PvcState::OwnedByPod) => "belongs to the pod, and is deleted with it",
         None => "does not exist any more",
     };
 
-    Some(Fault {
-        cause: format!("The volume claim {pvc} {cause}."),
-        remedy: "Keep the pod running, and set persistentVolumeReclaimPolicy of its volume to \
-                 Retain. `group0-operator explain scylladb/layouts` has the next steps."
-            .into(),
-    })
+    let remedy = "Keep the pod running, and set persistentVolumeReclaimPolicy of its volume to \
+                  Retain. `group0-operator explain scylladb/layouts` has the next steps.";
+    Some(data_not_kept(format!("The volume claim {pvc} {cause}."), remedy))
 }
 
-fn going_fault(storage: &Storage, volume: &str) -> Option<Fault> {
+fn of_local_volume(storage: &Storage, volume: &str) -> Option<ExplainedFinding> {
     let machine = storage.going_machine.as_ref()?;
 
-    Some(Fault {
-        cause: format!(
-            "The machine {machine} is about to be deleted, and its local volume {volume} with it."
-        ),
-        remedy: "First decommission the node, or plan its replacement: `ok-to-remove` says what \
-                 that costs."
-            .into(),
-    })
+    let cause = format!(
+        "The machine {machine} is about to be deleted, and its local volume {volume} with it."
+    );
+    let remedy = "First decommission the node, or plan its replacement: `ok-to-remove` says what \
+                  that costs.";
+    Some(data_not_kept(cause, remedy))
 }
 
-/// A pod that gets bound to its machine keeps its folder.
+/// A pod that gets bound to its Kubernetes node keeps its folder.
 fn is_same(one: &Backing, other: &Backing) -> bool {
     match (one, other) {
         (Backing::HostPath { path: one, .. }, Backing::HostPath { path: other, .. }) => {
