@@ -11,12 +11,12 @@ use std::collections::BTreeSet;
 
 /// The reason and the message of a condition, and of its event.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Fault {
+pub(crate) struct MemberFinding {
     pub reason: &'static str,
     pub message: String,
 }
 
-/// The reasons that a [`Fault`] can have.
+/// The reasons that a [`MemberFinding`] can have.
 pub(crate) const REASONS: [&str; 4] = [EMPTY_VOLUME, WITHOUT_POD, LEFT, UNLISTED];
 const EMPTY_VOLUME: &str = "EmptyVolume";
 const WITHOUT_POD: &str = "MemberWithoutPod";
@@ -26,7 +26,7 @@ const UNLISTED: &str = "StatefulSetUnlisted";
 impl<N: NodeFacts> Census<'_, N> {
     /// Returns the fault of the first member that no restart of a pod brings back. A missing pod
     /// comes first, because its return may restore the majority that each other cure needs.
-    pub fn homeless(&self, lacks_quorum: bool) -> Option<Fault> {
+    pub fn homeless(&self, lacks_quorum: bool) -> Option<MemberFinding> {
         let silent = self.members.iter().filter(|(_, member)| !member.answers);
         let mut faults: Vec<_> =
             silent.filter_map(|(host, member)| self.fault(*host, member)).collect();
@@ -44,7 +44,7 @@ impl<N: NodeFacts> Census<'_, N> {
     }
 
     /// Returns the first pod that has the data of a former member, with which no node can start.
-    pub fn leftover(&self) -> Option<Fault> {
+    pub fn leftover(&self) -> Option<MemberFinding> {
         let has_pod = |former: &MemberStatus| {
             self.places.volumes.iter().any(|(pod, volumes)| {
                 former.pod_name.as_ref() == Some(&pod.name) && *volumes == former.volumes
@@ -65,11 +65,11 @@ impl<N: NodeFacts> Census<'_, N> {
             pod = former.pod_name.as_deref()?,
         );
 
-        Some(Fault { reason: LEFT, message })
+        Some(MemberFinding { reason: LEFT, message })
     }
 
     /// Returns the change of the object that is due for a new rack.
-    pub fn unlisted(&self) -> Option<Fault> {
+    pub fn unlisted(&self) -> Option<MemberFinding> {
         self.addition(
             &Vec::from_iter(self.unlisted_sets()),
             "Members of the cluster run there, but no run and no recovery includes them",
@@ -77,7 +77,7 @@ impl<N: NodeFacts> Census<'_, N> {
     }
 
     /// Returns that change for a rack without a member. Ask for it only while an eviction fails.
-    pub fn unborn_rack(&self) -> Option<Fault> {
+    pub fn unborn_rack(&self) -> Option<MemberFinding> {
         let racks = self.places.neighbours.values().filter(|neighbour| neighbour.shares_service);
         let sets: BTreeSet<_> = racks.map(|neighbour| neighbour.set.as_str()).collect();
 
@@ -89,7 +89,7 @@ impl<N: NodeFacts> Census<'_, N> {
         )
     }
 
-    fn addition(&self, sets: &[&str], harm: &str) -> Option<Fault> {
+    fn addition(&self, sets: &[&str], harm: &str) -> Option<MemberFinding> {
         if sets.is_empty() {
             return None;
         }
@@ -105,15 +105,15 @@ impl<N: NodeFacts> Census<'_, N> {
             self.places.object,
         );
 
-        Some(Fault { reason: UNLISTED, message })
+        Some(MemberFinding { reason: UNLISTED, message })
     }
 
-    fn fault(&self, host: HostId, member: &MemberStatus) -> Option<Fault> {
+    fn fault(&self, host: HostId, member: &MemberStatus) -> Option<MemberFinding> {
         let Some(pod) = &member.pod_name else { return self.never_seen(host) };
         let Some((name, view)) = self.observed.nodes.iter().find(|(name, _)| name.name == *pod)
         else {
             let has_pod = self.places.neighbours.contains_key(pod);
-            return (!has_pod).then(|| Fault {
+            return (!has_pod).then(|| MemberFinding {
                 reason: WITHOUT_POD,
                 message: format!(
                     "{pod} is gone, but its host {host} is still a member, and counts as down. \
@@ -162,16 +162,16 @@ impl<N: NodeFacts> Census<'_, N> {
             "{pod} has lost the data of its host {host}, which is still a member, and counts as \
              down. {rescue} {fix}"
         );
-        Some(Fault { reason: EMPTY_VOLUME, message })
+        Some(MemberFinding { reason: EMPTY_VOLUME, message })
     }
 
     /// A member of ScyllaDB may run in another Kubernetes cluster, and `health` names it if it is down.
-    fn never_seen(&self, host: HostId) -> Option<Fault> {
+    fn never_seen(&self, host: HostId) -> Option<MemberFinding> {
         let is_homeless = self.places.dialect == Dialect::Group0
             && self.all_pods_answer()
             && !self.seen_up.contains(&host);
 
-        is_homeless.then(|| Fault {
+        is_homeless.then(|| MemberFinding {
             reason: WITHOUT_POD,
             message: format!(
                 "the member {host} runs in none of the pods, and no node sees it up. Start it \
@@ -182,7 +182,7 @@ impl<N: NodeFacts> Census<'_, N> {
 
     /// Counts the members that an object has never seen in a pod, as after a scale-down before its
     /// creation. Some of them have no pod if they outnumber the pods without a known member.
-    fn surplus(&self) -> Option<Fault> {
+    fn surplus(&self) -> Option<MemberFinding> {
         let is_unplaced = |(host, member): &(&HostId, &MemberStatus)| {
             member.pod_name.is_none() && !self.seen_up.contains(host)
         };
@@ -192,7 +192,7 @@ impl<N: NodeFacts> Census<'_, N> {
 
         let unplaced = self.members.iter().filter(is_unplaced).count();
         let vacant = self.observed.nodes.keys().filter(is_vacant).count();
-        (unplaced > vacant).then(|| Fault {
+        (unplaced > vacant).then(|| MemberFinding {
             reason: WITHOUT_POD,
             message:
                 "a member that is down runs in none of the pods. If you have lowered replicas, \

@@ -5,7 +5,7 @@
 //! command writes the reason into `docs/operator/reasons.md`.
 
 use super::{
-    finding::{Finding, RefusalCode},
+    finding::{FindingSummary, RefusalCode},
     runbook::{Deployment, Runbook},
     step_failure::StepFailure,
 };
@@ -167,7 +167,7 @@ blockers! {
 
     /// A problem prevents the topology of this ScyllaDB cluster from moving to Raft;
     /// `group0-operator check` reports the same problem. Ends when the problem is fixed.
-    ClusterNotReady { finding: Finding }: ByItself => row(if finding.nodes.is_empty() {
+    ClusterNotReady { finding: FindingSummary }: ByItself => row(if finding.nodes.is_empty() {
         finding.message.clone()
     } else {
         format!("{}: {}", finding.nodes.join(", "), finding.message)

@@ -53,10 +53,10 @@ impl Severity {
     }
 }
 
-/// One thing that keeps a cluster from being ready.
+/// A finding as `check` and the status of readiness show it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Finding {
+pub struct FindingSummary {
     /// Its class.
     pub code: Code,
     /// `Todo` if the problem is certain, `Unknown` if facts are missing, `Ready` for a note.

@@ -9,7 +9,7 @@ use super::{
     facts::states::Work,
     findings::{self, STUCK_AFTER},
     request::Goal,
-    stop_check::answer::Objection,
+    stop_check::verdict::StopReason,
     upgrade::roll::{self, options::RollOptions},
 };
 use crate::{
@@ -189,9 +189,9 @@ impl Eviction<'_> {
         let deleted =
             view.members.iter().filter(|it| stops.deleted.contains(&it.node)).map(|it| it.host_id);
         let hosts: BTreeSet<_> = granted.chain(deleted).chain([member.host_id]).collect();
-        let objections =
-            self.terms().gate(view, &findings::of(view, STUCK_AFTER)).stop(&hosts).objections;
-        if objections.is_empty() {
+        let reasons =
+            self.terms().stop_check(view, &findings::of(view, STUCK_AFTER)).stop(&hosts).reasons;
+        if reasons.is_empty() {
             return Ok(Some(Grant {
                 host: member.host_id,
                 process: roll::process(view, member.host_id),
@@ -205,7 +205,7 @@ impl Eviction<'_> {
             .then(|| format!("The stop of {} is already under way.", listed(&others)));
         Err(first
             .into_iter()
-            .chain(objections.iter().map(Objection::in_eviction))
+            .chain(reasons.iter().map(StopReason::in_eviction))
             .collect::<Vec<_>>()
             .join(" "))
     }

@@ -6,7 +6,7 @@ use super::{
     facts::{cluster::ClusterFacts, placement::Placement},
     findings::{
         self,
-        finding::{ExplainedFinding, Grade},
+        finding::{Finding, Grade},
         table::{Shown, policy},
     },
     readiness::{self, verdict::Verdict},
@@ -41,8 +41,8 @@ impl Status {
         format!("{self:?}").to_lowercase()
     }
 
-    pub fn of<'a>(findings: impl Iterator<Item = &'a ExplainedFinding>) -> Self {
-        let of = |finding: &ExplainedFinding| match finding.severity {
+    pub fn of<'a>(findings: impl Iterator<Item = &'a Finding>) -> Self {
+        let of = |finding: &Finding| match finding.severity {
             Severity::Problem => Self::Unhealthy,
             _ if finding.is_doubt() => Self::Unknown,
             _ => Self::Healthy,
@@ -59,7 +59,7 @@ pub(crate) struct Health {
     pub voters: Option<VoterCount>,
     pub operations: Vec<Operation>,
     /// The most severe first, and each cause before its consequences.
-    pub findings: Vec<ExplainedFinding>,
+    pub findings: Vec<Finding>,
     /// Whether the cluster is ready for its next release. With a problem it never is.
     pub readiness: Verdict,
     /// The same for a move to Raft, which needs no start with that release.
@@ -99,7 +99,7 @@ pub(crate) fn assess(
 }
 
 /// Returns a finding as `health` shows it, if it does.
-fn shown(mut finding: ExplainedFinding) -> Option<ExplainedFinding> {
+fn shown(mut finding: Finding) -> Option<Finding> {
     if policy(finding.code).shown == Shown::Check
         || matches!(finding.grade, Grade::Once | Grade::Past)
     {
@@ -140,7 +140,7 @@ const fn causes(code: Code) -> &'static [Code] {
 }
 
 /// Sorts by severity, and puts each consequence behind its cause.
-fn by_cause(mut findings: Vec<ExplainedFinding>) -> Vec<ExplainedFinding> {
+fn by_cause(mut findings: Vec<Finding>) -> Vec<Finding> {
     findings.sort_by_key(|finding| Reverse((finding.severity, finding.is_doubt())));
 
     let problems = findings.iter().filter(|finding| finding.severity == Severity::Problem);
@@ -176,7 +176,7 @@ impl Health {
     }
 }
 
-fn in_status(finding: &ExplainedFinding) -> HealthFinding {
+fn in_status(finding: &Finding) -> HealthFinding {
     let mut message = finding.text();
     if !finding.nodes.is_empty() {
         message = format!("{}: {message}", listed(&finding.nodes));

@@ -2,9 +2,9 @@
 //! recovery. The status of a rollout and `check` give the same lines, and each gap has its fix.
 
 use super::{
-    cluster::impediments::{NAME_CONTAINER, REMOVE_HOOK},
+    cluster::layout_reasons::{NAME_CONTAINER, REMOVE_HOOK},
     facts::cluster::ClusterFacts,
-    findings::{finding::ExplainedFinding, storage},
+    findings::{finding::Finding, storage},
     procedure::pods::without_rollout,
     release::{Release, version_upgrade::Target},
 };
@@ -52,7 +52,7 @@ const RECOVERY: &str = "recovery";
 /// `health`.
 pub(crate) fn of(
     cluster_facts: &ClusterFacts,
-    findings: &[ExplainedFinding],
+    findings: &[Finding],
     setup: &Setup,
 ) -> Vec<Protection> {
     let mut pods = Vec::new();
@@ -350,7 +350,7 @@ fn drain_gaps(pods: &[Pod<'_>], webhook: &Webhook) -> Vec<Protection> {
 fn recovery_gaps(
     cluster_facts: &ClusterFacts,
     pods: &[Pod<'_>],
-    findings: &[ExplainedFinding],
+    findings: &[Finding],
     setup: &Setup,
 ) -> Vec<Protection> {
     if pods.iter().all(|pod| pod.running.is_none()) {
@@ -385,7 +385,7 @@ fn recovery_gaps(
 }
 
 /// A note only names a fact that cannot be judged.
-fn prevents_recovery(finding: &ExplainedFinding) -> bool {
+fn prevents_recovery(finding: &Finding) -> bool {
     matches!(finding.code, Code::RecoveryObstacle | Code::NoRecovery)
         && finding.severity > Severity::Note
 }

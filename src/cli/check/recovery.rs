@@ -14,7 +14,7 @@ use crate::{
         procedure::commands::Commands,
         recovery::{
             RecoveryPlan, Situation, forecast,
-            refusal::Refusal,
+            refusal::RecoveryReason,
             remaining::{Kubectl, Remaining},
             text,
         },
@@ -105,7 +105,7 @@ fn planned(
 fn refused(
     cluster: &Cluster,
     situation: &Situation<'_>,
-    refusals: &[Refusal],
+    refusals: &[RecoveryReason],
     commands: &Commands,
 ) -> Report {
     let verdict =

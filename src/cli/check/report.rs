@@ -8,7 +8,7 @@ use crate::{
     crd::Protection,
     observation::command_settings::Shell,
     plan::{
-        finding::{Finding, Outcome},
+        finding::{FindingSummary, Outcome},
         quorum::Quorum,
         runbook::{Deployment, Runbook},
     },
@@ -37,8 +37,8 @@ pub struct CheckReport {
     summary: String,
     quorum: Option<Quorum>,
     nodes: Vec<Line>,
-    findings: Vec<Finding>,
-    notes: Vec<Finding>,
+    findings: Vec<FindingSummary>,
+    notes: Vec<FindingSummary>,
     /// Our command that ends all findings, or that shows how to.
     command: Option<String>,
     /// The request that moves the topology by hand, if nothing prevents it.
@@ -185,7 +185,7 @@ impl CheckReport {
         text
     }
 
-    fn line(&self, Finding { nodes, message, .. }: &Finding, width: usize) -> String {
+    fn line(&self, FindingSummary { nodes, message, .. }: &FindingSummary, width: usize) -> String {
         let are_all = nodes.is_empty()
             || (nodes.len() == self.nodes.len()
                 && self.nodes.iter().all(|it| nodes.contains(&it.node)));

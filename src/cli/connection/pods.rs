@@ -37,7 +37,7 @@ use crate::{
             identity::{add_remote, keep_strangers_out, traced},
             pod::PodFacts,
         },
-        recovery::refusal::{self, Refusal, RestartedPod},
+        recovery::refusal::{self, RecoveryReason, RestartedPod},
     },
     text::shell_word,
 };
@@ -69,7 +69,7 @@ pub struct Found {
     /// The container in which the database runs.
     pub container: String,
     /// The reasons for which its pods must not be restarted in a recovery.
-    pub obstacles: Vec<Refusal>,
+    pub obstacles: Vec<RecoveryReason>,
     /// The place where a user runs commands for its nodes.
     pub(in crate::cli) shell: Shell,
     /// The way to each node, by its name.
@@ -419,7 +419,7 @@ fn obstacles(
     nodes: &[Node],
     facts: &BTreeMap<String, PodFacts>,
     kubectl: &str,
-) -> Vec<Refusal> {
+) -> Vec<RecoveryReason> {
     let restarted = |(pod, node): (&Candidate, &Node)| {
         let is_recreated = pod.config_map.is_none();
 

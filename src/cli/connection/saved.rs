@@ -13,7 +13,7 @@ use crate::{
             details::Details,
             placement::{Placement, keyspace_of},
         },
-        recovery::refusal::Refusal,
+        recovery::refusal::RecoveryReason,
     },
     servers::journal::copies::Copies,
 };
@@ -101,7 +101,7 @@ struct Saved<'a> {
     cluster_facts: Cow<'a, ClusterFacts>,
     details: Cow<'a, BTreeMap<Uuid, Details>>,
     placement: Cow<'a, Result<Placement, String>>,
-    obstacles: Vec<Refusal>,
+    obstacles: Vec<RecoveryReason>,
     /// The namespace and the container of the nodes, if they run in pods.
     pods: Option<(String, String)>,
     config_maps: BTreeMap<String, String>,

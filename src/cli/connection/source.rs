@@ -38,7 +38,7 @@ use crate::{
         },
         findings::STUCK_AFTER,
         procedure::commands::Commands,
-        recovery::refusal::Refusal,
+        recovery::refusal::RecoveryReason,
     },
     servers::host::{hooks::Hooks, inspections},
 };
@@ -420,6 +420,6 @@ async fn add_details(access: &Access, cluster: &mut Cluster) {
     found.obstacles.extend(denial.map(|why| {
         let message =
             format!("The plan could not be carried out: {why}. Give such a role with --user.");
-        Refusal::new(RefusalCode::MissingRights, vec![], message)
+        RecoveryReason::new(RefusalCode::MissingRights, vec![], message)
     }));
 }

@@ -3,7 +3,7 @@
 use super::judged::Judged;
 use crate::{
     cli::options::commands,
-    scylla::{findings::finding::ExplainedFinding, health::Status},
+    scylla::{findings::finding::Finding, health::Status},
     stored::open_run::OpenRun,
     text::{printable, printable_json},
 };
@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 
 /// Returns the worst status, the findings of all clusters, and the rest of each cluster.
 pub(super) fn json(all: &[Judged<'_>], is_one_line: bool) -> String {
-    let finding = |judged: &Judged<'_>, finding: &ExplainedFinding| {
+    let finding = |judged: &Judged<'_>, finding: &Finding| {
         let commands = judged.commands(finding).into_iter();
         let mut value = json!(finding);
         value["commands"] =

@@ -16,7 +16,7 @@ use crate::{
         findings::{self, STUCK_AFTER},
         stop_check::{
             self, StopCheck,
-            answer::{Objection, Ruling},
+            verdict::{StopReason, Verdict},
         },
     },
     text::{listed, printable, printable_json, span},
@@ -39,7 +39,7 @@ struct Answer {
     hosts: BTreeSet<Uuid>,
     /// The subject of the question, as in `stop 10.0.0.1`.
     deed: String,
-    ruling: Ruling,
+    verdict: Verdict,
     /// When the facts were read.
     at: Timestamp,
 }
@@ -58,7 +58,7 @@ pub(crate) async fn answer(
             source.add_volumes(cluster).await;
         }
         let answer = question.judge(&clusters, &source).await?;
-        let Some(Objection { message, .. }) = answer.ruling.objections.first() else {
+        let Some(StopReason { message, .. }) = answer.verdict.reasons.first() else {
             break answer;
         };
         if wait.is_none_or(|wait| began.elapsed() + ASK_EVERY >= wait) {
@@ -74,36 +74,36 @@ pub(crate) async fn answer(
     } else {
         answer.text(source.is_live())
     });
-    Ok((!answer.ruling.objections.is_empty()).into())
+    Ok((!answer.verdict.reasons.is_empty()).into())
 }
 
 impl Answer {
     fn json(&self) -> String {
-        let Ruling { objections, covers, caveats } = &self.ruling;
-        let is_ok = objections.is_empty();
+        let Verdict { reasons, covers, warnings } = &self.verdict;
+        let is_ok = reasons.is_empty();
         let covers = if is_ok { &covers[..] } else { &[] };
         let report = serde_json::json!({
-            "ok": is_ok, "hosts": self.hosts, "reasons": objections,
-            "covers": covers, "notCovered": caveats, "time": self.at,
+            "ok": is_ok, "hosts": self.hosts, "reasons": reasons,
+            "covers": covers, "notCovered": warnings, "time": self.at,
         });
         printable_json(&format!("{report:#}\n"))
     }
 
     fn text(&self, is_live: bool) -> String {
-        let (Self { deed, ruling, at, .. }, width) = (self, text_width());
+        let (Self { deed, verdict, at, .. }, width) = (self, text_width());
         let (line, item) = (
             |text: &str| wrapped(text, "", "  ", width),
             |text: &str| wrapped(text, "- ", "  ", width),
         );
         let mut text;
-        if ruling.objections.is_empty() {
+        if verdict.reasons.is_empty() {
             text = line(&format!("yes: you may {deed}."));
-            text.extend(ruling.covers.iter().map(|it| item(it)));
-            text.extend(ruling.caveats.first().map(|_| line("Not covered:")));
-            text.extend(ruling.caveats.iter().map(|it| item(&it.message)));
+            text.extend(verdict.covers.iter().map(|it| item(it)));
+            text.extend(verdict.warnings.first().map(|_| line("Not covered:")));
+            text.extend(verdict.warnings.iter().map(|it| item(&it.message)));
         } else {
             text = line(&format!("no: do not {deed} now."));
-            text.extend(ruling.objections.iter().map(|it| item(&it.message)));
+            text.extend(verdict.reasons.iter().map(|it| item(&it.message)));
         }
         if !is_live {
             text += &line(&format!(
@@ -129,11 +129,11 @@ impl Question<'_> {
             let Some(view) = cluster.view() else {
                 let deed =
                     if matches!(self, Self::Stop(_)) { "stop any node" } else { "remove any node" };
-                let ruling = stop_check::doubts(&findings::of_unread(&cluster.cluster_facts));
+                let verdict = stop_check::doubts(&findings::of_unread(&cluster.cluster_facts));
                 answers.push(Answer {
                     hosts: BTreeSet::new(),
                     deed: deed.into(),
-                    ruling,
+                    verdict,
                     at: cluster.cluster_facts.at,
                 });
                 continue;
@@ -165,23 +165,23 @@ impl Question<'_> {
             StopCheck { view, findings, levels: consistency, ignored: ignore_keyspace, allowed };
         let mut names: Vec<_> = hosts.iter().map(|host| view.name(*host)).collect();
         names.sort();
-        let (verb, ruling) = match (self, hosts.first()) {
+        let (verb, verdict) = match (self, hosts.first()) {
             (Self::Remove(_), Some(&host)) => {
-                let mut ruling = gate.removal(host);
-                ruling.covers.push("It can then never return.".into());
-                ruling.covers.push(if view.member(host).is_none_or(|it| it.state.is_dead()) {
+                let mut verdict = gate.removal(host);
+                verdict.covers.push("It can then never return.".into());
+                verdict.covers.push(if view.member(host).is_none_or(|it| it.state.is_dead()) {
                     format!("Run this on a node that is up: nodetool removenode {host}")
                 } else {
                     "It is up, so run this on it: nodetool decommission".into()
                 });
-                ("remove", ruling)
+                ("remove", verdict)
             }
             _ => ("stop", gate.stop(&hosts)),
         };
         Answer {
             hosts,
             deed: format!("{verb} {}", listed(&names)),
-            ruling,
+            verdict,
             at: view.cluster_facts.at,
         }
     }

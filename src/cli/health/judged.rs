@@ -7,7 +7,7 @@ use crate::{
     scylla::{
         cluster::way::Way,
         facts::{node::Facts, states::Mode},
-        findings::finding::ExplainedFinding,
+        findings::finding::Finding,
         health::{Health, Status, assess},
         procedure::commands::Commands,
         release::Release,
@@ -36,12 +36,12 @@ impl<'a> Judged<'a> {
         Self { cluster, health, commands, ignored: &options.ignore }
     }
 
-    pub fn ignores(&self, finding: &ExplainedFinding) -> bool {
+    pub fn ignores(&self, finding: &Finding) -> bool {
         self.ignored.iter().any(|word| word.covers(finding.code))
     }
 
     /// Returns the findings that are not ignored.
-    pub fn counted(&self) -> impl Iterator<Item = &ExplainedFinding> {
+    pub fn counted(&self) -> impl Iterator<Item = &Finding> {
         self.health.findings.iter().filter(|finding| !self.ignores(finding))
     }
 
@@ -111,7 +111,7 @@ impl<'a> Judged<'a> {
     }
 
     /// Returns each command of a finding's remedy, after the node on which it runs.
-    pub fn commands<'f>(&self, finding: &'f ExplainedFinding) -> Vec<(&'f str, String)> {
+    pub fn commands<'f>(&self, finding: &'f Finding) -> Vec<(&'f str, String)> {
         let each = finding
             .operations
             .iter()

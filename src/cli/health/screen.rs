@@ -9,7 +9,7 @@ use crate::{
             members::{Member, State},
             voters::VoterCount,
         },
-        findings::finding::ExplainedFinding,
+        findings::finding::Finding,
         health::Status,
     },
     text::{aligned, counted, listed, printable, shortened, span},
@@ -162,12 +162,7 @@ fn voters(voters: &VoterCount) -> String {
 }
 
 /// `follows` says that its cause stands above it.
-fn finding(
-    judged: &Judged<'_>,
-    finding: &ExplainedFinding,
-    follows: bool,
-    layout: Layout,
-) -> String {
+fn finding(judged: &Judged<'_>, finding: &Finding, follows: bool, layout: Layout) -> String {
     let style = match finding.severity {
         Severity::Problem => Style::Bad,
         Severity::Risk => Style::Waiting,

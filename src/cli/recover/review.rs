@@ -20,7 +20,7 @@ use crate::{
                 choices::{Files, afterwards},
                 give_up,
             },
-            refusal::Refusal,
+            refusal::RecoveryReason,
             remaining,
         },
         release::version_upgrade::Target,
@@ -227,7 +227,7 @@ impl Review<'_> {
     }
 
     /// Prints a refusal. If no recovery is needed, also prints what the last one has left to do.
-    fn refuse(&self, cluster: &Cluster, objections: &[Refusal]) -> End {
+    fn refuse(&self, cluster: &Cluster, objections: &[RecoveryReason]) -> End {
         let commands = self.source.commands(cluster);
         self.events.emit(Event::Refused {
             text: situation::refusal_text(objections, &commands),

@@ -12,7 +12,7 @@ use crate::{
     scylla::{
         facts::cluster::ClusterFacts,
         procedure::commands::Commands,
-        recovery::{Situation, refusal::Refusal, snapshot},
+        recovery::{Situation, refusal::RecoveryReason, snapshot},
         supervisor::{KUBELET, SERVICE_MANAGER},
     },
     text::{outline::Section, printable},
@@ -69,17 +69,17 @@ pub(in crate::cli) fn among_lost(
     }
 }
 
-pub(in crate::cli) fn is_needless(objections: &[Refusal]) -> bool {
+pub(in crate::cli) fn is_needless(objections: &[RecoveryReason]) -> bool {
     objections.iter().all(|objection| objection.code == RefusalCode::NotNeeded)
 }
 
 /// Each reason stays on one line, because some contain commands that people copy.
-pub(in crate::cli) fn refusal_text(objections: &[Refusal], commands: &Commands) -> String {
+pub(in crate::cli) fn refusal_text(objections: &[RecoveryReason], commands: &Commands) -> String {
     let heading =
         if is_needless(objections) { "No recovery is needed.\n" } else { "There is no plan:\n" };
     let mut text = heading.to_owned();
 
-    for Refusal { nodes, message, .. } in objections {
+    for RecoveryReason { nodes, message, .. } in objections {
         let subject = if nodes.is_empty() { "the cluster".into() } else { nodes.join(", ") };
         text += &(printable(&format!("- {subject}: {message}")) + "\n");
     }

@@ -6,7 +6,7 @@ use crate::{
     scylla::{
         procedure::request::Request,
         recovery::{RecoveryPlan, safety_snapshot},
-        stop_check::{answer::Ruling, room::vnode_space},
+        stop_check::{room::vnode_space, verdict::Verdict},
     },
     text::{
         listed,
@@ -32,24 +32,24 @@ pub(crate) async fn of_removals(
         source.add_volumes(cluster).await;
     }
 
-    let mut ruling = Ruling::default();
-    ruling.covers.extend(of_snapshots(cluster, plan));
+    let mut verdict = Verdict::default();
+    verdict.covers.extend(of_snapshots(cluster, plan));
     if !removed.is_empty() {
         match (cluster.view(), &cluster.placement) {
-            (Some(view), Ok(placement)) => vnode_space(&view, placement, &removed, &mut ruling),
+            (Some(view), Ok(placement)) => vnode_space(&view, placement, &removed, &mut verdict),
             (None, _) => return Ok(unchecked("no node answers")),
             (_, Err(why)) => return Ok(unchecked(&format!("the replicas are not known: {why}"))),
         }
     }
 
-    let Ruling { objections, covers, caveats } = ruling;
-    if !accepts_little_space && let Some(objection) = objections.first() {
+    let Verdict { reasons, covers, warnings } = verdict;
+    if !accepts_little_space && let Some(reason) = reasons.first() {
         let title = "The removal of the lost nodes may fill a disk. This run has changed nothing.";
         let next_step = "This is an estimate. To go on all the same, add --accept little-space.";
-        return Err(Section::new(title, [Entry::item(&objection.message), Entry::item(next_step)]));
+        return Err(Section::new(title, [Entry::item(&reason.message), Entry::item(next_step)]));
     }
 
-    Ok(covers.into_iter().chain(caveats.into_iter().map(|caveat| caveat.message)).collect())
+    Ok(covers.into_iter().chain(warnings.into_iter().map(|warning| warning.message)).collect())
 }
 
 /// Names the survivors whose snapshots can outgrow their disks. That takes days, so it refuses nothing.

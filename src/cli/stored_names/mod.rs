@@ -13,7 +13,7 @@ use crate::{
     scylla::{
         eviction::Grant,
         facts::{cluster::ClusterFacts, details::Details, placement::Placement},
-        recovery::refusal::Refusal,
+        recovery::refusal::RecoveryReason,
         request::Intent,
     },
     servers::journal::record::Record,
@@ -52,7 +52,7 @@ fn today() -> Names {
     trace::<ClusterFacts>("facts.survey", &mut names);
     trace::<Details>("facts.details", &mut names);
     trace::<Placement>("facts.placement", &mut names);
-    trace::<Refusal>("facts.obstacles", &mut names);
+    trace::<RecoveryReason>("facts.obstacles", &mut names);
 
     trace::<Manifest>("snapshotFolder", &mut names);
 

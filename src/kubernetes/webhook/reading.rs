@@ -33,7 +33,7 @@ use crate::{
             placement::Placement,
             pod::PodFacts,
         },
-        findings::{self, STUCK_AFTER, finding::ExplainedFinding},
+        findings::{self, STUCK_AFTER, finding::Finding},
     },
 };
 use futures::future::join_all;
@@ -72,7 +72,7 @@ impl Reading {
     pub fn view(&self) -> Result<View<'_>, String> {
         let Some(view) = View::of(&self.cluster_facts) else {
             let findings = findings::of_unread(&self.cluster_facts);
-            return Err(findings.first().map_or_else(String::new, ExplainedFinding::described));
+            return Err(findings.first().map_or_else(String::new, Finding::described));
         };
 
         Ok(View { placement: self.placement.as_deref().map_err(String::as_str), ..view })

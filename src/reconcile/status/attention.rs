@@ -5,7 +5,7 @@ use crate::{
     plan::{
         Plan,
         blocker::Blocker,
-        finding::{Code, Finding, Severity},
+        finding::{Code, FindingSummary, Severity},
         report::ClusterReport,
     },
 };
@@ -24,7 +24,7 @@ fn has_problem(health: &HealthStatus) -> bool {
 }
 
 /// Whether a finding usually ends without a person.
-pub(super) fn passes(plan: &Plan, finding: &Finding) -> bool {
+pub(super) fn passes(plan: &Plan, finding: &FindingSummary) -> bool {
     let health = plan.report.health.as_ref().filter(|it| !has_problem(it));
     match finding.code {
         Code::NoAnswer => health.is_some_and(|it| has(it, Code::NodeRestarting)),

@@ -1,7 +1,7 @@
 //! Adds to the conditions the faults that no plan knows: those of the members, and of the Secrets.
 
 use super::bounded;
-use crate::{crd::Group0UpgradeStatus, members::faults::Fault};
+use crate::{crd::Group0UpgradeStatus, members::faults::MemberFinding};
 use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::{Condition, Time},
     jiff::Timestamp,
@@ -19,7 +19,7 @@ pub(super) struct Conditions<'a> {
 
 impl Conditions<'_> {
     /// Adds this condition, or replaces it.
-    pub fn set(&mut self, kind: &str, value: &str, fault: &Fault) {
+    pub fn set(&mut self, kind: &str, value: &str, fault: &MemberFinding) {
         let mut former = self.before.conditions.iter();
         let old = former.find(|old| old.type_ == kind && old.status == value);
         let condition = Condition {
@@ -41,7 +41,7 @@ impl Conditions<'_> {
     /// The operator may still work with the values that it has read before. It would fail only at its
     /// next start, so the object must not look well.
     pub fn add_unusable_secret(&mut self, cause: &str) {
-        let fault = Fault { reason: SECRET_UNUSABLE, message: cause.into() };
+        let fault = MemberFinding { reason: SECRET_UNUSABLE, message: cause.into() };
         self.set(SECRET_UNUSABLE, "True", &fault);
         self.set("Ready", "False", &fault);
 

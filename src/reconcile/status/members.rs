@@ -3,7 +3,7 @@
 use super::{bounded, faults::Conditions};
 use crate::{
     crd::Group0UpgradeStatus,
-    members::{Census, admission::Losses, faults::Fault},
+    members::{Census, admission::Losses, faults::MemberFinding},
     observation::NodeFacts,
     plan::{Plan, blocker::Blocker},
     stored::journal::Action,
@@ -68,7 +68,7 @@ pub(super) fn add(
     if let Some(fault) = fault {
         conditions.set("Degraded", "True", &fault);
         let message = "a member or its volume is not in place: see the condition Degraded".into();
-        conditions.set("Ready", "False", &Fault { message, ..fault });
+        conditions.set("Ready", "False", &MemberFinding { message, ..fault });
     }
 
     let cannot_evict = matches!(

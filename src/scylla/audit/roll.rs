@@ -2,7 +2,7 @@
 //! of the members.
 
 use crate::{
-    scylla::{cluster::view::View, stop_check::answer::Consistency},
+    scylla::{cluster::view::View, stop_check::verdict::Consistency},
     stored::journal::{Roll, TurnStage},
 };
 use std::collections::BTreeSet;

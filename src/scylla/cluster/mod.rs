@@ -6,8 +6,8 @@
 pub(crate) mod absence;
 pub(crate) mod audit_writes;
 pub(crate) mod downgrade;
-pub(crate) mod impediments;
 pub(crate) mod interrupted_join;
+pub(crate) mod layout_reasons;
 pub(crate) mod liveness;
 pub(crate) mod members;
 pub(crate) mod operations;

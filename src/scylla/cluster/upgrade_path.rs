@@ -3,8 +3,9 @@
 use crate::scylla::{
     facts::node::{Facts, Migration},
     release::{
-        Behavior, Release, caveats,
+        Behavior, Release,
         version_upgrade::{Target, operators, signing_key, successors},
+        warnings,
     },
 };
 use serde::{Serialize, Serializer};
@@ -73,9 +74,9 @@ fn targets(from: Release, is_on_gossip: bool, end: Target) -> Vec<Target> {
     let Some(first) = targets.first() else { return targets };
 
     // A defect of the first upgrade, or of the move before it, needs a later patch level first.
-    let mut patch = caveats::needed_patch(from, first.release()).map(|(_, patch)| patch);
+    let mut patch = warnings::needed_patch(from, first.release()).map(|(_, patch)| patch);
     if is_on_gossip {
-        patch = patch.max(caveats::patch_before_move(from));
+        patch = patch.max(warnings::patch_before_move(from));
     }
     if let Some(patch) = patch {
         targets.insert(0, patch.into());
@@ -88,7 +89,7 @@ fn legs(mut from: Release, mut is_on_gossip: bool, end: Target, in_pods: bool) -
     let mut legs = Vec::new();
 
     for to in targets(from, is_on_gossip, end) {
-        let mut known: Vec<_> = caveats::of_jump(from, to.release()).collect();
+        let mut known: Vec<_> = warnings::of_jump(from, to.release()).collect();
         let mut notes: Vec<_> = known.iter().map(ToString::to_string).collect();
 
         let is_patch = to.series == from.series();
@@ -109,9 +110,9 @@ fn legs(mut from: Release, mut is_on_gossip: bool, end: Target, in_pods: bool) -
         let (moves_on, when) =
             if from.has_move() && !is_patch { (from, "before") } else { (to.release(), "after") };
         if is_on_gossip && moves_on.has_move() {
-            let defects = caveats::defects_of_move(moves_on, true);
+            let defects = warnings::defects_of_move(moves_on, true);
             notes.push(format!("The topology moves to Raft {when} the install."));
-            notes.extend(caveats::warning(moves_on, &defects));
+            notes.extend(warnings::warning(moves_on, &defects));
             known.extend(defects);
             is_on_gossip = false;
         }

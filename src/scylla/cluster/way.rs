@@ -109,8 +109,8 @@ pub(crate) fn objection(target: Target, nodes: &[&Facts]) -> Option<String> {
         if target.release() < release {
             return Some(format!("{target} is older than {release}, which a survivor runs."));
         }
-        if let Some(obstacle) = target.obstacle(release) {
-            return Some(obstacle.text);
+        if let Some(missing_path) = target.missing_path(release) {
+            return Some(missing_path.text);
         }
     }
 

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster, evidence,
-    finding::{ExplainedFinding, Fix, Grade, Remedy},
+    finding::{Finding, Fix, Grade, Remedy},
 };
 use crate::{
     plan::finding::Code,
@@ -28,7 +28,7 @@ fn time(length: SignedDuration) -> String {
 }
 
 impl Cluster<'_> {
-    pub(super) fn of_absences(&self) -> impl Iterator<Item = ExplainedFinding> {
+    pub(super) fn of_absences(&self) -> impl Iterator<Item = Finding> {
         [self.unsafe_start(), self.late_return(), self.missed_writes()].into_iter().flatten()
     }
 
@@ -36,11 +36,11 @@ impl Cluster<'_> {
         format!("away for at least {}", time(self.time_away(member).unwrap_or_default()))
     }
 
-    fn missed_writes(&self) -> Option<ExplainedFinding> {
+    fn missed_writes(&self) -> Option<Finding> {
         let members = self.those(|member| self.has_missed_writes(member));
         let message = "The node has missed writes for which its peers have stored no hints. Until it \
                        is repaired, reads at ONE can return old data.";
-        let finding = ExplainedFinding::of_members(Code::HintsExpired, &members, message)?;
+        let finding = Finding::of_members(Code::HintsExpired, &members, message)?;
 
         let evidence = evidence::of_each(&members, |member| {
             let hints = match self.hint_window(member.host_id) {
@@ -63,7 +63,7 @@ impl Cluster<'_> {
         Some(finding)
     }
 
-    fn unsafe_start(&self) -> Option<ExplainedFinding> {
+    fn unsafe_start(&self) -> Option<Finding> {
         let members = self.unsafe_to_start();
         let finding = self.purged(&members, "A start of the node can bring deleted rows back")?;
 
@@ -75,7 +75,7 @@ impl Cluster<'_> {
         Some(finding.remedy(remedy).fixed_by(Fix::Stop))
     }
 
-    fn late_return(&self) -> Option<ExplainedFinding> {
+    fn late_return(&self) -> Option<Finding> {
         let members =
             self.those(|member| member.answers() && !self.purged_tables(member).is_empty());
         let finding = self.purged(&members, "The node may have brought deleted rows back")?;
@@ -86,7 +86,7 @@ impl Cluster<'_> {
         Some(finding.remedy(remedy).graded(Grade::Suspected))
     }
 
-    fn purged(&self, members: &[&Member], effect: &str) -> Option<ExplainedFinding> {
+    fn purged(&self, members: &[&Member], effect: &str) -> Option<Finding> {
         let tables: Vec<_> = members.iter().flat_map(|member| self.purged_tables(member)).collect();
         let shortest = tables.iter().map(|(_, grace)| *grace).min()?;
         let names: BTreeSet<_> = tables.iter().map(|(name, _)| *name).collect();
@@ -103,14 +103,11 @@ impl Cluster<'_> {
         let absences = evidence::of_each(members, |member| self.absence_text(member));
         let evidence = format!("{absences}; {grace} {}", time(shortest));
 
-        Some(
-            ExplainedFinding::of_members(Code::TombstonesExpired, members, message)?
-                .shown_by(evidence),
-        )
+        Some(Finding::of_members(Code::TombstonesExpired, members, message)?.shown_by(evidence))
     }
 
     /// Puts a warning before each advice to start such a node, and takes the commands for that away.
-    pub(super) fn hold_unsafe_starts(&self, findings: &mut [ExplainedFinding]) {
+    pub(super) fn hold_unsafe_starts(&self, findings: &mut [Finding]) {
         let members = self.unsafe_to_start();
         if members.is_empty() {
             return;

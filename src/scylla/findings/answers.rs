@@ -2,7 +2,7 @@
 
 use super::{
     Cluster,
-    finding::{ExplainedFinding, Fix, Grade, Remedy},
+    finding::{Finding, Fix, Grade, Remedy},
 };
 use crate::{
     plan::finding::Code,
@@ -20,11 +20,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns the findings about nodes and tables that did not answer. Nodes with the same message
 /// share a finding.
-pub(super) fn unanswered(
-    cluster_facts: &ClusterFacts,
-    view: Option<&View<'_>>,
-) -> Vec<ExplainedFinding> {
-    let mut by_message = BTreeMap::<String, ExplainedFinding>::new();
+pub(super) fn unanswered(cluster_facts: &ClusterFacts, view: Option<&View<'_>>) -> Vec<Finding> {
+    let mut by_message = BTreeMap::<String, Finding>::new();
 
     for node in &cluster_facts.nodes {
         let findings = match &node.answer {
@@ -40,19 +37,19 @@ pub(super) fn unanswered(
         }
     }
 
-    let with_commands = |finding: ExplainedFinding| match finding.fix {
+    let with_commands = |finding: Finding| match finding.fix {
         Fix::Stop => finding.on_each(&Remedy::Stop),
         _ => finding,
     };
     by_message.into_values().map(with_commands).collect()
 }
 
-fn unread_table(error: &str) -> ExplainedFinding {
+fn unread_table(error: &str) -> Finding {
     let message = format!(
         "The node answers, but {error}. The rules that need this table were left out. Check again; \
          if the error stays, look for its cause in the node's log."
     );
-    ExplainedFinding::doubt(Code::TableUnreadable, message)
+    Finding::doubt(Code::TableUnreadable, message)
 }
 
 /// Returns the finding about a node without facts. The caller adds the name of the node.
@@ -61,19 +58,19 @@ fn unread_node(
     view: Option<&View<'_>>,
     node: &Node,
     failure: &ReadFailure,
-) -> Option<ExplainedFinding> {
+) -> Option<Finding> {
     let unread = format!("The node cannot be read: {failure}");
 
     let finding = match (failure, view.zip(node.host_id)) {
         (ReadFailure::NoRights(_) | ReadFailure::NoWriteRights { .. }, _) => {
-            ExplainedFinding::doubt(Code::MissingRights, unread)
+            Finding::doubt(Code::MissingRights, unread)
         }
-        (ReadFailure::Refused(_), _) => ExplainedFinding::doubt(Code::AccessRefused, unread + "."),
+        (ReadFailure::Refused(_), _) => Finding::doubt(Code::AccessRefused, unread + "."),
         (ReadFailure::NoMember(_), _) => {
             let message = format!(
                 "This address does not answer ({failure}), and no member is known to have it."
             );
-            ExplainedFinding::new(Code::UnusedAddress, message)
+            Finding::new(Code::UnusedAddress, message)
         }
         (ReadFailure::Stranger { .. }, _) => stranger(cluster_facts, failure),
 
@@ -86,11 +83,11 @@ fn unread_node(
                  keep clients away from it, and replace the member (replace_node_first_boot: \
                  {host}), which needs a majority of the voters."
             );
-            ExplainedFinding::new(Code::OtherHost, message).fixed_by(Fix::Stop)
+            Finding::new(Code::OtherHost, message).fixed_by(Fix::Stop)
         }
         (ReadFailure::OtherHost { .. }, _) => {
             let remedy = ". Give an address at which this member answers, with --hosts.";
-            ExplainedFinding::doubt(Code::OtherHost, unread + remedy)
+            Finding::doubt(Code::OtherHost, unread + remedy)
         }
 
         (ReadFailure::Other(_), Some((view, host))) if view.is_removed(host) => {
@@ -98,7 +95,7 @@ fn unread_node(
                 "Host {host} was removed from the cluster, but a node still lists it as a member. Do \
                  not start it. Check again in a minute."
             );
-            ExplainedFinding::new(Code::Removed, message).graded(Grade::Early)
+            Finding::new(Code::Removed, message).graded(Grade::Early)
         }
         (ReadFailure::Other(_), _) => {
             // The state of a member decides its finding.
@@ -112,14 +109,14 @@ fn unread_node(
             } else {
                 ". If the node is down, start it. If its ports are closed, open them."
             };
-            ExplainedFinding::new(Code::NoAnswer, unread + remedy).graded(Grade::Once)
+            Finding::new(Code::NoAnswer, unread + remedy).graded(Grade::Once)
         }
     };
 
     Some(finding)
 }
 
-fn stranger(cluster_facts: &ClusterFacts, failure: &ReadFailure) -> ExplainedFinding {
+fn stranger(cluster_facts: &ClusterFacts, failure: &ReadFailure) -> Finding {
     let answering = cluster_facts.nodes.iter().filter(|node| node.answer.is_ok());
     let names: Vec<_> = answering.map(|node| &node.name).collect();
     let scope = if names.is_empty() {
@@ -133,12 +130,12 @@ fn stranger(cluster_facts: &ClusterFacts, failure: &ReadFailure) -> ExplainedFin
          disk as its own seed founds a new cluster. See which of the two has your tables and rows, \
          and keep clients away from the other. Delete no disk before that."
     );
-    ExplainedFinding::new(Code::Stranger, message)
+    Finding::new(Code::Stranger, message)
 }
 
 impl Cluster<'_> {
     /// Names the requests that have failed on nodes which answer otherwise.
-    pub(super) fn not_covered(&self) -> Option<ExplainedFinding> {
+    pub(super) fn not_covered(&self) -> Option<Finding> {
         let mut errors = BTreeMap::new();
         for (host, vitals) in &self.cluster_facts.vitals {
             for (subject, error) in [
@@ -161,12 +158,12 @@ impl Cluster<'_> {
         let (subjects, errors): (Vec<_>, Vec<_>) = errors.into_iter().unzip();
         let message =
             format!("A request has failed, so this is not covered: {}.", listed(&subjects));
-        let finding = ExplainedFinding::new(Code::NotCovered, message);
+        let finding = Finding::new(Code::NotCovered, message);
         Some(finding.shown_by(errors.join(". ")).remedy("Try again."))
     }
 
     /// Returns a note about each row of `system.peers` that describes no present member.
-    pub(super) fn stale_peers(&self) -> Vec<ExplainedFinding> {
+    pub(super) fn stale_peers(&self) -> Vec<Finding> {
         let mut nodes_by_address = BTreeMap::<_, Vec<String>>::new();
         for Node { name, answer, .. } in &self.cluster_facts.nodes {
             let Some(facts) = answer.as_ref().ok().filter(|facts| facts.unread.is_empty()) else {
@@ -192,7 +189,7 @@ impl Cluster<'_> {
                  Drivers may try to connect to it.",
                 Table::Peers
             );
-            findings.push(ExplainedFinding::of_nodes(Code::StalePeer, nodes, message));
+            findings.push(Finding::of_nodes(Code::StalePeer, nodes, message));
         }
         findings
     }

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster,
-    finding::{ExplainedFinding, Fix, Remedy},
+    finding::{Finding, Fix, Remedy},
 };
 use crate::{
     plan::finding::Code,
@@ -18,7 +18,7 @@ const SUSPECT_AFTER: SignedDuration = SignedDuration::from_secs(30);
 
 impl Cluster<'_> {
     /// Names the risk, or else the writes that no barrier waits for yet.
-    pub(super) fn audited_logins(&self, earlier: &[ExplainedFinding]) -> Option<ExplainedFinding> {
+    pub(super) fn audited_logins(&self, earlier: &[Finding]) -> Option<Finding> {
         let holders = self.audit_write_holders();
         if holders.is_empty() {
             return self.audit_risk();
@@ -34,12 +34,12 @@ impl Cluster<'_> {
              out {}, no node can be replaced, removed or added.",
             deadline(self.audit_writes_end(&holders))
         );
-        let finding = ExplainedFinding::of_members(Code::AuditWritesPending, &holders, message)?;
+        let finding = Finding::of_members(Code::AuditWritesPending, &holders, message)?;
         let remedy = "Wait, or restart each of these nodes, one after the other.";
         Some(finding.remedy(remedy).on_each(&Remedy::Restart).fixed_by(Fix::Interrupt))
     }
 
-    fn audit_risk(&self) -> Option<ExplainedFinding> {
+    fn audit_risk(&self) -> Option<Finding> {
         let is_audited =
             self.cluster_facts.vitals.values().any(|vitals| vitals.login_audit.is_some());
         let has_barriers = self.members.len() > 1 && self.reference.topology == Migration::Raft;
@@ -51,11 +51,11 @@ impl Cluster<'_> {
                        one login in the next 20 s blocks its replacement for an hour.";
         let remedy = "Take AUTH out of audit_categories in scylla.yaml, which SIGHUP applies \
                       without a restart. To keep auditing logins, set audit: syslog instead.";
-        Some(ExplainedFinding::new(Code::LoginsAudited, message).remedy(remedy))
+        Some(Finding::new(Code::LoginsAudited, message).remedy(remedy))
     }
 
     /// Explains the barrier that waits, if audit writes hold it.
-    pub(super) fn audit_barrier(&self) -> Option<ExplainedFinding> {
+    pub(super) fn audit_barrier(&self) -> Option<Finding> {
         if !self.stands_still() {
             return None;
         }
@@ -67,7 +67,7 @@ impl Cluster<'_> {
             self.audit_cause(&awaited)?,
             deadline(self.audit_writes_end(&awaited))
         );
-        let finding = ExplainedFinding::of_members(Code::BarrierStuck, &awaited, message)?;
+        let finding = Finding::of_members(Code::BarrierStuck, &awaited, message)?;
 
         if !self.living_joiners().is_empty() {
             return Some(finding.remedy(

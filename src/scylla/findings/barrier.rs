@@ -3,7 +3,7 @@
 
 use super::{
     Cluster,
-    finding::{ExplainedFinding, Fix, Grade, Remedy},
+    finding::{Finding, Fix, Grade, Remedy},
 };
 use crate::{
     plan::finding::Code,
@@ -25,7 +25,7 @@ const END_REPAIRS: Remedy = Remedy::Rest("POST", "/storage_service/force_termina
 const SHOW_COMMAND: Remedy = Remedy::Rest("GET", "/storage_service/raft_topology/cmd_rpc_status");
 
 impl Cluster<'_> {
-    pub(super) fn waiting_barrier(&self, operations: &[Operation]) -> Option<ExplainedFinding> {
+    pub(super) fn waiting_barrier(&self, operations: &[Operation]) -> Option<Finding> {
         let since = self.last_step()?;
         let age = format!("the topology has not changed for {}", self.ago(since));
 
@@ -63,7 +63,7 @@ impl Cluster<'_> {
         awaited: &[&Member],
         has_lasted: bool,
         operations: &[Operation],
-    ) -> Option<ExplainedFinding> {
+    ) -> Option<Finding> {
         let runs_repair = |member: &Member| self.runs_repair(member) == Some(true);
         let mut repairing: Vec<_> =
             awaited.iter().copied().filter(|member| runs_repair(member)).collect();
@@ -77,7 +77,7 @@ impl Cluster<'_> {
         let message = format!(
             "The barrier of an operation waits for this node{cause}. Later operations wait, too."
         );
-        let finding = ExplainedFinding::of_members(Code::BarrierStuck, awaited, message)?;
+        let finding = Finding::of_members(Code::BarrierStuck, awaited, message)?;
         if !repairing.is_empty() {
             let remedy = "Wait for the repair. Or end it, and run it again afterwards.";
             return Some(finding.remedy(remedy).on(&repairing, &END_REPAIRS));
@@ -105,7 +105,7 @@ impl Cluster<'_> {
     }
 
     /// Returns the finding for a cluster whose leader has not said what it waits for.
-    fn barrier_of_unknown_host(&self, age: &str) -> Option<ExplainedFinding> {
+    fn barrier_of_unknown_host(&self, age: &str) -> Option<Finding> {
         let needs_barrier = has_barrier(self.now.transition.as_deref()?)
             || self.moves().iter().any(|tablet| has_barrier(&tablet.stage));
         let version = self.now.topology_version?;
@@ -121,7 +121,7 @@ impl Cluster<'_> {
                       the machine of each voter: the leader names a host, and the others say none.";
         let possible_leaders = self.those(|member| member.voter && member.leader != Some(false));
 
-        let finding = ExplainedFinding::new(Code::BarrierStuck, message).shown_by(evidence);
+        let finding = Finding::new(Code::BarrierStuck, message).shown_by(evidence);
         Some(finding.remedy(remedy).on(&possible_leaders, &SHOW_COMMAND))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster, evidence,
-    finding::{ExplainedFinding, Fix, Remedy},
+    finding::{Finding, Fix, Remedy},
 };
 use crate::{
     plan::finding::Code,
@@ -44,7 +44,7 @@ enum Cause {
 
 impl Cluster<'_> {
     /// Returns one finding for each cause.
-    pub(super) fn of_down_members(&self) -> impl Iterator<Item = ExplainedFinding> {
+    pub(super) fn of_down_members(&self) -> impl Iterator<Item = Finding> {
         let mut by_cause = BTreeMap::<_, Vec<_>>::new();
         for member in &self.members {
             if let Some(cause) = self.cause(member) {
@@ -121,7 +121,7 @@ impl Cluster<'_> {
         !pods.is_empty() && !pods.contains_key(&member.node) && pods.keys().all(is_taken)
     }
 
-    fn of_cause(&self, cause: Cause, members: &[&Member]) -> Option<ExplainedFinding> {
+    fn of_cause(&self, cause: Cause, members: &[&Member]) -> Option<Finding> {
         // While a run replaces or removes the lost hosts, no node shows the recovery any more.
         let is_lost = matches!(cause, Cause::Excluded | Cause::LeftBehind);
         let is_recovering =
@@ -203,9 +203,7 @@ impl Cluster<'_> {
             ),
         };
         if is_lost || cause == Cause::Replaced {
-            return Some(
-                ExplainedFinding::of_members(Code::Excluded, members, message)?.remedy(remedy),
-            );
+            return Some(Finding::of_members(Code::Excluded, members, message)?.remedy(remedy));
         }
 
         let finding = self.node_down(members, message, remedy)?;
@@ -221,13 +219,8 @@ impl Cluster<'_> {
         })
     }
 
-    fn node_down(
-        &self,
-        members: &[&Member],
-        message: &str,
-        remedy: &str,
-    ) -> Option<ExplainedFinding> {
-        let mut finding = ExplainedFinding::of_members(Code::NodeDown, members, message)?
+    fn node_down(&self, members: &[&Member], message: &str, remedy: &str) -> Option<Finding> {
+        let mut finding = Finding::of_members(Code::NodeDown, members, message)?
             .shown_by(self.silence_of(members))
             .remedy(remedy);
         if self.reference.is_group0_node() {
@@ -325,7 +318,7 @@ mod tests {
         plan::finding::Code,
         scylla::{
             facts::{answer::Node, cluster::ClusterFacts, pod::PodFacts},
-            findings::{STUCK_AFTER, finding::ExplainedFinding},
+            findings::{STUCK_AFTER, finding::Finding},
             health::assess,
         },
     };
@@ -347,7 +340,7 @@ mod tests {
         cluster_facts
     }
 
-    fn node_down(cluster_facts: &ClusterFacts) -> ExplainedFinding {
+    fn node_down(cluster_facts: &ClusterFacts) -> Finding {
         let mut findings = assess(cluster_facts, None, STUCK_AFTER).findings.into_iter();
         findings.find(|finding| finding.code == Code::NodeDown).unwrap()
     }

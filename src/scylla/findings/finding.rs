@@ -10,10 +10,10 @@ use serde::Serialize;
 use std::net::IpAddr;
 use uuid::Uuid;
 
-/// A finding. Only `evidence` changes while the cluster stays as it is.
+/// Something that is wrong in a cluster, or worth a note. Only `evidence` changes while the cluster stays as it is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct ExplainedFinding {
+pub(crate) struct Finding {
     pub code: Code,
     pub severity: Severity,
     /// The hosts at fault.
@@ -98,7 +98,7 @@ pub(crate) enum Remedy {
     },
 }
 
-impl ExplainedFinding {
+impl Finding {
     pub(super) fn new(code: Code, message: impl Into<String>) -> Self {
         Self {
             code,

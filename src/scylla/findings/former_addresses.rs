@@ -2,13 +2,13 @@
 
 use super::{
     Cluster,
-    finding::{ExplainedFinding, Remedy},
+    finding::{Finding, Remedy},
 };
 use crate::{plan::finding::Code, text::listed};
 use std::{collections::BTreeSet, net::IpAddr};
 
 impl Cluster<'_> {
-    pub(super) fn former_addresses(&self) -> Option<ExplainedFinding> {
+    pub(super) fn former_addresses(&self) -> Option<Finding> {
         let vitals = self.cluster_facts.vitals.values();
         let mut addresses: BTreeSet<_> =
             vitals.flat_map(|vitals| &vitals.former_addresses).copied().collect();
@@ -25,7 +25,7 @@ impl Cluster<'_> {
              address. The schema cannot move to Raft while gossip lists such an address.",
             listed(&names)
         );
-        let finding = ExplainedFinding::new(Code::FormerAddress, message);
+        let finding = Finding::new(Code::FormerAddress, message);
 
         // A node that misses the removal would spread the address again.
         if self.members.iter().any(|member| !member.answers()) {
@@ -65,7 +65,7 @@ mod tests {
     };
 
     /// Returns the finding if the first node calls this address a former one.
-    fn finding(state: &str, address: impl Fn(&ClusterFacts) -> IpAddr) -> Option<ExplainedFinding> {
+    fn finding(state: &str, address: impl Fn(&ClusterFacts) -> IpAddr) -> Option<Finding> {
         let mut cluster_facts = ClusterFacts::of(recorded(state));
         let host = cluster_facts.facts().next().unwrap().host_id;
         let former_addresses = BTreeSet::from([address(&cluster_facts)]);

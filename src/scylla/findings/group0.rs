@@ -2,7 +2,7 @@
 
 use super::{
     Cluster,
-    finding::{ExplainedFinding, Fix, Grade, Remedy},
+    finding::{Finding, Fix, Grade, Remedy},
 };
 use crate::{
     plan::finding::Code,
@@ -38,7 +38,7 @@ fn is_before_raft_schema(node: &Facts) -> bool {
 }
 
 impl Cluster<'_> {
-    pub(super) fn of_group0(&self) -> Vec<ExplainedFinding> {
+    pub(super) fn of_group0(&self) -> Vec<Finding> {
         let mut findings = Vec::new();
 
         findings.extend(self.interrupted_join());
@@ -71,7 +71,7 @@ impl Cluster<'_> {
         message
     }
 
-    fn interrupted_join(&self) -> Option<ExplainedFinding> {
+    fn interrupted_join(&self) -> Option<Finding> {
         let message = "The node was interrupted while it joined group 0, so it refuses changes of \
                        the schema and the topology.";
         let finding = self
@@ -91,7 +91,7 @@ impl Cluster<'_> {
         Some(finding.on_each(&Remedy::Cql(FINISH_JOIN)).on_each(&Remedy::Restart))
     }
 
-    fn fatal_recovery_state(&self) -> Option<ExplainedFinding> {
+    fn fatal_recovery_state(&self) -> Option<Finding> {
         let holds = |node: &Facts| {
             node.schema == Migration::Recovery && node.has(Behavior::StartConditions)
         };
@@ -104,7 +104,7 @@ impl Cluster<'_> {
         self.if_any(Code::InRecovery, holds, &message)
     }
 
-    fn recovery_mode(&self) -> Option<ExplainedFinding> {
+    fn recovery_mode(&self) -> Option<Finding> {
         let holds = |node: &Facts| {
             node.schema == Migration::Recovery && !node.has(Behavior::StartConditions)
         };
@@ -115,7 +115,7 @@ impl Cluster<'_> {
         self.if_any(Code::InRecovery, holds, self.unless_recovering(message))
     }
 
-    fn recovery_leader(&self) -> Option<ExplainedFinding> {
+    fn recovery_leader(&self) -> Option<Finding> {
         let holds = |node: &Facts| node.recovery_leader.is_some();
 
         if self.members.iter().all(|member| member.state == State::Up) {
@@ -133,7 +133,7 @@ impl Cluster<'_> {
     }
 
     /// Returns a finding about the nodes that run although other nodes have removed them.
-    fn removed(&self) -> Option<ExplainedFinding> {
+    fn removed(&self) -> Option<Finding> {
         let message =
             "The node was removed from the cluster, but it still runs, with old data. Stop it.";
         let finding = self
@@ -148,7 +148,7 @@ impl Cluster<'_> {
         Some(finding.on_each(&Remedy::Stop))
     }
 
-    fn unfinished_recovery(&self) -> Option<ExplainedFinding> {
+    fn unfinished_recovery(&self) -> Option<Finding> {
         let holds = |node: &Facts| is_before_raft_schema(node) && node.auth == Migration::Raft;
         let message = "The node's roles and permissions are on Raft, but its schema is not. This \
                        means that a manual recovery of group 0 was begun and not finished. Finish \
@@ -157,7 +157,7 @@ impl Cluster<'_> {
         self.if_any(Code::InRecovery, holds, self.unless_recovering(message))
     }
 
-    fn schema_on_gossip(&self) -> Option<ExplainedFinding> {
+    fn schema_on_gossip(&self) -> Option<Finding> {
         let holds = |node: &Facts| {
             is_before_raft_schema(node) && node.auth != Migration::Raft && !node.is_schema_moving()
         };
@@ -174,7 +174,7 @@ impl Cluster<'_> {
         self.if_any(Code::SchemaNotOnRaft, holds, message)
     }
 
-    fn schema_moving(&self) -> Option<ExplainedFinding> {
+    fn schema_moving(&self) -> Option<Finding> {
         let message = "The schema is moving to Raft, which needs every node.";
         let finding = self.if_any(Code::SchemaMoving, Facts::is_schema_moving, message)?;
 
@@ -207,7 +207,7 @@ impl Cluster<'_> {
         Some(finding.remedy(remedy).graded(Grade::certain_if(hangs)))
     }
 
-    fn without_group(&self) -> Option<ExplainedFinding> {
+    fn without_group(&self) -> Option<Finding> {
         let holds = |node: &Facts| node.schema == Migration::Raft && node.group.is_none();
         let message = "The node says that its schema is on Raft, but it has no group 0 and will \
                        not get one by itself. Recover group 0 by ScyllaDB's manual procedure.";
@@ -216,7 +216,7 @@ impl Cluster<'_> {
     }
 
     /// Returns a finding about the nodes outside the newest group 0.
-    fn other_group(&self) -> Option<ExplainedFinding> {
+    fn other_group(&self) -> Option<Finding> {
         let groups = self.facts().filter_map(|node| node.group);
         let newest = groups.max_by_key(|group| created(*group))?;
 
@@ -230,7 +230,7 @@ impl Cluster<'_> {
 
     /// Returns a finding about each member of group 0 that is no member of the cluster. A failed
     /// join or removal leaves such a host behind.
-    pub(super) fn ghosts(&self) -> Vec<ExplainedFinding> {
+    pub(super) fn ghosts(&self) -> Vec<Finding> {
         let facts = self.reference;
         let lists = [Table::Peers, Table::TopologyNodes, Table::ClusterStatus, Table::Gossip];
         if lists.iter().any(|table| facts.unread.contains_key(table)) {
@@ -245,10 +245,9 @@ impl Cluster<'_> {
         facts.in_group().filter(|host| !has_node(**host)).map(|host| self.ghost(*host)).collect()
     }
 
-    fn ghost(&self, host: Uuid) -> ExplainedFinding {
+    fn ghost(&self, host: Uuid) -> Finding {
         let message = "This host is a member of group 0, but no node of the cluster has its id.";
-        let mut finding =
-            ExplainedFinding::of_nodes(Code::GhostInGroup0, vec![host.to_string()], message);
+        let mut finding = Finding::of_nodes(Code::GhostInGroup0, vec![host.to_string()], message);
         finding.hosts.push(host);
 
         let topology = &self.reference.stored_topology;

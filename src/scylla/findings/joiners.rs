@@ -3,7 +3,7 @@
 
 use super::{
     Cluster, evidence,
-    finding::{ExplainedFinding, Grade, Remedy},
+    finding::{Finding, Grade, Remedy},
 };
 use crate::{
     plan::finding::Code,
@@ -52,11 +52,11 @@ impl Cluster<'_> {
             || self.facts().any(|node| Some(node.host_id) == entry.host_id)
     }
 
-    pub(super) fn left_out(&self) -> Option<ExplainedFinding> {
+    pub(super) fn left_out(&self) -> Option<Finding> {
         let message = "The node is missing from system.topology: the topology moved to Raft \
                        without it. Do not restart the node, because it would not start again. \
                        Copy its data to a safe place, and then ask ScyllaDB's support.";
-        let mut finding = ExplainedFinding::new(Code::LeftOutOfTopology, message);
+        let mut finding = Finding::new(Code::LeftOutOfTopology, message);
 
         for (host, entry) in self.outsiders() {
             if self.has_joined(entry) {
@@ -69,11 +69,11 @@ impl Cluster<'_> {
         finding.unless_empty()
     }
 
-    pub(super) fn failed_joins(&self) -> Option<ExplainedFinding> {
+    pub(super) fn failed_joins(&self) -> Option<Finding> {
         let failed = self.failed_joiners();
         let message = "The new node has failed during its join. Other operations wait until \
                        ScyllaDB has rolled that back.";
-        let finding = ExplainedFinding::of_members(Code::JoinFailed, &failed, message)?;
+        let finding = Finding::of_members(Code::JoinFailed, &failed, message)?;
 
         let evidence = evidence::of_each(&failed, |joiner| self.join_failure(joiner));
         let remedy = "Read its log, and remove the cause. The next attempt needs an empty disk. If \
@@ -81,7 +81,7 @@ impl Cluster<'_> {
         Some(finding.shown_by(evidence).remedy(remedy))
     }
 
-    pub(super) fn would_be_joiners(&self) -> Option<ExplainedFinding> {
+    pub(super) fn would_be_joiners(&self) -> Option<Finding> {
         let joiners = self.outsiders().into_iter().filter(|(_, entry)| !self.has_joined(entry));
         let (up, down): (BTreeMap<_, _>, BTreeMap<_, _>) = joiners.partition(|(_, entry)| entry.up);
 
@@ -91,8 +91,7 @@ impl Cluster<'_> {
         if hosts.is_empty() {
             let message =
                 "The host has gossiped with the cluster, has not joined it, and is down now.";
-            let finding =
-                ExplainedFinding::of_nodes(Code::WouldBeJoiner, addresses(&down), message);
+            let finding = Finding::of_nodes(Code::WouldBeJoiner, addresses(&down), message);
             return finding.graded(Grade::Past).unless_empty();
         }
 
@@ -101,14 +100,14 @@ impl Cluster<'_> {
             let message = "A host gossips with the cluster, but does not join it. Meanwhile \
                            system.cluster_status fails on every node, and reading it ends a node \
                            that has abort_on_internal_error.";
-            ExplainedFinding::of_nodes(Code::WouldBeJoiner, addresses(&up), message)
+            Finding::of_nodes(Code::WouldBeJoiner, addresses(&up), message)
                 .shown_by("gossip has it in both samples, the topology not")
                 .remedy("Stop that host, and read its log. It has no data yet.")
                 .on_each(&Remedy::Stop)
         } else {
             let message =
                 "A host gossips with the cluster before it joins, as every new node does.";
-            ExplainedFinding::of_nodes(Code::WouldBeJoiner, addresses(&up), message)
+            Finding::of_nodes(Code::WouldBeJoiner, addresses(&up), message)
                 .remedy("If it stays, stop it: it cannot join while group 0 has no majority.")
                 .graded(Grade::Early)
         };

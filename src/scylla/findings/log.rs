@@ -2,7 +2,7 @@
 
 use super::{
     Cluster, evidence,
-    finding::{ExplainedFinding, Fix, Grade, Remedy},
+    finding::{Finding, Fix, Grade, Remedy},
 };
 use crate::{
     plan::finding::Code,
@@ -23,17 +23,17 @@ const RECONNECTS_WITHIN: SignedDuration = SignedDuration::from_mins(5);
 const READ_BARRIER: Remedy = Remedy::Rest("POST", "/raft/read_barrier?timeout=5");
 
 impl Cluster<'_> {
-    pub(super) fn of_logs(&self) -> impl Iterator<Item = ExplainedFinding> {
+    pub(super) fn of_logs(&self) -> impl Iterator<Item = Finding> {
         [self.halted(), self.behind(), self.other_schemas(), self.unread_log(), self.without_rest()]
             .into_iter()
             .flatten()
     }
 
-    fn halted(&self) -> Option<ExplainedFinding> {
+    fn halted(&self) -> Option<Finding> {
         let halted = self.in_state(State::Halted);
         let message = "The node's Raft server has stopped after an error. The node still serves \
                        clients, with a schema and a topology that no longer change.";
-        let finding = ExplainedFinding::of_members(Code::Group0Halted, &halted, message)?;
+        let finding = Finding::of_members(Code::Group0Halted, &halted, message)?;
 
         let evidence = evidence::of_each(&halted, |member| match self.read_barrier(member) {
             Some(Barrier::Stopped(error)) => {
@@ -47,11 +47,11 @@ impl Cluster<'_> {
         Some(finding.on_each(&Remedy::Restart).fixed_by(Fix::Interrupt))
     }
 
-    fn behind(&self) -> Option<ExplainedFinding> {
+    fn behind(&self) -> Option<Finding> {
         let behind = self.in_state(State::Behind);
         let message = "The node is behind in group 0, and does not catch up. It serves clients \
                        with an old schema and topology.";
-        let finding = ExplainedFinding::of_members(Code::Group0Behind, &behind, message)?
+        let finding = Finding::of_members(Code::Group0Behind, &behind, message)?
             .shown_by(evidence::of_each(&behind, |member| self.lag_text(member)))
             .fixed_by(Fix::Interrupt);
 
@@ -95,7 +95,7 @@ impl Cluster<'_> {
     }
 
     /// Returns a finding about nodes that have applied the same changes, but keep other schemas.
-    fn other_schemas(&self) -> Option<ExplainedFinding> {
+    fn other_schemas(&self) -> Option<Finding> {
         let mut by_version = BTreeMap::<_, Vec<&Member>>::new();
         for member in self.in_state(State::Up) {
             if let Some(version) = self.settled_schema(member) {
@@ -107,7 +107,7 @@ impl Cluster<'_> {
         let majority = counted(by_version.remove(&common)?.len(), "node");
         let others: Vec<_> = by_version.into_values().flatten().collect();
         let message = "The schema of the node differs, although it has applied the same changes.";
-        let finding = ExplainedFinding::of_members(Code::SchemaDiffers, &others, message)?;
+        let finding = Finding::of_members(Code::SchemaDiffers, &others, message)?;
 
         let evidence = evidence::of_each(&others, |member| {
             let version = self.settled_schema(member).unwrap_or_default();
@@ -134,18 +134,18 @@ impl Cluster<'_> {
         if is_settled { now.schema_version } else { None }
     }
 
-    fn unread_log(&self) -> Option<ExplainedFinding> {
+    fn unread_log(&self) -> Option<Finding> {
         let error = |member: &Member| self.vitals(member)?.failure.clone();
         let unread = self.those(|member| error(member).is_some());
         let message = "The node answers, but does not say which changes it has applied.";
-        let finding = ExplainedFinding::of_members(Code::TableUnreadable, &unread, message)?;
+        let finding = Finding::of_members(Code::TableUnreadable, &unread, message)?;
 
         let evidence = evidence::of_each(&unread, |member| error(member).unwrap_or_default());
         let remedy = "Try again, and then read the node's log.";
         Some(finding.shown_by(evidence).remedy(remedy).graded(Grade::Doubt))
     }
 
-    fn without_rest(&self) -> Option<ExplainedFinding> {
+    fn without_rest(&self) -> Option<Finding> {
         let members = self.those(|member| member.answers() && member.mode.is_none());
         if members.is_empty() {
             return None;
@@ -160,6 +160,6 @@ impl Cluster<'_> {
         if self.hides_operations() {
             message += " It is also unknown whether a node leaves the cluster.";
         }
-        Some(ExplainedFinding::new(Code::NoRestApi, message))
+        Some(Finding::new(Code::NoRestApi, message))
     }
 }

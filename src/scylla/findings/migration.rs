@@ -2,13 +2,13 @@
 
 use super::{
     Cluster,
-    finding::{ExplainedFinding, Fix},
+    finding::{Finding, Fix},
 };
 use crate::{plan::finding::Code, text::listed};
 
 impl Cluster<'_> {
     /// Names the marked nodes. No table shows which of them has resharded already.
-    pub(super) fn migration_to_tablets(&self) -> Option<ExplainedFinding> {
+    pub(super) fn migration_to_tablets(&self) -> Option<Finding> {
         let activity = self.migration()?;
         let marked = self.those(|member| activity.marked_for_migration.contains(&member.host_id));
 
@@ -26,7 +26,7 @@ impl Cluster<'_> {
         }
 
         let nodes = marked.iter().map(|member| member.node.clone()).collect();
-        let finding = ExplainedFinding::of_nodes(Code::MigratingToTablets, nodes, message);
+        let finding = Finding::of_nodes(Code::MigratingToTablets, nodes, message);
         Some(finding.remedy(remedy).fixed_by(Fix::Stop))
     }
 }

@@ -35,7 +35,7 @@ use super::{
     facts::{answer::ReadFailure, cluster::ClusterFacts, node::Facts},
 };
 use crate::{plan::finding::Code, text::listed};
-use finding::{ExplainedFinding, Grade};
+use finding::{Finding, Grade};
 use k8s_openapi::jiff::SignedDuration;
 use std::ops::Deref;
 
@@ -61,7 +61,7 @@ impl<'a> Deref for Cluster<'a> {
 }
 
 /// Returns all findings, in the order in which a user should deal with them.
-pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedFinding> {
+pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<Finding> {
     let cluster = Cluster { view, stuck_after };
     let cluster_facts = view.cluster_facts;
     let rule = releases::rule(cluster_facts);
@@ -107,7 +107,7 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedF
 
 /// Returns the reasons why nodes would not start with the next release. No run waits for these: a
 /// run that installs a release asks the table of start conditions itself.
-pub(crate) fn of_next_release(view: &View<'_>) -> Vec<ExplainedFinding> {
+pub(crate) fn of_next_release(view: &View<'_>) -> Vec<Finding> {
     let cluster = Cluster { view, stuck_after: STUCK_AFTER };
 
     let mut findings = cluster.refused_upgrades();
@@ -128,10 +128,10 @@ pub(crate) fn of_audit_barrier(cluster_facts: &ClusterFacts) -> Option<String> {
 }
 
 /// Returns the findings about a cluster of which no node can be read.
-pub(crate) fn of_unread(cluster_facts: &ClusterFacts) -> Vec<ExplainedFinding> {
+pub(crate) fn of_unread(cluster_facts: &ClusterFacts) -> Vec<Finding> {
     let mut findings = answers::unanswered(cluster_facts, None);
     if findings.is_empty() {
-        findings.push(ExplainedFinding::new(Code::NoAnswer, "The cluster has no node."));
+        findings.push(Finding::new(Code::NoAnswer, "The cluster has no node."));
     }
 
     findings.into_iter().map(|finding| finding.graded(Grade::Doubt)).collect()
@@ -139,7 +139,7 @@ pub(crate) fn of_unread(cluster_facts: &ClusterFacts) -> Vec<ExplainedFinding> {
 
 impl Cluster<'_> {
     /// Gives the host ids to the findings that only name their nodes.
-    fn add_hosts(&self, findings: &mut [ExplainedFinding]) {
+    fn add_hosts(&self, findings: &mut [Finding]) {
         for finding in findings.iter_mut().filter(|finding| finding.hosts.is_empty()) {
             for name in &finding.nodes {
                 let node = self.cluster_facts.nodes.iter().find(|node| node.name == *name);
@@ -166,13 +166,8 @@ impl Cluster<'_> {
     }
 
     /// Returns a finding about the nodes whose facts satisfy `holds`, if there are any.
-    fn if_any(
-        &self,
-        code: Code,
-        holds: impl Fn(&Facts) -> bool,
-        message: &str,
-    ) -> Option<ExplainedFinding> {
-        ExplainedFinding::of_nodes(code, self.nodes_where(holds), message).unless_empty()
+    fn if_any(&self, code: Code, holds: impl Fn(&Facts) -> bool, message: &str) -> Option<Finding> {
+        Finding::of_nodes(code, self.nodes_where(holds), message).unless_empty()
     }
 
     /// Whether group 0 has had no change for this time, as far as anything shows.

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster, evidence,
-    finding::{ExplainedFinding, Fix, Grade, Remedy},
+    finding::{Finding, Fix, Grade, Remedy},
 };
 use crate::{
     plan::finding::Code,
@@ -15,7 +15,7 @@ use crate::{
 use uuid::Uuid;
 
 impl Cluster<'_> {
-    pub(super) fn of_nodes(&self) -> impl Iterator<Item = ExplainedFinding> {
+    pub(super) fn of_nodes(&self) -> impl Iterator<Item = Finding> {
         let findings = [
             self.unlisted(),
             self.closed(),
@@ -32,38 +32,36 @@ impl Cluster<'_> {
         findings.into_iter().flatten()
     }
 
-    fn unlisted(&self) -> Option<ExplainedFinding> {
+    fn unlisted(&self) -> Option<Finding> {
         let message = "The host joins or leaves the cluster. Wait for that.";
-        ExplainedFinding::of_nodes(Code::NodeJoining, self.unlisted_changes(), message)
-            .unless_empty()
+        Finding::of_nodes(Code::NodeJoining, self.unlisted_changes(), message).unless_empty()
     }
 
-    fn closed(&self) -> Option<ExplainedFinding> {
+    fn closed(&self) -> Option<Finding> {
         let message =
             "The node works for the other nodes, but serves no clients: CQL is switched off.";
-        let finding =
-            ExplainedFinding::of_members(Code::CqlClosed, &self.in_state(State::Closed), message)?;
+        let finding = Finding::of_members(Code::CqlClosed, &self.in_state(State::Closed), message)?;
 
         let remedy = "Switch CQL on, unless somebody wants it off.";
         Some(finding.remedy(remedy).on_each(&Remedy::Nodetool("enablebinary")))
     }
 
-    fn full(&self) -> Option<ExplainedFinding> {
+    fn full(&self) -> Option<Finding> {
         let full = self.those(|member| member.answers() && member.has_full_disk());
         let message =
             "The disk has reached critical_disk_utilization_level, so the node refuses writes.";
-        let finding = ExplainedFinding::of_members(Code::DiskFull, &full, message)?;
+        let finding = Finding::of_members(Code::DiskFull, &full, message)?;
 
         let remedy =
             "Delete snapshots that you do not need, enlarge the disk, or add a node to its rack.";
         Some(finding.remedy(remedy).on_each(&Remedy::Nodetool("listsnapshots")))
     }
 
-    fn frozen(&self) -> Option<ExplainedFinding> {
+    fn frozen(&self) -> Option<Finding> {
         let frozen = self.in_state(State::Frozen);
         let message = "The node accepts connections, but answers nobody. Its process is stopped, \
                        or its disk or its memory holds it up.";
-        let finding = ExplainedFinding::of_members(Code::NodeFrozen, &frozen, message)?
+        let finding = Finding::of_members(Code::NodeFrozen, &frozen, message)?
             .shown_by(self.silence_of(&frozen));
 
         if frozen.iter().any(|member| self.cluster_facts.is_held(member.host_id)) {
@@ -76,7 +74,7 @@ impl Cluster<'_> {
         Some(finding.remedy(remedy).on_each(&Remedy::Kill).fixed_by(Fix::Interrupt))
     }
 
-    fn unreachable(&self) -> Option<ExplainedFinding> {
+    fn unreachable(&self) -> Option<Finding> {
         // A node that refuses the credentials has a finding of its own.
         let mut unread = self.in_state(State::Unreadable);
         unread.retain(|member| matches!(member.failure, Some(ReadFailure::Other(_))));
@@ -84,15 +82,15 @@ impl Cluster<'_> {
         let message = "The node seems to live, but cannot be read from here.";
         let remedy = "If it has just died, the others notice within half a minute. Otherwise open \
                       its CQL port, add --ssh, or give an address at which it answers.";
-        let finding = ExplainedFinding::of_members(Code::NoAnswer, &unread, message)?;
+        let finding = Finding::of_members(Code::NoAnswer, &unread, message)?;
         Some(finding.shown_by(self.silence_of(&unread)).remedy(remedy).graded(Grade::Doubt))
     }
 
-    fn unknown(&self) -> Option<ExplainedFinding> {
+    fn unknown(&self) -> Option<Finding> {
         let unknown = self.in_state(State::Unknown);
         let message =
             "The node cannot be reached from here. It may be down, or work behind a firewall.";
-        let finding = ExplainedFinding::of_members(Code::NoAnswer, &unknown, message)?;
+        let finding = Finding::of_members(Code::NoAnswer, &unknown, message)?;
 
         let remedy =
             "Add --ssh, or run `nodetool status` on a node. Stop and replace nothing before that.";
@@ -100,7 +98,7 @@ impl Cluster<'_> {
     }
 
     /// Returns a finding about nodes that answer, but that other nodes see down in both samples.
-    fn unseen(&self) -> Option<ExplainedFinding> {
+    fn unseen(&self) -> Option<Finding> {
         let mut unseen = self.those(|member| {
             member.answers()
                 && self.is_settled(member.host_id)
@@ -117,7 +115,7 @@ impl Cluster<'_> {
         });
         let remedy =
             "Check the network between these nodes, their clocks, and `nodetool statusgossip`.";
-        let finding = ExplainedFinding::of_members(Code::NotSeenUp, &unseen, message)?;
+        let finding = Finding::of_members(Code::NotSeenUp, &unseen, message)?;
         Some(finding.shown_by(evidence).remedy(remedy))
     }
 
@@ -143,28 +141,24 @@ impl Cluster<'_> {
         witnesses
     }
 
-    fn restarting(&self) -> Option<ExplainedFinding> {
+    fn restarting(&self) -> Option<Finding> {
         let message = format!(
             "The node stops or starts, which is normal. It counts as down if it has not started \
              {0} min after its stop, or if its start takes {1} min, or {0} after a crash.",
             RESTART_MAX.as_mins(),
             START_MAX.as_mins()
         );
-        ExplainedFinding::of_members(
-            Code::NodeRestarting,
-            &self.in_state(State::Restarting),
-            message,
-        )
+        Finding::of_members(Code::NodeRestarting, &self.in_state(State::Restarting), message)
     }
 
-    fn joining(&self) -> Option<ExplainedFinding> {
+    fn joining(&self) -> Option<Finding> {
         let message = "The node joins the cluster, which is normal. Do not stop it before it \
                        serves clients: it would have to begin again with an empty disk.";
-        ExplainedFinding::of_members(Code::NodeJoining, &self.living_joiners(), message)
+        Finding::of_members(Code::NodeJoining, &self.living_joiners(), message)
     }
 
-    fn leaving(&self) -> Option<ExplainedFinding> {
+    fn leaving(&self) -> Option<Finding> {
         let message = "The node leaves the cluster. Wait until it has left.";
-        ExplainedFinding::of_members(Code::NodeLeaving, &self.in_state(State::Leaving), message)
+        Finding::of_members(Code::NodeLeaving, &self.in_state(State::Leaving), message)
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster, STUCK_AFTER,
-    finding::{ExplainedFinding, Fix, Grade, Remedy},
+    finding::{Finding, Fix, Grade, Remedy},
 };
 use crate::{
     plan::{finding::Code, quorum::Quorum},
@@ -26,14 +26,13 @@ use std::collections::BTreeSet;
 const FAILURES_MAX: usize = 3;
 
 impl Cluster<'_> {
-    pub(super) fn of_operations(&self) -> Vec<ExplainedFinding> {
+    pub(super) fn of_operations(&self) -> Vec<Finding> {
         let operations = self.operations();
         let blocked = self.blocked(&operations).or_else(|| self.waiting_barrier(&operations));
         let mut findings = Vec::from_iter(blocked);
 
         // A further explanation must be more certain than those before it.
-        let is_explained =
-            |findings: &[ExplainedFinding]| findings.iter().any(ExplainedFinding::is_certain);
+        let is_explained = |findings: &[Finding]| findings.iter().any(Finding::is_certain);
         if let Some(slow) = self.slow_tablet()
             && (findings.is_empty() || (slow.is_certain() && !is_explained(&findings)))
         {
@@ -44,7 +43,7 @@ impl Cluster<'_> {
         }
         if findings.is_empty() && !self.moves().is_empty() {
             let message = "Tablets are migrating, which is normal.";
-            findings.push(ExplainedFinding::new(Code::TabletsMoving, message));
+            findings.push(Finding::new(Code::TabletsMoving, message));
         }
 
         let failures = self.requests().filter_map(|request| self.failure(request));
@@ -54,7 +53,7 @@ impl Cluster<'_> {
     }
 
     /// Returns a finding if an operation waits for a member that cannot answer its barrier.
-    fn blocked(&self, operations: &[Operation]) -> Option<ExplainedFinding> {
+    fn blocked(&self, operations: &[Operation]) -> Option<Finding> {
         if !self.stands_still() {
             return None;
         }
@@ -65,7 +64,7 @@ impl Cluster<'_> {
         });
         let waiting: Vec<_> = operations.iter().map(|operation| &operation.description).collect();
         let message = "An operation waits for this node, and all later ones wait behind it.";
-        let finding = ExplainedFinding::of_members(Code::OperationBlocked, &awaited, message)?
+        let finding = Finding::of_members(Code::OperationBlocked, &awaited, message)?
             .shown_by(listed(&waiting));
 
         // ScyllaDB excludes a host only after it has noticed its death.
@@ -99,7 +98,7 @@ impl Cluster<'_> {
 
     /// Returns a finding about moves that stand still. A slow move looks the same as a stuck one, so
     /// only its age decides.
-    fn slow_tablet(&self) -> Option<ExplainedFinding> {
+    fn slow_tablet(&self) -> Option<Finding> {
         let mut standing: Vec<_> =
             self.moves().iter().filter(|tablet| self.is_standing(tablet)).collect();
         let oldest = *standing.first()?;
@@ -120,12 +119,12 @@ impl Cluster<'_> {
             let message = "A tablet is on its way to this node, and has made no step between two \
                            samples. That is normal for a large tablet. It becomes a problem when \
                            it has taken too long (--stuck-after).";
-            let finding = ExplainedFinding::of_members(Code::TabletMoveSlow, &targets, message)?;
+            let finding = Finding::of_members(Code::TabletMoveSlow, &targets, message)?;
             return Some(finding.shown_by(evidence).graded(Grade::Early));
         }
 
         let message = "A tablet does not arrive at this node, and other operations wait for it.";
-        let mut finding = ExplainedFinding::of_members(Code::TabletMoveSlow, &targets, message)?
+        let mut finding = Finding::of_members(Code::TabletMoveSlow, &targets, message)?
             .shown_by(evidence)
             .remedy(
                 "Look for streaming errors in the node's log, and for a limit on the throughput.",
@@ -147,7 +146,7 @@ impl Cluster<'_> {
 
     /// Returns a finding about old operations that show no step. Streaming of vnodes shows none
     /// either.
-    fn slow_operation(&self, operations: &[Operation]) -> Option<ExplainedFinding> {
+    fn slow_operation(&self, operations: &[Operation]) -> Option<Finding> {
         let is_old = |at: Timestamp| self.age(at) >= self.stuck_after;
 
         let stepped = self.cluster_facts.activity.as_ref().and_then(|activity| activity.stepped);
@@ -171,12 +170,11 @@ impl Cluster<'_> {
         let evidence = format!("{}, for {}", oldest.description, self.ago(oldest.since?));
         let remedy = "If data still flows, wait, and raise --stuck-after. Otherwise read the logs \
                       of its node and of the leader.";
-        let finding =
-            ExplainedFinding::of_nodes(Code::OperationSlow, nodes, message).shown_by(evidence);
+        let finding = Finding::of_nodes(Code::OperationSlow, nodes, message).shown_by(evidence);
         Some(finding.remedy(remedy).on_each(&Remedy::Nodetool("netstats")))
     }
 
-    fn failure(&self, request: &TopologyRequest) -> Option<ExplainedFinding> {
+    fn failure(&self, request: &TopologyRequest) -> Option<Finding> {
         let error = request.error.as_ref()?;
         let evidence = format!("{} ago: {error}", self.ago(request.ended?));
         let message = format!(
@@ -184,7 +182,7 @@ impl Cluster<'_> {
             request.kind.replace('_', " ")
         );
 
-        let mut finding = ExplainedFinding::new(Code::OperationFailed, message).shown_by(evidence);
+        let mut finding = Finding::new(Code::OperationFailed, message).shown_by(evidence);
         if let Some(host) = request.host {
             finding.hosts.push(host);
             finding.nodes.push(self.name(host));
@@ -195,12 +193,12 @@ impl Cluster<'_> {
         Some(finding)
     }
 
-    fn abandoned(&self) -> Option<ExplainedFinding> {
+    fn abandoned(&self) -> Option<Finding> {
         let request = self.requests().find(|request| request.is_abandoned)?;
 
         let message = "A request was never marked done, but the topology no longer refers to it. \
                        It blocks nothing.";
         let evidence = format!("{}, {} ago", request.kind, self.ago(request.began));
-        Some(ExplainedFinding::new(Code::AbandonedRequest, message).shown_by(evidence))
+        Some(Finding::new(Code::AbandonedRequest, message).shown_by(evidence))
     }
 }

@@ -2,13 +2,13 @@
 
 use super::{
     Cluster,
-    finding::{ExplainedFinding, Fix, Grade},
+    finding::{Finding, Fix, Grade},
 };
 use crate::{
     plan::finding::Code,
     scylla::{
         cluster::{
-            downgrade::Downgrade, impediments, members::Member, replication::USUAL_COPIES,
+            downgrade::Downgrade, layout_reasons, members::Member, replication::USUAL_COPIES,
             way::is_left_to_person,
         },
         facts::{
@@ -30,7 +30,7 @@ struct BadFile<'a> {
 }
 
 impl BadFile<'_> {
-    fn finding(self, code: Code, defect: &str, correction: &str) -> ExplainedFinding {
+    fn finding(self, code: Code, defect: &str, correction: &str) -> Finding {
         let effect = if self.is_fatal {
             "These pods would not start again"
         } else {
@@ -42,14 +42,14 @@ impl BadFile<'_> {
         };
 
         let message = format!("scylla.yaml in {} {defect}. {effect}.", self.file.place);
-        ExplainedFinding::of_nodes(code, self.pods, message)
+        Finding::of_nodes(code, self.pods, message)
             .remedy(format!("{correction} {source}. A pod that runs needs no restart."))
             .graded(Grade::certain_if(self.is_fatal))
     }
 }
 
 impl<'a> Cluster<'a> {
-    pub(super) fn of_pods(&self) -> Vec<ExplainedFinding> {
+    pub(super) fn of_pods(&self) -> Vec<Finding> {
         let mut findings = Vec::new();
 
         for (file, pods) in self.pods_by(|pod| pod.file.as_ref()) {
@@ -77,7 +77,7 @@ impl<'a> Cluster<'a> {
         groups
     }
 
-    fn bad_file(&self, file: &NextFile, pods: Vec<String>) -> Option<ExplainedFinding> {
+    fn bad_file(&self, file: &NextFile, pods: Vec<String>) -> Option<Finding> {
         let bad = BadFile { file, pods, is_fatal: true };
         if file.is_missing {
             return Some(bad.finding(Code::MissingFile, "is missing", "Restore it"));
@@ -102,7 +102,7 @@ impl<'a> Cluster<'a> {
         self.gossip_key_in_file(bad)
     }
 
-    fn gossip_key_in_file(&self, mut bad: BadFile<'_>) -> Option<ExplainedFinding> {
+    fn gossip_key_in_file(&self, mut bad: BadFile<'_>) -> Option<Finding> {
         let key = GossipKey::of([self.reference]);
         let correction = match key {
             GossipKey::Schema if disables_raft(bad.file.enables_raft, self.reference) => {
@@ -123,7 +123,7 @@ impl<'a> Cluster<'a> {
         bad.finding(Code::GossipKeyInFile, &defect, correction).unless_empty()
     }
 
-    fn shared_kubernetes_node(&self, name: &str, pods: &[String]) -> Option<ExplainedFinding> {
+    fn shared_kubernetes_node(&self, name: &str, pods: &[String]) -> Option<Finding> {
         let mut members = Vec::new();
         for pod in pods {
             members.extend(self.those(|member| member.node == *pod && !member.state.is_dead()));
@@ -150,7 +150,7 @@ impl<'a> Cluster<'a> {
         let remedy = "Give the pods an anti-affinity on kubernetes.io/hostname, and move them one \
                       at a time. A pod with a local volume moves only by a replacement of its \
                       node.";
-        Some(ExplainedFinding::of_members(Code::SharedMachine, &members, message)?.remedy(remedy))
+        Some(Finding::of_members(Code::SharedMachine, &members, message)?.remedy(remedy))
     }
 
     fn may_share_rows(&self, one: &Member, other: &Member) -> bool {
@@ -167,13 +167,13 @@ impl<'a> Cluster<'a> {
         one.rack != other.rack || racks.len() < USUAL_COPIES
     }
 
-    fn bad_images(&self) -> Vec<ExplainedFinding> {
+    fn bad_images(&self) -> Vec<Finding> {
         let remedy = "Correct the image in the StatefulSet and its source. A pod that runs needs \
                       no restart.";
 
         let mut findings = Vec::new();
         for ((message, may_allow), pods) in self.pods_by(|pod| self.bad_release(pod)) {
-            let finding = ExplainedFinding::of_nodes(Code::BadImage, pods, message).remedy(remedy);
+            let finding = Finding::of_nodes(Code::BadImage, pods, message).remedy(remedy);
             findings.push(finding.fixed_by(if may_allow { Fix::Stop } else { Fix::Other }));
         }
         findings
@@ -190,8 +190,8 @@ impl<'a> Cluster<'a> {
             return Some((format!("{image}, and {cause}."), downgrade.is_open_to_consent()));
         }
 
-        let cause = match next.obstacle(oldest) {
-            Some(obstacle) if obstacle.releases.is_some() => obstacle.text,
+        let cause = match next.missing_path(oldest) {
+            Some(missing_path) if missing_path.releases.is_some() => missing_path.text,
             _ if !next.starts_on_gossip() && self.reference.is_on_gossip() => {
                 "That release does not start while the topology is on gossip.".into()
             }
@@ -200,7 +200,7 @@ impl<'a> Cluster<'a> {
         Some((format!("{image}. {cause}"), true))
     }
 
-    fn neglected_pods(&self) -> Vec<ExplainedFinding> {
+    fn neglected_pods(&self) -> Vec<Finding> {
         let by_cause = self.pods_by(|pod| Some((&pod.layout.as_ref()?.set, pod.neglect.as_ref()?)));
         let remedy = "Let a Group0Upgrade with spec.rollout finish the change. Or revert it, or go \
                       back to RollingUpdate: `group0-operator explain scylladb/leave` has the steps.";
@@ -211,30 +211,29 @@ impl<'a> Cluster<'a> {
                 "The pod is outdated, and gets its change unchecked whenever it is deleted. The \
                  StatefulSet {set} has OnDelete, and {cause}."
             );
-            findings
-                .push(ExplainedFinding::of_nodes(Code::OutdatedPod, pods, message).remedy(remedy));
+            findings.push(Finding::of_nodes(Code::OutdatedPod, pods, message).remedy(remedy));
         }
         findings
     }
 
     /// Once the majority is lost, the refusals of `recover` have the commands in their safe order.
-    fn recovery_obstacles(&self) -> Vec<ExplainedFinding> {
+    fn recovery_obstacles(&self) -> Vec<Finding> {
         let pods = &self.cluster_facts.pods;
         if self.reference.is_group0_node() || pods.len() < 2 || self.is_quorum_lost() {
             return Vec::new();
         }
 
-        let needs_leader = impediments::needs_leader(self.facts());
+        let needs_leader = layout_reasons::needs_leader(self.facts());
         let mut findings = Vec::from_iter(self.seeds_and_order());
-        for impediment in impediments::of(pods, needs_leader).into_keys() {
-            let finding = ExplainedFinding::new(Code::RecoveryObstacle, impediment.cause());
-            findings.push(finding.remedy(impediment.remedy()));
+        for reason in layout_reasons::of(pods, needs_leader).into_keys() {
+            let finding = Finding::new(Code::RecoveryObstacle, reason.cause());
+            findings.push(finding.remedy(reason.remedy()));
         }
 
         if needs_leader && self.facts().any(is_left_to_person) {
             let message = "On this patch level, ScyllaDB's recovery has known defects. It is carried \
                            out only with a newer release.";
-            let finding = ExplainedFinding::new(Code::RecoveryObstacle, message);
+            let finding = Finding::new(Code::RecoveryObstacle, message);
             findings.push(finding.remedy("Upgrade to 2026.1 while the cluster is healthy."));
         }
 
@@ -243,7 +242,7 @@ impl<'a> Cluster<'a> {
     }
 
     /// Whether these refuse a recovery depends on which pods are lost.
-    fn seeds_and_order(&self) -> Option<ExplainedFinding> {
+    fn seeds_and_order(&self) -> Option<Finding> {
         let pods_where = |holds: fn(&PodFacts) -> bool| -> Vec<&String> {
             let pods = self.cluster_facts.pods.iter();
             pods.filter(|(_, pod)| holds(pod)).map(|(name, _)| name).collect()
@@ -272,11 +271,11 @@ impl<'a> Cluster<'a> {
 
         let remedy = "Change the StatefulSet while the cluster works: `group0-operator explain \
                       scylladb/layouts` has the steps.";
-        Some(ExplainedFinding::new(Code::RecoveryObstacle, sentences.join(" ")).remedy(remedy))
+        Some(Finding::new(Code::RecoveryObstacle, sentences.join(" ")).remedy(remedy))
     }
 
     /// No recovery is refused for it, so it is a note.
-    fn unknown_seed(&self) -> Option<ExplainedFinding> {
+    fn unknown_seed(&self) -> Option<Finding> {
         let layouts = self.cluster_facts.pods.values().filter_map(|pod| pod.layout.as_ref());
         let reason = layouts
             .filter(|layout| layout.next.is_ok())
@@ -285,10 +284,6 @@ impl<'a> Cluster<'a> {
         let message = format!("It is unknown whether a pod is its own seed: {reason}.");
         let remedy = "Check that yourself: after the loss of its volume, such a pod founds an \
                       empty cluster.";
-        Some(
-            ExplainedFinding::new(Code::RecoveryObstacle, message)
-                .remedy(remedy)
-                .graded(Grade::Early),
-        )
+        Some(Finding::new(Code::RecoveryObstacle, message).remedy(remedy).graded(Grade::Early))
     }
 }

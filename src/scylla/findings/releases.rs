@@ -1,6 +1,6 @@
 //! Findings about the releases of the nodes, and about what the next release demands.
 
-use super::{Cluster, finding::ExplainedFinding};
+use super::{Cluster, finding::Finding};
 use crate::{
     plan::finding::Code,
     scylla::{
@@ -66,14 +66,14 @@ pub(crate) fn replacement(view: &View<'_>) -> Option<String> {
     ))
 }
 
-fn unknown_or_untested(version: Version<'_>) -> Option<ExplainedFinding> {
+fn unknown_or_untested(version: Version<'_>) -> Option<Finding> {
     let name = name(version);
 
     let Some(release) = version.ok().filter(|release| release.rule().is_some()) else {
         let message = format!(
             "This check does not know release {name}: it knows 5.2 to 6.2, and 2023.1 and later."
         );
-        return Some(ExplainedFinding::doubt(Code::UnknownRelease, message));
+        return Some(Finding::doubt(Code::UnknownRelease, message));
     };
     if release < Behavior::Untested.since() {
         return None;
@@ -83,11 +83,11 @@ fn unknown_or_untested(version: Version<'_>) -> Option<ExplainedFinding> {
         "Release {name} is newer than this check, and untested. Only the rules of group 0 were \
          applied. Read the upgrade guide of that release."
     );
-    Some(ExplainedFinding::new(Code::UntestedRelease, message))
+    Some(Finding::new(Code::UntestedRelease, message))
 }
 
 impl Cluster<'_> {
-    pub(super) fn of_releases(&self) -> Vec<ExplainedFinding> {
+    pub(super) fn of_releases(&self) -> Vec<Finding> {
         let mut nodes_by_version = BTreeMap::<Version<'_>, Vec<&str>>::new();
         for node in &self.cluster_facts.nodes {
             if let Ok(facts) = &node.answer {
@@ -105,10 +105,7 @@ impl Cluster<'_> {
         findings
     }
 
-    fn mixed_releases(
-        &self,
-        nodes_by_version: &BTreeMap<Version<'_>, Vec<&str>>,
-    ) -> ExplainedFinding {
+    fn mixed_releases(&self, nodes_by_version: &BTreeMap<Version<'_>, Vec<&str>>) -> Finding {
         let mut groups = Vec::new();
         for (version, nodes) in nodes_by_version {
             groups.push(format!("{} on {}", name(*version), nodes.join(", ")));
@@ -121,10 +118,10 @@ impl Cluster<'_> {
         };
 
         let message = format!("The nodes run different releases: {}. {remedy}", groups.join("; "));
-        ExplainedFinding::new(Code::MixedReleases, message)
+        Finding::new(Code::MixedReleases, message)
     }
 
-    fn without_recovery(&self) -> Option<ExplainedFinding> {
+    fn without_recovery(&self) -> Option<Finding> {
         let has_tablets = self.cluster_facts.activity.iter().any(|activity| activity.has_tablets);
         if !has_tablets || self.reference.has(Behavior::RecoveryLeader) {
             return None;
@@ -144,11 +141,11 @@ impl Cluster<'_> {
             "Change no release now. If the voters cannot return, take a snapshot on each survivor."
         };
 
-        Some(ExplainedFinding::new(Code::NoRecovery, message).remedy(remedy))
+        Some(Finding::new(Code::NoRecovery, message).remedy(remedy))
     }
 
     /// Returns the findings about the parts of the metadata that the rule demands on Raft.
-    pub(super) fn of_metadata(&self, rule: Rule) -> Vec<ExplainedFinding> {
+    pub(super) fn of_metadata(&self, rule: Rule) -> Vec<Finding> {
         let mut findings = self.lost_markers();
 
         match rule {

@@ -3,7 +3,7 @@
 
 use super::{
     Cluster,
-    finding::{ExplainedFinding, Fix},
+    finding::{Finding, Fix},
 };
 use crate::{
     plan::finding::Code,
@@ -24,7 +24,7 @@ use std::collections::{BTreeMap, BTreeSet};
 impl Cluster<'_> {
     /// A recovery must log in to the survivors, and `system_auth` may have the role only on a lost
     /// node.
-    pub(super) fn few_auth_replicas(&self) -> Option<ExplainedFinding> {
+    pub(super) fn few_auth_replicas(&self) -> Option<Finding> {
         let facts = self.reference;
         let reads_system_auth = facts.needs_login == Some(true)
             && facts.schema == Migration::Raft
@@ -50,11 +50,11 @@ impl Cluster<'_> {
              fail in between: {}",
             alter("system_auth", &usual(&self.count_nodes(facts)))
         );
-        Some(ExplainedFinding::new(Code::RecoveryObstacle, message).remedy(remedy))
+        Some(Finding::new(Code::RecoveryObstacle, message).remedy(remedy))
     }
 
     /// Checks the keyspaces whose content has not moved to Raft yet.
-    pub(super) fn of_system_keyspaces(&self) -> Vec<ExplainedFinding> {
+    pub(super) fn of_system_keyspaces(&self) -> Vec<Finding> {
         let mut candidates = [self.reference].into_iter().chain(self.facts());
         let Some(facts) = candidates.find(|node| !node.unread.contains_key(&Table::Peers)) else {
             return Vec::new();
@@ -65,8 +65,7 @@ impl Cluster<'_> {
         if facts.auth != Migration::Raft
             && let Some(message) = too_many("system_auth", &facts.auth_copies, &nodes)
         {
-            findings
-                .push(ExplainedFinding::new(Code::TooFewAuthNodes, message).fixed_by(Fix::Change));
+            findings.push(Finding::new(Code::TooFewAuthNodes, message).fixed_by(Fix::Change));
         }
 
         // With one or two nodes, the move reads as many replicas as there are nodes.
@@ -74,7 +73,7 @@ impl Cluster<'_> {
         if (facts.service_levels != Migration::Raft || facts.views != Migration::Raft)
             && let Some(message) = check("system_distributed", &facts.distributed_copies, &nodes)
         {
-            let finding = ExplainedFinding::new(Code::TooFewDistributedNodes, message);
+            let finding = Finding::new(Code::TooFewDistributedNodes, message);
             findings.push(finding.fixed_by(Fix::Change));
         }
 

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster,
-    finding::{ExplainedFinding, Fix, Grade},
+    finding::{Finding, Fix, Grade},
 };
 use crate::{plan::finding::Code, scylla::cluster::start::Violation};
 use std::collections::BTreeMap;
@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 const VIOLATIONS_MAX: usize = 8;
 
 impl Cluster<'_> {
-    pub(super) fn refused_starts(&self) -> Vec<ExplainedFinding> {
+    pub(super) fn refused_starts(&self) -> Vec<Finding> {
         // A roll checks the start with its own change.
         if self.cluster_facts.is_of_roll {
             return Vec::new();
@@ -28,14 +28,14 @@ impl Cluster<'_> {
         let mut findings = Vec::new();
         for (violation, nodes) in by_violation.into_iter().take(VIOLATIONS_MAX) {
             let message = format!("The node would not start again: {}.", violation.cause);
-            let finding = ExplainedFinding::of_nodes(Code::StartRefused, nodes, message);
+            let finding = Finding::of_nodes(Code::StartRefused, nodes, message);
             findings.push(finding.remedy(self.remedy(&violation)).fixed_by(Fix::Stop));
         }
         findings
     }
 
     /// Returns the conditions that only the next release has. They forbid no stop.
-    pub(super) fn refused_upgrades(&self) -> Vec<ExplainedFinding> {
+    pub(super) fn refused_upgrades(&self) -> Vec<Finding> {
         let mut by_violation = BTreeMap::<_, Vec<_>>::new();
         for (name, start) in self.starts() {
             let Some((target, upgraded)) = start.after_upgrade() else { continue };
@@ -52,7 +52,7 @@ impl Cluster<'_> {
         let mut findings = Vec::new();
         for ((target, violation), nodes) in by_violation.into_iter().take(VIOLATIONS_MAX) {
             let message = format!("The node would not start with {target}: {}.", violation.cause);
-            let finding = ExplainedFinding::of_nodes(Code::UpgradeRefused, nodes, message);
+            let finding = Finding::of_nodes(Code::UpgradeRefused, nodes, message);
             findings.push(finding.remedy(self.remedy(&violation)).graded(Grade::Suspected));
         }
         findings

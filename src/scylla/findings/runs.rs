@@ -1,23 +1,20 @@
 //! Findings about unfinished runs of `roll`, `upgrade` and `recover`.
 
-use super::{Cluster, finding::ExplainedFinding};
+use super::{Cluster, finding::Finding};
 use crate::{plan::finding::Code, stored::open_run::OpenRun};
 
 /// The findings whose remedy is to start dead nodes, or to declare them lost.
 const ADVISING_ON_DEAD_NODES: [Code; 3] =
     [Code::QuorumLost, Code::SchemaMoving, Code::OperationBlocked];
 
-pub(super) fn of(run: &OpenRun) -> ExplainedFinding {
+pub(super) fn of(run: &OpenRun) -> Finding {
     let OpenRun { what, progress, by, .. } = run;
 
     let mut finding = if let Some(cause) = &run.halt {
         let message = format!("A halt holds {what}: {}. {progress}", cause.trim_end_matches('.'));
-        ExplainedFinding::new(Code::RunHalted, message)
+        Finding::new(Code::RunHalted, message)
     } else {
-        ExplainedFinding::new(
-            Code::RunOpen,
-            format!("The cluster is in the middle of {what}. {progress}"),
-        )
+        Finding::new(Code::RunOpen, format!("The cluster is in the middle of {what}. {progress}"))
     };
     if let Some(at) = run.at {
         finding.evidence = format!("recorded at {at:.0} by {by}");
@@ -37,7 +34,7 @@ pub(super) fn of(run: &OpenRun) -> ExplainedFinding {
 
 impl Cluster<'_> {
     /// Replaces the advice on dead nodes, if a run holds one of them.
-    pub(super) fn defer_to_runs(&self, findings: &mut [ExplainedFinding]) {
+    pub(super) fn defer_to_runs(&self, findings: &mut [Finding]) {
         let dead = self.those(|member| member.state.is_dead());
         if !dead.iter().any(|member| self.cluster_facts.is_held(member.host_id)) {
             return;
@@ -79,11 +76,11 @@ mod tests {
         ClusterFacts { runs: vec![run], ..cluster_facts() }
     }
 
-    fn findings(cluster_facts: &ClusterFacts) -> Vec<ExplainedFinding> {
+    fn findings(cluster_facts: &ClusterFacts) -> Vec<Finding> {
         findings::of(&View::of(cluster_facts).unwrap(), STUCK_AFTER)
     }
 
-    fn finding(cluster_facts: &ClusterFacts, code: Code) -> ExplainedFinding {
+    fn finding(cluster_facts: &ClusterFacts, code: Code) -> Finding {
         findings(cluster_facts).into_iter().find(|finding| finding.code == code).unwrap()
     }
 

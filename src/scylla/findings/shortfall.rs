@@ -3,7 +3,7 @@
 
 use super::{
     Cluster,
-    finding::{ExplainedFinding, Fix, Grade},
+    finding::{Finding, Fix, Grade},
 };
 use crate::{
     plan::finding::Code,
@@ -25,7 +25,7 @@ use std::collections::BTreeMap;
 const SHOWN_MAX: usize = 5;
 
 impl Cluster<'_> {
-    pub(super) fn shortfalls(&self) -> Vec<ExplainedFinding> {
+    pub(super) fn shortfalls(&self) -> Vec<Finding> {
         let Some(activity) = &self.cluster_facts.activity else { return Vec::new() };
 
         // `group0-node` stores no rows.
@@ -45,7 +45,7 @@ impl Cluster<'_> {
 pub(crate) fn of<'a>(
     keyspaces: &BTreeMap<String, Replication>,
     members: impl Iterator<Item = Option<&'a str>>,
-) -> Vec<ExplainedFinding> {
+) -> Vec<Finding> {
     let mut nodes = Counts::new();
     for data_center in members {
         let Some(data_center) = data_center else { return Vec::new() };
@@ -77,7 +77,7 @@ fn of_keyspace(
     name: &str,
     copies: &BTreeMap<String, usize>,
     nodes: &Counts<'_>,
-) -> Option<ExplainedFinding> {
+) -> Option<Finding> {
     let possible = possible(copies, nodes);
     let wanted: usize = copies.values().sum();
     let present: usize = possible.values().sum();
@@ -118,7 +118,7 @@ fn of_keyspace(
     );
 
     let grade = if fails_quorum { Grade::Certain } else { Grade::Suspected };
-    let finding = ExplainedFinding::new(Code::TooFewNodes, message);
+    let finding = Finding::new(Code::TooFewNodes, message);
     Some(finding.remedy(remedy).graded(grade).fixed_by(Fix::Change))
 }
 
@@ -129,8 +129,7 @@ fn each_shortfall_names_the_levels_that_fail_and_keeps_the_replicas_that_exist()
         let replication = Replication(copies.collect(), BTreeMap::new());
         let keyspaces = ["Shop", "system_traces"].map(|name| (name.into(), replication.clone()));
         let findings = of(&keyspaces.into(), members.iter().copied());
-        let line =
-            |finding: &ExplainedFinding| format!("{} {}", finding.is_certain(), finding.text());
+        let line = |finding: &Finding| format!("{} {}", finding.is_certain(), finding.text());
         findings.iter().map(line).collect::<Vec<_>>().join("\n")
     };
     let us = [Some("us"); 3];

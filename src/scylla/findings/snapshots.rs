@@ -1,6 +1,6 @@
 //! Lists the snapshots that this program has taken, and the rows that only these have.
 
-use super::finding::{ExplainedFinding, Remedy};
+use super::finding::{Finding, Remedy};
 use crate::{
     plan::finding::Code,
     scylla::facts::cluster::{ClusterFacts, Unloaded},
@@ -15,7 +15,7 @@ fn is_ours(name: &str) -> bool {
         && name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-.".contains(letter))
 }
 
-pub(super) fn unloaded(cluster_facts: &ClusterFacts) -> Vec<ExplainedFinding> {
+pub(super) fn unloaded(cluster_facts: &ClusterFacts) -> Vec<Finding> {
     let mut findings = Vec::new();
 
     for Unloaded { snapshot, tables, nodes } in &cluster_facts.unloaded {
@@ -25,8 +25,7 @@ pub(super) fn unloaded(cluster_facts: &ClusterFacts) -> Vec<ExplainedFinding> {
              {snapshot} has them, so reads miss them.",
             listed(&tables)
         );
-        let mut finding =
-            ExplainedFinding::of_nodes(Code::RowsOnlyInSnapshot, nodes.clone(), message);
+        let mut finding = Finding::of_nodes(Code::RowsOnlyInSnapshot, nodes.clone(), message);
 
         let remedy = if cluster_facts.has_open_recovery() {
             "Finish the recovery, which loads them. Let no other tool repair these tables before \
@@ -44,7 +43,7 @@ pub(super) fn unloaded(cluster_facts: &ClusterFacts) -> Vec<ExplainedFinding> {
     findings
 }
 
-pub(super) fn kept(cluster_facts: &ClusterFacts) -> Option<ExplainedFinding> {
+pub(super) fn kept(cluster_facts: &ClusterFacts) -> Option<Finding> {
     let mut sizes_by_name = BTreeMap::<&str, Vec<u64>>::new();
     for (name, size) in cluster_facts.snapshots.values().flatten() {
         if is_ours(name) {
@@ -71,5 +70,5 @@ pub(super) fn kept(cluster_facts: &ClusterFacts) -> Option<ExplainedFinding> {
     }
 
     let message = format!("Snapshots of group0 take more and more space: {}.", listed(&entries));
-    Some(ExplainedFinding::new(Code::SnapshotKept, message).remedy(remedy))
+    Some(Finding::new(Code::SnapshotKept, message).remedy(remedy))
 }

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster,
-    finding::{ExplainedFinding, Fix, Grade},
+    finding::{Finding, Fix, Grade},
 };
 use crate::{
     plan::finding::Code,
@@ -33,7 +33,7 @@ fn has_lost_topology_marker(node: &Facts) -> bool {
 }
 
 impl Cluster<'_> {
-    pub(super) fn lost_markers(&self) -> Vec<ExplainedFinding> {
+    pub(super) fn lost_markers(&self) -> Vec<Finding> {
         let mut findings = Vec::new();
         let mut check = |marker: &str, is_lost: fn(&Facts) -> bool| {
             let message = format!(
@@ -57,7 +57,7 @@ impl Cluster<'_> {
     /// Returns a finding about the nodes whose schema has no version from group 0. A cluster that
     /// is older than 6.0 gets one with its next schema change. `is_needed` chooses the nodes whose
     /// own release does not start without it.
-    pub(super) fn without_schema_version(&self, is_needed: bool) -> Option<ExplainedFinding> {
+    pub(super) fn without_schema_version(&self, is_needed: bool) -> Option<Finding> {
         let lacks_version = |node: &Facts| {
             node.topology == Migration::Raft
                 && node.group0_versioning == Migration::NotYet

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster,
-    finding::{ExplainedFinding, Fix},
+    finding::{Finding, Fix},
 };
 use crate::{
     observation::{Backing, Mount, PvcState, Server, Storage},
@@ -23,13 +23,13 @@ const MOVE: &str = "Add a StatefulSet with volumeClaimTemplates, and decommissio
                     after the other.";
 
 /// The user may have kept the volume by other means, so `--allow` passes this finding.
-fn data_not_kept(cause: String, remedy: impl Into<String>) -> ExplainedFinding {
-    ExplainedFinding::new(Code::DataNotKept, cause).remedy(remedy).fixed_by(Fix::Stop)
+fn data_not_kept(cause: String, remedy: impl Into<String>) -> Finding {
+    Finding::new(Code::DataNotKept, cause).remedy(remedy).fixed_by(Fix::Stop)
 }
 
 impl Cluster<'_> {
     /// Pods with the same cause share a finding.
-    pub(super) fn ephemeral_data(&self) -> Vec<ExplainedFinding> {
+    pub(super) fn ephemeral_data(&self) -> Vec<Finding> {
         let mut by_text = BTreeMap::new();
         for (pod, mut finding) in of_pods(self.cluster_facts) {
             finding.message.insert_str(0, "A stop of the pod would lose its node. ");
@@ -42,7 +42,7 @@ impl Cluster<'_> {
 
 /// Returns each pod whose node answers, and would lose its data in a stop. The pod of a dead node
 /// is left out, because a replacement deletes its PVCs on purpose.
-pub(crate) fn of_pods(cluster_facts: &ClusterFacts) -> Vec<(&String, ExplainedFinding)> {
+pub(crate) fn of_pods(cluster_facts: &ClusterFacts) -> Vec<(&String, Finding)> {
     let mut findings = Vec::new();
 
     for node in &cluster_facts.nodes {
@@ -101,7 +101,7 @@ fn place<'a>(server: &'a Server, folder: &str) -> Option<(&'a Mount, PathBuf)> {
 
 impl Pod<'_> {
     /// `told` is the folder that the server has named.
-    fn finding(&self, told: Option<&str>) -> Option<ExplainedFinding> {
+    fn finding(&self, told: Option<&str>) -> Option<Finding> {
         let folder = told.unwrap_or_else(|| self.likely_folder());
         let found = place(self.present, folder);
 
@@ -165,7 +165,7 @@ impl Pod<'_> {
         }
     }
 
-    fn of_objects(&self, mount: &Mount) -> Option<ExplainedFinding> {
+    fn of_objects(&self, mount: &Mount) -> Option<Finding> {
         match &mount.backing {
             Backing::Pvc(pvc) => of_pvc(self.storage, pvc),
             Backing::HostPath { .. } => of_local_volume(self.storage, &mount.volume),
@@ -175,7 +175,7 @@ impl Pod<'_> {
 }
 
 /// Returns why this PVC would not outlast its pod.
-pub(crate) fn of_pvc(storage: &Storage, pvc: &str) -> Option<ExplainedFinding> {
+pub(crate) fn of_pvc(storage: &Storage, pvc: &str) -> Option<Finding> {
     // The pre-stop check names PVCs that cannot be read.
     let cause = match storage.pvcs.as_ref().ok()?.get(pvc) {
         Some(PvcState::Lasting) => return None,
@@ -190,7 +190,7 @@ pub(crate) fn of_pvc(storage: &Storage, pvc: &str) -> Option<ExplainedFinding> {
     Some(data_not_kept(format!("The volume claim {pvc} {cause}."), remedy))
 }
 
-fn of_local_volume(storage: &Storage, volume: &str) -> Option<ExplainedFinding> {
+fn of_local_volume(storage: &Storage, volume: &str) -> Option<Finding> {
     let machine = storage.going_machine.as_ref()?;
 
     let cause = format!(

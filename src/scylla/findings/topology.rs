@@ -2,7 +2,7 @@
 
 use super::{
     Cluster,
-    finding::{ExplainedFinding, Fix, Grade},
+    finding::{Finding, Fix, Grade},
 };
 use crate::{
     plan::finding::Code,
@@ -27,7 +27,7 @@ const fn has_not_begun(part: &Migration) -> bool {
 impl Cluster<'_> {
     /// Checks the topology, and the parts that move with it. `needs_views` says whether the next
     /// release also needs the state of view building and the schema version from group 0.
-    pub(super) fn of_topology(&self, needs_views: bool) -> Vec<ExplainedFinding> {
+    pub(super) fn of_topology(&self, needs_views: bool) -> Vec<Finding> {
         let on_gossip = self.nodes_where(|node| has_not_begun(&node.topology));
         let has_begun = self.facts().any(|node| has_begun(&node.topology));
 
@@ -37,7 +37,7 @@ impl Cluster<'_> {
             let message = "The topology is not on Raft yet. `group0-operator upgrade` or a \
                            Group0Upgrade moves it.";
             let mut findings = self.before_the_move();
-            findings.push(ExplainedFinding::of_nodes(Code::TopologyNotOnRaft, on_gossip, message));
+            findings.push(Finding::of_nodes(Code::TopologyNotOnRaft, on_gossip, message));
             return findings;
         }
 
@@ -61,7 +61,7 @@ impl Cluster<'_> {
         findings
     }
 
-    fn topology_moving(&self) -> Option<ExplainedFinding> {
+    fn topology_moving(&self) -> Option<Finding> {
         let is_unfinished = |node: &Facts| {
             has_not_begun(&node.topology) || matches!(node.topology, Migration::Moving(_))
         };
@@ -77,7 +77,7 @@ impl Cluster<'_> {
         Some(finding.graded(Grade::certain_if(hangs)))
     }
 
-    fn auth_not_on_raft(&self) -> Option<ExplainedFinding> {
+    fn auth_not_on_raft(&self) -> Option<Finding> {
         let holds =
             |node: &Facts| node.topology == Migration::Raft && node.auth == Migration::NotYet;
         let message = "The topology is on Raft, but roles and permissions are not yet. Check again \
@@ -86,7 +86,7 @@ impl Cluster<'_> {
         self.if_any(Code::AuthNotOnRaft, holds, message)
     }
 
-    fn views_not_on_raft(&self) -> Option<ExplainedFinding> {
+    fn views_not_on_raft(&self) -> Option<Finding> {
         let holds = |node: &Facts| node.topology == Migration::Raft && has_not_begun(&node.views);
         let message = "The build status of materialized views is not on Raft yet. It moves \
                        automatically after the topology, when all nodes are up and run the same \
@@ -97,7 +97,7 @@ impl Cluster<'_> {
 
     /// Returns the reasons why the topology must not be moved to Raft now. If the move is requested
     /// at the wrong moment, it can hang, crash a node, or leave a node out permanently.
-    fn before_the_move(&self) -> Vec<ExplainedFinding> {
+    fn before_the_move(&self) -> Vec<Finding> {
         let mut findings = Vec::new();
 
         findings.extend(self.still_starting());
@@ -109,9 +109,9 @@ impl Cluster<'_> {
         findings
     }
 
-    fn still_starting(&self) -> Option<ExplainedFinding> {
+    fn still_starting(&self) -> Option<Finding> {
         let message = "The node is still starting. Check again in a minute.";
-        let mut finding = ExplainedFinding::new(Code::NotNormal, message);
+        let mut finding = Finding::new(Code::NotNormal, message);
 
         for node in &self.cluster_facts.nodes {
             if !matches!(node.api.mode(), None | Some(Mode::Normal | Mode::Leaving)) {
@@ -123,11 +123,11 @@ impl Cluster<'_> {
     }
 
     /// Returns a finding about the members that at least one node does not see as `NORMAL` and up.
-    fn not_seen_by_all(&self) -> Option<ExplainedFinding> {
+    fn not_seen_by_all(&self) -> Option<Finding> {
         if !self.gossip.is_known() {
             let message = "No node says which members it sees up. Add --ssh, which reaches the \
                            REST API of each node, or correct --api-port.";
-            return Some(ExplainedFinding::doubt(Code::NoGossip, message));
+            return Some(Finding::doubt(Code::NoGossip, message));
         }
 
         let mut hosts: BTreeSet<_> = self.listed.keys().flatten().copied().collect();
@@ -146,12 +146,10 @@ impl Cluster<'_> {
         let message = "At least one node does not see this node up and NORMAL. Check again in a \
                        minute. If nothing has changed by then, start the nodes that are down, or \
                        repair the network between the nodes.";
-        ExplainedFinding::of_nodes(Code::NotSeenUp, unseen, message)
-            .graded(Grade::Once)
-            .unless_empty()
+        Finding::of_nodes(Code::NotSeenUp, unseen, message).graded(Grade::Once).unless_empty()
     }
 
-    fn without_feature(&self) -> Option<ExplainedFinding> {
+    fn without_feature(&self) -> Option<Finding> {
         let holds = |node: &Facts| {
             !node.can_upgrade_topology && !node.unread.contains_key(&Table::ScyllaLocal)
         };
@@ -164,7 +162,7 @@ impl Cluster<'_> {
 
     /// Returns a finding about the setting that keeps nodes from starting once the topology is on
     /// Raft. Later releases ignore the setting.
-    pub(super) fn gossip_forced(&self) -> Option<ExplainedFinding> {
+    pub(super) fn gossip_forced(&self) -> Option<Finding> {
         let holds = |node: &Facts| node.forces_gossip && !node.has(Behavior::StartConditions);
         let message = "force_gossip_topology_changes is set. With this setting, a node refuses to \
                        start once the topology is on Raft. Remove the setting from scylla.yaml on \
@@ -178,7 +176,7 @@ impl Cluster<'_> {
     }
 
     /// Checks the members of a cluster in which every node has its topology on Raft.
-    pub(super) fn of_raft_topology(&self) -> Vec<ExplainedFinding> {
+    pub(super) fn of_raft_topology(&self) -> Vec<Finding> {
         // While the topology is moving, the table is still being filled.
         let has_whole_table = |node: &Facts| {
             node.topology == Migration::Raft && !node.unread.contains_key(&Table::TopologyNodes)
@@ -190,7 +188,7 @@ impl Cluster<'_> {
         [self.seen_by_none(), self.left_out()].into_iter().flatten().collect()
     }
 
-    fn seen_by_none(&self) -> Option<ExplainedFinding> {
+    fn seen_by_none(&self) -> Option<Finding> {
         let is_alone = |node: &Facts| {
             let standing = self.listed.get(&Some(node.host_id)).map(|entry| entry.standing());
             let is_settled = matches!(standing, None | Some(Standing::Normal | Standing::Shutdown));

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster,
-    finding::{ExplainedFinding, Grade},
+    finding::{Finding, Grade},
 };
 use crate::{
     plan::{finding::Code, quorum::Quorum},
@@ -19,11 +19,11 @@ use crate::{
 use std::collections::BTreeSet;
 
 impl Cluster<'_> {
-    pub(super) fn of_voters(&self) -> impl Iterator<Item = ExplainedFinding> {
+    pub(super) fn of_voters(&self) -> impl Iterator<Item = Finding> {
         [self.lost_quorum(), self.in_one_domain(), self.non_voters()].into_iter().flatten()
     }
 
-    fn lost_quorum(&self) -> Option<ExplainedFinding> {
+    fn lost_quorum(&self) -> Option<Finding> {
         // A node in recovery mode does not run group 0, on purpose.
         let is_paused = self.facts().any(|node| {
             node.schema == Migration::Recovery
@@ -38,7 +38,7 @@ impl Cluster<'_> {
         }
     }
 
-    fn too_few_voters(&self, quorum: Quorum) -> ExplainedFinding {
+    fn too_few_voters(&self, quorum: Quorum) -> Finding {
         let mut message = format!(
             "Only {} of {} voters take part in group 0, which is no majority. Schema and topology \
              cannot change. Reads and writes go on where enough replicas are up.",
@@ -61,11 +61,11 @@ impl Cluster<'_> {
 
         let away =
             self.those(|member| member.voter && !member.takes_part() && !member.is_in_doubt());
-        ExplainedFinding::new(Code::QuorumLost, message).about(&away).remedy(remedy)
+        Finding::new(Code::QuorumLost, message).about(&away).remedy(remedy)
     }
 
     /// Returns a finding if group 0 does not work, although enough voters run.
-    fn without_leader(&self) -> Option<ExplainedFinding> {
+    fn without_leader(&self) -> Option<Finding> {
         if self.has_read_barrier(&Barrier::Passed) {
             return None;
         }
@@ -85,19 +85,19 @@ impl Cluster<'_> {
             // One sample may fall into an election.
             let message = "No node knows a leader of group 0, so schema and topology cannot \
                            change. Check again in a minute.";
-            return Some(ExplainedFinding::new(Code::QuorumLost, message).graded(Grade::Once));
+            return Some(Finding::new(Code::QuorumLost, message).graded(Grade::Once));
         };
 
         let message = "A majority of the voters runs, but group 0 does not work. Schema and \
                        topology cannot change.";
         let remedy =
             "Check the network between the voters, and their logs. Do not recover group 0.";
-        Some(ExplainedFinding::new(Code::QuorumLost, message).shown_by(evidence).remedy(remedy))
+        Some(Finding::new(Code::QuorumLost, message).shown_by(evidence).remedy(remedy))
     }
 
     /// Returns a finding if the cluster spans several data centres or racks, but needs one of them
     /// for its majority even while all nodes are up.
-    fn in_one_domain(&self) -> Option<ExplainedFinding> {
+    fn in_one_domain(&self) -> Option<Finding> {
         // During a recovery, the voters are not yet where they will be.
         let is_outside = |member: &Member| matches!(member.state, State::Outside | State::Excluded);
         if self.is_quorum_lost() || self.members.iter().any(is_outside) {
@@ -113,7 +113,7 @@ impl Cluster<'_> {
         code: Code,
         noun: &str,
         domain_of: fn(&Member) -> String,
-    ) -> Option<ExplainedFinding> {
+    ) -> Option<Finding> {
         let joined = self.those(|member| member.state != State::Joining);
         let domains: BTreeSet<_> = joined.into_iter().map(domain_of).collect();
         if domains.len() < 2 {
@@ -141,10 +141,10 @@ impl Cluster<'_> {
         let other = if domains.len() == 2 { "a third" } else { "another" };
         let remedy = format!("While all nodes are up, add a node in {other} {noun}. {data}");
 
-        Some(ExplainedFinding::of_members(code, &voters, message)?.remedy(remedy))
+        Some(Finding::of_members(code, &voters, message)?.remedy(remedy))
     }
 
-    fn non_voters(&self) -> Option<ExplainedFinding> {
+    fn non_voters(&self) -> Option<Finding> {
         let members = self.those(|member| !member.voter && member.state == State::Up);
         let has_group = !self.reference.voters.is_empty() && !self.is_schema_moving();
         if members.is_empty() || !has_group || self.reference.is_group0_node() {
@@ -156,6 +156,6 @@ impl Cluster<'_> {
              voters, and at most five.",
             counted(members.len(), "member")
         );
-        Some(ExplainedFinding::new(Code::NonVoters, message))
+        Some(Finding::new(Code::NonVoters, message))
     }
 }

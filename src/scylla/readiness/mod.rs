@@ -12,7 +12,7 @@ use super::{
     facts::cluster::ClusterFacts,
     findings::{
         self, STUCK_AFTER,
-        finding::{ExplainedFinding, Grade},
+        finding::{Finding, Grade},
         releases,
         table::{Ban, Shown, policy},
     },
@@ -20,7 +20,7 @@ use super::{
     stop_check::advice,
 };
 use crate::{
-    plan::finding::{Code, Finding, Outcome},
+    plan::finding::{Code, FindingSummary, Outcome},
     text::listed,
 };
 use std::collections::BTreeSet;
@@ -41,11 +41,11 @@ pub fn judge(nodes: &[Node]) -> Verdict {
 pub(super) fn of(
     cluster_facts: &ClusterFacts,
     view: Option<&View<'_>>,
-    all: &[ExplainedFinding],
+    all: &[Finding],
 ) -> Verdict {
     // Two samples may have confirmed what one sample shows.
-    let is_repeated = |finding: &ExplainedFinding| {
-        let confirms = |other: &ExplainedFinding| {
+    let is_repeated = |finding: &Finding| {
+        let confirms = |other: &Finding| {
             other.is_certain() && other.code == finding.code && other.nodes == finding.nodes
         };
         finding.grade == Grade::Once && all.iter().any(confirms)
@@ -88,7 +88,7 @@ pub(super) fn of(
 }
 
 /// Returns a finding as `check` shows it, if it does.
-fn shown(cluster_facts: &ClusterFacts, finding: &ExplainedFinding) -> Option<Finding> {
+fn shown(cluster_facts: &ClusterFacts, finding: &Finding) -> Option<FindingSummary> {
     let policy = policy(finding.code);
     let outcome = if finding.is_doubt() || policy.upgrade == Ban::Unknown {
         Outcome::Unknown
@@ -120,5 +120,5 @@ fn shown(cluster_facts: &ClusterFacts, finding: &ExplainedFinding) -> Option<Fin
         }
     }
 
-    Some(Finding { code, outcome, nodes: finding.nodes.clone(), message })
+    Some(FindingSummary { code, outcome, nodes: finding.nodes.clone(), message })
 }

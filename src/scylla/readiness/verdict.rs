@@ -2,7 +2,7 @@
 
 use crate::{
     plan::{
-        finding::{Finding, Outcome},
+        finding::{FindingSummary, Outcome},
         quorum::Quorum,
     },
     scylla::facts::node::Member,
@@ -26,9 +26,9 @@ pub struct Verdict {
     /// The result as a sentence for people.
     pub summary: String,
     /// The reasons for the result, in the order in which the user should deal with them.
-    pub findings: Vec<Finding>,
+    pub findings: Vec<FindingSummary>,
     /// Remarks that do not change the result.
-    pub notes: Vec<Finding>,
+    pub notes: Vec<FindingSummary>,
     /// The next command, if nothing prevents it.
     pub next: Option<Next>,
     /// The voters of group 0. `None` if no node reports any, or if their majority is not known.

@@ -2,7 +2,7 @@
 //! joins or leaves, and of a survivor that would not start again.
 
 use super::{
-    refusal::{NextStep, Refusal},
+    refusal::{NextStep, RecoveryReason},
     safety::SafetyChecks,
     snapshot::{NEW_CLUSTER, SAVE_ROWS},
     survivors::{RecoveryStage, Survivor, names},
@@ -60,7 +60,7 @@ impl SafetyChecks<'_> {
     }
 
     /// Refuses a recovery while members run in maintenance mode. A restart brings them back.
-    pub(super) fn in_maintenance(&self) -> Option<Refusal> {
+    pub(super) fn in_maintenance(&self) -> Option<RecoveryReason> {
         let mut paused = self.processes();
         paused.retain(|process| Mode::read(process.mode) == Mode::Maintenance);
         if paused.is_empty() || !self.is_untouched() {
@@ -86,11 +86,11 @@ impl SafetyChecks<'_> {
         );
 
         let nodes = paused.iter().map(|process| process.node.clone()).collect();
-        Some(Refusal { code, nodes, message, next_step })
+        Some(RecoveryReason { code, nodes, message, next_step })
     }
 
     /// Refuses to give up a host whose process still answers.
-    pub(super) fn running(&self) -> Vec<Refusal> {
+    pub(super) fn running(&self) -> Vec<RecoveryReason> {
         let mut modes = BTreeMap::<_, Vec<_>>::new();
         for process in self.processes().into_iter().filter(|_| self.is_untouched()) {
             if self.situation.lost.contains(&process.host) {
@@ -103,14 +103,15 @@ impl SafetyChecks<'_> {
                 "The node is declared lost, but its server runs, in the mode {mode}. So its disk \
                  may have rows that no survivor has. Let it start if it can. Otherwise {SAVE_ROWS}"
             );
-            Refusal::new(RefusalCode::LostNodeAlive, nodes, message).leading_to(NextStep::SaveRows)
+            RecoveryReason::new(RefusalCode::LostNodeAlive, nodes, message)
+                .leading_to(NextStep::SaveRows)
         };
         modes.into_iter().map(refusal).collect()
     }
 
     /// Refuses survivors that start, join or leave. `is_led` says that the new group 0 keeps the
     /// topology, and so rolls an early decommission back.
-    pub(super) fn unsteady(&self, is_led: bool) -> Vec<Refusal> {
+    pub(super) fn unsteady(&self, is_led: bool) -> Vec<RecoveryReason> {
         let standing = |node: &Survivor<'_>| {
             let own =
                 node.facts.members.iter().find(|member| member.host_id == Some(node.facts.host_id));
@@ -137,7 +138,7 @@ impl SafetyChecks<'_> {
         let must_leave = |node: &Survivor<'_>| is_leaving(node) && !(is_led && is_early);
         let is_joining =
             |node: &Survivor<'_>| standing(node) != Standing::Normal && !is_leaving(node);
-        let saving_rows = |objection: Refusal| objection.leading_to(NextStep::SaveRows);
+        let saving_rows = |objection: RecoveryReason| objection.leading_to(NextStep::SaveRows);
 
         [
             self.if_any(
@@ -154,18 +155,19 @@ impl SafetyChecks<'_> {
     }
 
     /// The same beside a living majority, which ends such a change by itself.
-    pub(super) fn changing(&self) -> Option<Refusal> {
+    pub(super) fn changing(&self) -> Option<RecoveryReason> {
         let nodes: Vec<_> =
             self.unsteady(false).into_iter().flat_map(|refusal| refusal.nodes).collect();
         let message = "The node starts, stops, joins or leaves. Try again when that has ended. If it \
                        does not end, `health` says what it waits for.";
 
-        (!nodes.is_empty()).then(|| Refusal::new(RefusalCode::SurvivorUnstable, nodes, message))
+        (!nodes.is_empty())
+            .then(|| RecoveryReason::new(RefusalCode::SurvivorUnstable, nodes, message))
     }
 
     /// Refuses the first write during a migration to tablets. ScyllaDB rebuilds no tablet of such a keyspace,
     /// but a replacement and a removal wait for that.
-    pub(super) fn migrating(&self, has_majority: bool) -> Option<Refusal> {
+    pub(super) fn migrating(&self, has_majority: bool) -> Option<RecoveryReason> {
         let activity = View::of(self.situation.cluster_facts)?.migration()?;
         if !has_majority && !self.is_untouched() {
             return None;
@@ -184,19 +186,19 @@ impl SafetyChecks<'_> {
                  marked node and restart it, one at a time. Then run `nodetool migrate-to-tablets \
                  finalize KEYSPACE`."
             );
-            return Some(Refusal::new(RefusalCode::MigratingToTablets, Vec::new(), message));
+            return Some(RecoveryReason::new(RefusalCode::MigratingToTablets, Vec::new(), message));
         }
 
         let message = format!(
             "{cause} That migration cannot end without the lost nodes. Bring them back if you can, \
              or ask ScyllaDB's support. Otherwise {NEW_CLUSTER}"
         );
-        let refusal = Refusal::new(RefusalCode::MigratingToTablets, Vec::new(), message);
+        let refusal = RecoveryReason::new(RefusalCode::MigratingToTablets, Vec::new(), message);
         Some(refusal.leading_to(NextStep::NewCluster))
     }
 
     /// Refuses the first write if a survivor would not return from its restart.
-    pub(super) fn without_return(&self) -> Vec<Refusal> {
+    pub(super) fn without_return(&self) -> Vec<RecoveryReason> {
         let Some(view) = View::of(self.situation.cluster_facts).filter(|_| self.is_untouched())
         else {
             return Vec::new();
@@ -227,7 +229,12 @@ impl SafetyChecks<'_> {
                 "A recovery restarts each survivor, and the node would not start{release}: {}. {remedy}",
                 violation.cause
             );
-            refusals.push(Refusal { code: RefusalCode::WouldNotStart, nodes, message, next_step });
+            refusals.push(RecoveryReason {
+                code: RefusalCode::WouldNotStart,
+                nodes,
+                message,
+                next_step,
+            });
         }
 
         for (name, finding) in storage::of_pods(self.situation.cluster_facts)
@@ -238,7 +245,11 @@ impl SafetyChecks<'_> {
                 "A recovery recreates this pod, which would lose its data. {}",
                 finding.text()
             );
-            refusals.push(Refusal::new(RefusalCode::WouldNotStart, vec![name.clone()], message));
+            refusals.push(RecoveryReason::new(
+                RefusalCode::WouldNotStart,
+                vec![name.clone()],
+                message,
+            ));
         }
 
         refusals

@@ -4,7 +4,7 @@ use super::{
     Procedure, RecoveryPlan, Situation, completion, exposure,
     leader::{self, LeaderRecovery},
     losses::{self, ReplicaLoss},
-    refusal::{Refusal, reasons},
+    refusal::{RecoveryReason, reasons},
     remaining, safety, safety_snapshot,
     steps::{self, RecoveryStep, StepKind},
     survivors::{self, RecoveryStage, Survivor},
@@ -22,7 +22,7 @@ use uuid::Uuid;
 
 impl Situation<'_> {
     /// Returns the plan, or all reasons why there is none.
-    pub fn plan(&self) -> Result<RecoveryPlan, Vec<Refusal>> {
+    pub fn plan(&self) -> Result<RecoveryPlan, Vec<RecoveryReason>> {
         let survivors = &self.survivors();
         let Some(first) = survivors.first() else {
             return Err(vec![self.no_survivor()]);
@@ -52,7 +52,10 @@ impl Situation<'_> {
         Ok(WithoutLeader { situation: self, survivors, newest, members }.plan(procedure))
     }
 
-    fn plan_for_minority(&self, survivors: &[Survivor<'_>]) -> Result<RecoveryPlan, Vec<Refusal>> {
+    fn plan_for_minority(
+        &self,
+        survivors: &[Survivor<'_>],
+    ) -> Result<RecoveryPlan, Vec<RecoveryReason>> {
         let Some(recovery) = LeaderRecovery::of_minority(self, survivors) else {
             return Err(vec![self.no_survivor()]);
         };
@@ -81,14 +84,14 @@ impl Situation<'_> {
         LeaderRecovery::begun(self, &self.survivors(), self.fixed_new_release()).is_some()
     }
 
-    fn no_survivor(&self) -> Refusal {
+    fn no_survivor(&self) -> RecoveryReason {
         let nodes = self.nodes.iter().map(|node| node.name.clone()).collect();
         let message = format!(
             "No node can be read: {}. Start at least one node, or fix this error.",
             reasons(self.nodes.iter())
         );
 
-        Refusal::new(RefusalCode::NoSurvivor, nodes, message)
+        RecoveryReason::new(RefusalCode::NoSurvivor, nodes, message)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::{
     Procedure, leader,
-    refusal::{NextStep, Refusal},
+    refusal::{NextStep, RecoveryReason},
     safety::SafetyChecks,
     snapshot::NEW_CLUSTER,
     survivors::{RecoveryStage, Survivor, names},
@@ -23,7 +23,7 @@ impl SafetyChecks<'_> {
     /// Chooses the procedure according to whether the topology is on Raft or on gossip. Ignores
     /// survivors in recovery mode, because they may already have emptied `system.topology`, even if
     /// they still store the id of their former group 0.
-    pub(super) fn by_topology(&self) -> Result<Procedure, Refusal> {
+    pub(super) fn by_topology(&self) -> Result<Procedure, RecoveryReason> {
         let release = self.release()?;
         if let Some(refusal) = self.unknown_state().or_else(|| self.wrong_procedure(release)) {
             return Err(refusal);
@@ -39,7 +39,7 @@ impl SafetyChecks<'_> {
         if !on_raft.is_empty() && !not.is_empty() {
             let message = "These survivors have their topology on Raft, and the others do not. No \
                            known recovery procedure covers this case. Ask ScyllaDB's support.";
-            return Err(Refusal::new(RefusalCode::TopologyDiffers, names(on_raft), message));
+            return Err(RecoveryReason::new(RefusalCode::TopologyDiffers, names(on_raft), message));
         }
 
         let has_begun = self.survivors.iter().any(|node| node.reached != RecoveryStage::Nothing);
@@ -65,7 +65,11 @@ impl SafetyChecks<'_> {
             let message = "This release recovers only a cluster whose schema and topology are on \
                            Raft, but these survivors lack a marker of that. Do not restart them, \
                            and ask ScyllaDB's support.";
-            return Err(Refusal::new(RefusalCode::TopologyDiffers, names(self.survivors), message));
+            return Err(RecoveryReason::new(
+                RefusalCode::TopologyDiffers,
+                names(self.survivors),
+                message,
+            ));
         }
 
         // The other procedure empties the topology before any survivor joins a new group.
@@ -90,7 +94,7 @@ impl SafetyChecks<'_> {
                  cluster would look healthy but crash at the next CREATE TABLE. {}",
                 self.alternatives()
             );
-            return Err(Refusal::new(RefusalCode::Tablets, names(self.survivors), message)
+            return Err(RecoveryReason::new(RefusalCode::Tablets, names(self.survivors), message)
                 .leading_to(NextStep::NewCluster));
         }
 
@@ -98,7 +102,7 @@ impl SafetyChecks<'_> {
     }
 
     /// Refuses a stored state that no release writes, because its meaning is unknown.
-    fn unknown_state(&self) -> Option<Refusal> {
+    fn unknown_state(&self) -> Option<RecoveryReason> {
         let is_unknown = |node: &Survivor<'_>| matches!(&node.facts.schema, Migration::Moving(state) if state != "synchronize");
         let message = "group0_upgrade_state in system.scylla_local has a value that ScyllaDB does \
                        not write. Find out who has changed it, and ask ScyllaDB's support.";
@@ -107,7 +111,7 @@ impl SafetyChecks<'_> {
 
     /// Refuses to continue with the state `recovery` where the other procedure is the right one, as
     /// long as nothing was deleted. From 2026.2 on, a node with that state does not start.
-    fn wrong_procedure(&self, release: Release) -> Option<Refusal> {
+    fn wrong_procedure(&self, release: Release) -> Option<RecoveryReason> {
         let stored = self.those(|node| node.facts.schema == Migration::Recovery);
         let is_intact = |node: &Survivor<'_>| {
             node.facts.stored_topology == Migration::Raft
@@ -131,13 +135,13 @@ impl SafetyChecks<'_> {
         );
 
         (is_wrong && !stored.is_empty())
-            .then(|| Refusal::new(RefusalCode::AlreadyBegun, stored, message))
+            .then(|| RecoveryReason::new(RefusalCode::AlreadyBegun, stored, message))
     }
 
     /// Refuses to choose a recovery leader unless every survivor reports its commit index. A
     /// missing index may mean that a recovery is already under way and has deleted that survivor's
     /// group 0 data. The leader of that recovery must not change.
-    fn leader_can_be_chosen(&self) -> Option<Refusal> {
+    fn leader_can_be_chosen(&self) -> Option<RecoveryReason> {
         let is_unknown = |node: &Survivor<'_>| {
             node.facts.group.is_none_or(|group| !node.details.committed.contains_key(&group))
         };
@@ -151,12 +155,13 @@ impl SafetyChecks<'_> {
         let is_applying = leader::choose(self.survivors).is_none();
 
         self.if_any(RefusalCode::AlreadyBegun, is_unknown, message).or_else(|| {
-            is_applying.then(|| Refusal::new(RefusalCode::SurvivorUnstable, vec![], applying))
+            is_applying
+                .then(|| RecoveryReason::new(RefusalCode::SurvivorUnstable, vec![], applying))
         })
     }
 
     /// Refuses the state `recovery` for survivors of different series, on which it has never run.
-    fn two_series(&self) -> Option<Refusal> {
+    fn two_series(&self) -> Option<RecoveryReason> {
         let releases: BTreeSet<Release> =
             self.survivors.iter().filter_map(|node| node.facts.version.parse().ok()).collect();
         let (oldest, newest) = (releases.first()?, releases.last()?);
@@ -169,7 +174,7 @@ impl SafetyChecks<'_> {
             self.alternatives()
         );
         Some(
-            Refusal::new(RefusalCode::MixedReleases, names(self.survivors), message)
+            RecoveryReason::new(RefusalCode::MixedReleases, names(self.survivors), message)
                 .leading_to(NextStep::NewCluster),
         )
     }
@@ -195,7 +200,7 @@ impl SafetyChecks<'_> {
     }
 
     /// Returns the oldest release of the survivors.
-    fn release(&self) -> Result<Release, Refusal> {
+    fn release(&self) -> Result<Release, RecoveryReason> {
         let mut releases = BTreeSet::new();
         let mut unknown = BTreeSet::new();
         for version in self.survivors.iter().map(|node| node.facts.version.as_str()) {
@@ -211,7 +216,7 @@ impl SafetyChecks<'_> {
                  and 2023.1 and later. Follow ScyllaDB's manual for your release.",
                 Vec::from_iter(unknown).join(", ")
             );
-            Refusal::new(RefusalCode::UnknownRelease, vec![], message)
+            RecoveryReason::new(RefusalCode::UnknownRelease, vec![], message)
         })
     }
 }

@@ -10,7 +10,7 @@ use std::{
 /// One reason why there is no plan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Refusal {
+pub struct RecoveryReason {
     /// Its class.
     pub code: RefusalCode,
     /// The nodes that it concerns. Empty if it concerns the whole cluster.
@@ -30,7 +30,7 @@ pub(crate) enum NextStep {
     SaveRows,
 }
 
-impl Refusal {
+impl RecoveryReason {
     pub fn new(code: RefusalCode, nodes: Vec<String>, message: impl Into<String>) -> Self {
         Self { code, nodes, message: message.into(), next_step: None }
     }
@@ -66,7 +66,7 @@ pub(crate) struct RestartedPod {
 }
 
 /// Returns the reasons against recreating the pods of the survivors. `kubectl` has its options and the namespace.
-pub(crate) fn against_restarts(pods: &[RestartedPod], kubectl: &str) -> Vec<Refusal> {
+pub(crate) fn against_restarts(pods: &[RestartedPod], kubectl: &str) -> Vec<RecoveryReason> {
     let is_blocked = |pod: &RestartedPod| {
         let is_before =
             |other: &&RestartedPod| other.place.0 == pod.place.0 && other.place.1 < pod.place.1;
@@ -89,7 +89,12 @@ pub(crate) fn against_restarts(pods: &[RestartedPod], kubectl: &str) -> Vec<Refu
 
 /// Returns a refusal for each kind of pod that must not be restarted. Kubernetes would recreate the
 /// `outdated` pods from a changed template. It would not recreate the `blocked` pods at all.
-fn of_set(outdated: Vec<String>, blocked: Vec<String>, kubectl: &str, set: &str) -> Vec<Refusal> {
+fn of_set(
+    outdated: Vec<String>,
+    blocked: Vec<String>,
+    kubectl: &str,
+    set: &str,
+) -> Vec<RecoveryReason> {
     let outdated_message = format!(
         "The template of the StatefulSet has changed since the pod was created, so a restart \
          would also change its release or settings. If only the seeds or the source of \
@@ -112,13 +117,15 @@ fn of_set(outdated: Vec<String>, blocked: Vec<String>, kubectl: &str, set: &str)
     ]
     .into_iter()
     .filter(|(_, nodes, _)| !nodes.is_empty())
-    .map(|(code, nodes, message)| Refusal::new(code, nodes, message))
+    .map(|(code, nodes, message)| RecoveryReason::new(code, nodes, message))
     .collect()
 }
 
 /// Returns the refusals for StatefulSets whose nodes scylla-operator may replace by itself. Each
 /// comes with its remedy, which the racks of a cluster may share.
-pub(crate) fn replaced(remedies: impl IntoIterator<Item = (String, String)>) -> Vec<Refusal> {
+pub(crate) fn replaced(
+    remedies: impl IntoIterator<Item = (String, String)>,
+) -> Vec<RecoveryReason> {
     let mut sets = BTreeMap::<String, Vec<String>>::new();
     for (set, remedy) in remedies {
         sets.entry(remedy).or_default().push(set);
@@ -126,16 +133,16 @@ pub(crate) fn replaced(remedies: impl IntoIterator<Item = (String, String)>) -> 
 
     let refusal = |(remedy, sets)| {
         let message = format!("scylla-operator may replace lost nodes by itself: {remedy}");
-        Refusal::new(RefusalCode::NodesReplaced, sets, message)
+        RecoveryReason::new(RefusalCode::NodesReplaced, sets, message)
     };
     sets.into_iter().map(refusal).collect()
 }
 
 /// Returns the refusal for nodes of which nobody knows whether they live.
-pub(super) fn no_view(nodes: Vec<String>) -> Refusal {
+pub(super) fn no_view(nodes: Vec<String>) -> RecoveryReason {
     let message = "No survivor says whether it sees these nodes up. They may work behind a \
                    firewall, and a recovery would then split the cluster. Add --ssh, or give \
                    `recover` the option --nodetool. If neither can work, run `nodetool status` on \
                    each survivor. Only if all of them show these nodes down, add --assume-down.";
-    Refusal::new(RefusalCode::NoView, nodes, message)
+    RecoveryReason::new(RefusalCode::NoView, nodes, message)
 }

@@ -12,7 +12,7 @@ use crate::{
             answer::{Node, ReadFailure},
             node::Migration,
         },
-        findings::{finding::ExplainedFinding, shortfall},
+        findings::{finding::Finding, shortfall},
         procedure::{commands::Commands, pods},
         release::Behavior,
     },
@@ -76,7 +76,7 @@ pub(super) fn failing_clients(survivors: &[Survivor<'_>], lost: &BTreeSet<Uuid>)
     let places = members.values().map(|member| member.data_center.as_deref());
 
     let shortfalls = shortfall::of(&newest.details.keyspaces, places);
-    shortfalls.iter().map(ExplainedFinding::text).collect()
+    shortfalls.iter().map(Finding::text).collect()
 }
 
 /// Returns the work that gives the first lost pod a new node.

@@ -4,7 +4,7 @@
 use super::{
     Procedure, Situation,
     losses::Location,
-    refusal::{Refusal, no_view, reasons},
+    refusal::{RecoveryReason, no_view, reasons},
     survivors::{self, RecoveryStage, Survivor, names},
 };
 use crate::{
@@ -38,7 +38,7 @@ pub(super) fn procedure(
     situation: &Situation<'_>,
     survivors: &[Survivor<'_>],
     members: &BTreeMap<Uuid, Location>,
-) -> Result<Procedure, Vec<Refusal>> {
+) -> Result<Procedure, Vec<RecoveryReason>> {
     let witnesses = witnesses(situation);
     let view = View::of(&witnesses).ok_or_else(Vec::new)?;
     let judge =
@@ -50,7 +50,7 @@ pub(super) fn procedure(
              lost nodes in the usual way.",
             judge.start_warning()
         );
-        return Err(vec![Refusal::new(RefusalCode::NotNeeded, vec![], message)]);
+        return Err(vec![RecoveryReason::new(RefusalCode::NotNeeded, vec![], message)]);
     }
 
     if let Some(refusal) = judge.in_maintenance() {
@@ -104,7 +104,10 @@ pub(super) fn procedure(
 }
 
 /// Returns the reasons against the replacement of a lost minority.
-pub(super) fn of_minority(situation: &Situation<'_>, survivors: &[Survivor<'_>]) -> Vec<Refusal> {
+pub(super) fn of_minority(
+    situation: &Situation<'_>,
+    survivors: &[Survivor<'_>],
+) -> Vec<RecoveryReason> {
     let witnesses = witnesses(situation);
     let Some(view) = View::of(&witnesses) else { return vec![no_view(Vec::new())] };
     let members = &survivors::members(survivors);
@@ -158,13 +161,13 @@ impl SafetyChecks<'_> {
         code: RefusalCode,
         holds: impl Fn(&Survivor<'_>) -> bool,
         message: &str,
-    ) -> Option<Refusal> {
+    ) -> Option<RecoveryReason> {
         let nodes = self.those(holds);
-        (!nodes.is_empty()).then(|| Refusal::new(code, nodes, message))
+        (!nodes.is_empty()).then(|| RecoveryReason::new(code, nodes, message))
     }
 
     /// Returns the findings that forbid a recovery to begin. Its own steps cause such findings later.
-    fn forbidding(&self) -> Vec<Refusal> {
+    fn forbidding(&self) -> Vec<RecoveryReason> {
         if self.survivors.iter().any(|node| node.reached != RecoveryStage::Nothing) {
             return Vec::new();
         }
@@ -180,7 +183,7 @@ impl SafetyChecks<'_> {
         };
 
         all.filter_map(|finding| {
-            Some(Refusal::new(
+            Some(RecoveryReason::new(
                 policy(finding.code).recovery.filter(|code| !is_judged(code))?,
                 finding.nodes.clone(),
                 format!("A recovery restarts each survivor. {}", finding.text()),
@@ -201,7 +204,7 @@ impl SafetyChecks<'_> {
     /// Refuses a recovery if some members did not answer and nobody has declared them lost. Such a
     /// member may be alive behind a broken network. A member that shows a sign of life is never
     /// offered as lost.
-    fn unresponsive(&self) -> Vec<Refusal> {
+    fn unresponsive(&self) -> Vec<RecoveryReason> {
         let answered: BTreeSet<_> = self.survivors.iter().map(|node| node.facts.host_id).collect();
         let voters = self.survivors.iter().flat_map(|node| &node.facts.voters);
         let known: BTreeSet<_> = self.members.keys().chain(voters).copied().collect();
@@ -221,7 +224,7 @@ impl SafetyChecks<'_> {
         if let Some(Node { answer: Err(why), .. }) = without_rights.first() {
             let nodes = without_rights.iter().map(|node| node.name.clone()).collect();
             let message = format!("The node cannot be read: {why}");
-            refusals.push(Refusal::new(RefusalCode::MissingRights, nodes, message));
+            refusals.push(RecoveryReason::new(RefusalCode::MissingRights, nodes, message));
             return refusals;
         }
 
@@ -244,7 +247,7 @@ impl SafetyChecks<'_> {
                  majority was lost. It never opens CQL: stop it, and then declare it lost."
             );
             let nodes = living.iter().map(name).collect();
-            refusals.push(Refusal::new(RefusalCode::SurvivorUnreadable, nodes, message));
+            refusals.push(RecoveryReason::new(RefusalCode::SurvivorUnreadable, nodes, message));
         }
 
         let (unknown, unresponsive): (Vec<_>, Vec<_>) =
@@ -263,7 +266,7 @@ impl SafetyChecks<'_> {
                 ids.join(",")
             );
             let nodes = unresponsive.iter().map(name).collect();
-            refusals.push(Refusal::new(RefusalCode::NotDeclaredLost, nodes, message));
+            refusals.push(RecoveryReason::new(RefusalCode::NotDeclaredLost, nodes, message));
         }
 
         refusals
@@ -274,13 +277,13 @@ impl SafetyChecks<'_> {
     }
 
     /// Names these hosts by their addresses, so that nobody copies their ids to `--lost`.
-    fn without_view<'h>(&self, hosts: impl Iterator<Item = &'h Uuid>) -> Option<Refusal> {
+    fn without_view<'h>(&self, hosts: impl Iterator<Item = &'h Uuid>) -> Option<RecoveryReason> {
         let nodes: Vec<_> = hosts.map(|host| survivors::address(self.members, *host)).collect();
         (!nodes.is_empty()).then(|| no_view(nodes))
     }
 
     /// Refuses a recovery while a declared host could take part again, and nothing shows it down.
-    fn unwitnessed(&self) -> Option<Refusal> {
+    fn unwitnessed(&self) -> Option<RecoveryReason> {
         let is_open = |host: &&Uuid| {
             self.is_in_doubt(**host) && self.survivors.iter().any(|node| node.facts.admits(**host))
         };
@@ -311,21 +314,24 @@ impl SafetyChecks<'_> {
     }
 
     /// Refuses to call a recovery unnecessary while group 0 visibly does not work.
-    fn leaderless(&self) -> Option<Refusal> {
+    fn leaderless(&self) -> Option<RecoveryReason> {
         let message = "Enough voters are left for a majority, but no node knows a leader of group \
                        0. Start the voters that are down, and try again in a minute. If nothing \
                        has changed by then, check the network between the voters, and their logs.";
-        self.view.is_leaderless().then(|| Refusal::new(RefusalCode::NoLeader, vec![], message))
+        self.view
+            .is_leaderless()
+            .then(|| RecoveryReason::new(RefusalCode::NoLeader, vec![], message))
     }
 
     /// Decides for a cluster in which every member answers.
-    fn without_loss(&self) -> Result<Procedure, Vec<Refusal>> {
-        let refuse = |code, nodes, message: &str| Err(vec![Refusal::new(code, nodes, message)]);
+    fn without_loss(&self) -> Result<Procedure, Vec<RecoveryReason>> {
+        let refuse =
+            |code, nodes, message: &str| Err(vec![RecoveryReason::new(code, nodes, message)]);
         let begun = self.those(|node| node.reached != RecoveryStage::Nothing);
         if begun.is_empty() {
             let message = "Every member answers, so there is nothing to recover. If schema \
                            changes fail, run `group0-operator check`.";
-            return Err(vec![self.leaderless().unwrap_or(Refusal::new(
+            return Err(vec![self.leaderless().unwrap_or(RecoveryReason::new(
                 RefusalCode::NotNeeded,
                 vec![],
                 message,
@@ -348,7 +354,7 @@ impl SafetyChecks<'_> {
         refuse(RefusalCode::AlreadyBegun, begun, message)
     }
 
-    fn unknown(&self) -> Option<Refusal> {
+    fn unknown(&self) -> Option<RecoveryReason> {
         let removed: BTreeSet<_> =
             self.survivors.iter().flat_map(|node| &node.facts.removed).collect();
         let voters: BTreeSet<_> =
@@ -372,13 +378,13 @@ impl SafetyChecks<'_> {
                 members.join(", ")
             );
             let nodes = unknown.into_iter().map(ToString::to_string).collect();
-            Refusal::new(RefusalCode::UnknownHost, nodes, message)
+            RecoveryReason::new(RefusalCode::UnknownHost, nodes, message)
         })
     }
 
     /// Refuses a recovery if a host is declared lost but shows a sign of life. After the first lost
     /// host has been removed, the recovery cannot be undone, so the other lost hosts must stay off.
-    fn alive(&self) -> Option<Refusal> {
+    fn alive(&self) -> Option<RecoveryReason> {
         let lost = &self.situation.lost;
         let is_removed = |host: &Uuid| !self.members.contains_key(host);
 
@@ -397,7 +403,7 @@ impl SafetyChecks<'_> {
              and delete spec.recovery.approvedPlanHash."
         };
 
-        (!alive.is_empty()).then(|| Refusal::new(RefusalCode::LostNodeAlive, alive, message))
+        (!alive.is_empty()).then(|| RecoveryReason::new(RefusalCode::LostNodeAlive, alive, message))
     }
 
     /// Refuses a recovery if group 0 still has a majority of its voters. Normally, every voter that
@@ -407,7 +413,7 @@ impl SafetyChecks<'_> {
     ///
     /// As an exception, a recovery is allowed despite a majority while the schema or the topology
     /// is moving to Raft. A lost member blocks such a move, and only a recovery can unblock it.
-    fn majority(&self, is_known: bool) -> Option<Refusal> {
+    fn majority(&self, is_known: bool) -> Option<RecoveryReason> {
         let lost = &self.situation.lost;
         let entered = self.those(|node| {
             matches!(node.reached, RecoveryStage::Ordered | RecoveryStage::InRecovery)
@@ -439,7 +445,7 @@ impl SafetyChecks<'_> {
         if !entered.is_empty() {
             let message =
                 format!("A majority of the voters is left, so no recovery is needed. {ROLLBACK}");
-            return Some(Refusal::new(RefusalCode::AlreadyBegun, entered, message));
+            return Some(RecoveryReason::new(RefusalCode::AlreadyBegun, entered, message));
         }
 
         let advice = match self.living().as_slice() {
@@ -457,7 +463,7 @@ impl SafetyChecks<'_> {
             "{up} of {voters} voters of group 0 are left, which is a majority: group 0 works \
              whenever these voters are up.{advice}"
         );
-        self.leaderless().or(Some(Refusal::new(RefusalCode::NotNeeded, vec![], message)))
+        self.leaderless().or(Some(RecoveryReason::new(RefusalCode::NotNeeded, vec![], message)))
     }
 
     /// Only a member that the survivors see down is offered as lost.
@@ -476,12 +482,12 @@ impl SafetyChecks<'_> {
     /// Refuses to continue if all survivors are in recovery mode although only a minority is lost.
     /// A node in recovery mode does not report the voters, so every member is counted as a voter
     /// here.
-    fn entered_with_majority(&self) -> Option<Refusal> {
+    fn entered_with_majority(&self) -> Option<RecoveryReason> {
         let is_majority = self.survivors.len() > self.situation.lost.len();
         (is_majority && !self.has_forgotten()).then(|| {
             let message =
                 format!("The survivors form a majority, so no recovery is needed. {ROLLBACK}");
-            Refusal::new(RefusalCode::AlreadyBegun, names(self.survivors), message)
+            RecoveryReason::new(RefusalCode::AlreadyBegun, names(self.survivors), message)
         })
     }
 
@@ -489,7 +495,7 @@ impl SafetyChecks<'_> {
     /// as a member. The lost host can be removed only after that survivor is back in recovery mode.
     /// A person has to put it back, by storing the `recovery` state and restarting the node. The
     /// operator cannot, because the node's answers do not show whether it has restarted.
-    fn left_too_early(&self) -> Option<Refusal> {
+    fn left_too_early(&self) -> Option<RecoveryReason> {
         let is_lost = |member: &Member| {
             member.host_id.is_some_and(|host| self.situation.lost.contains(&host))
         };
@@ -505,7 +511,7 @@ impl SafetyChecks<'_> {
         self.if_any(RefusalCode::AlreadyBegun, has_left, message)
     }
 
-    fn survivors_in_order(&self, is_led: bool) -> Vec<Refusal> {
+    fn survivors_in_order(&self, is_led: bool) -> Vec<RecoveryReason> {
         let apart = "At least one survivor does not see this node up. Try again in half a minute. \
                      If nothing has changed by then, repair the network between the survivors.";
         let is_apart = |node: &Survivor<'_>| {
@@ -532,7 +538,7 @@ impl SafetyChecks<'_> {
             let message = "The survivors are not all in the same group 0. Perhaps one survivor \
                            was removed from the cluster in the past, or went through an earlier \
                            recovery. Ask ScyllaDB's support which survivor has the right data.";
-            found.push(Refusal::new(RefusalCode::GroupsDiffer, vec![], message));
+            found.push(RecoveryReason::new(RefusalCode::GroupsDiffer, vec![], message));
         }
         found
     }

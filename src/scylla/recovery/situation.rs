@@ -2,7 +2,7 @@
 
 use super::{
     exposure, pairing,
-    refusal::Refusal,
+    refusal::RecoveryReason,
     survivors::{self, Details, RecoveryStage, Survivor},
 };
 use crate::{
@@ -51,7 +51,7 @@ pub(crate) struct Situation<'a> {
     pub consent: Consent,
 
     /// Reasons outside of the database that forbid a plan.
-    pub obstacles: Vec<Refusal>,
+    pub obstacles: Vec<RecoveryReason>,
     /// The PVCs of each lost host whose pod is known.
     pub pvcs: BTreeMap<Uuid, Vec<Pvc>>,
     /// The PVCs of each pod.

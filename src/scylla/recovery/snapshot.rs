@@ -2,7 +2,7 @@
 //! former one, or from a node that cannot stay a member. No step changes or deletes data of these nodes.
 
 use super::{
-    refusal::{NextStep, Refusal},
+    refusal::{NextStep, RecoveryReason},
     safety_snapshot,
 };
 use crate::{
@@ -25,7 +25,7 @@ pub(super) const SAVE_ROWS: &str =
 const FOLDER: &str = "rows";
 
 /// Returns the steps to which these objections refer.
-pub(crate) fn next_step(objections: &[Refusal], commands: &Commands) -> Vec<Section> {
+pub(crate) fn next_step(objections: &[RecoveryReason], commands: &Commands) -> Vec<Section> {
     let leading_to = |next_step| {
         objections.iter().filter(move |objection| objection.next_step == Some(next_step))
     };

@@ -3,7 +3,7 @@
 use super::{
     Procedure, RecoveryPlan,
     losses::Replication,
-    refusal::Refusal,
+    refusal::RecoveryReason,
     remaining::{Kubectl, Remaining},
     survivors::Details,
     text, *,
@@ -45,7 +45,7 @@ struct Recording {
     lost: BTreeSet<Uuid>,
     none_lost: bool,
     seeds: BTreeSet<String>,
-    obstacles: Vec<Refusal>,
+    obstacles: Vec<RecoveryReason>,
 }
 
 impl Recording {
@@ -62,7 +62,7 @@ impl Recording {
     }
 }
 
-fn plan(recording: &Recording) -> Result<RecoveryPlan, Vec<Refusal>> {
+fn plan(recording: &Recording) -> Result<RecoveryPlan, Vec<RecoveryReason>> {
     recording.situation().plan()
 }
 
@@ -174,7 +174,7 @@ fn what_makes_a_recovery_dangerous_refuses_it() {
     let mut stranger = lost();
     stranger.lost.insert(Uuid::from_u128(7));
     let mut pending = lost();
-    pending.obstacles.push(Refusal::new(RefusalCode::TemplatePending, vec![], ""));
+    pending.obstacles.push(RecoveryReason::new(RefusalCode::TemplatePending, vec![], ""));
     for (situation, code) in [
         (tablets, RefusalCode::Tablets),
         (starting, RefusalCode::SurvivorStarting),

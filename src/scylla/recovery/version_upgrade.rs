@@ -3,7 +3,7 @@
 
 use super::{
     Situation,
-    refusal::Refusal,
+    refusal::RecoveryReason,
     survivors::{Survivor, names},
 };
 use crate::{
@@ -63,7 +63,7 @@ pub(super) fn needed(situation: &Situation<'_>) -> Option<Target> {
 }
 
 /// Refuses a release with which these survivors cannot rejoin.
-pub(super) fn refusal(target: Target, survivors: &[Survivor<'_>]) -> Option<Refusal> {
+pub(super) fn refusal(target: Target, survivors: &[Survivor<'_>]) -> Option<RecoveryReason> {
     let nodes: Vec<_> = survivors.iter().map(|node| node.facts).collect();
     let objection = way::objection(target, &nodes)?;
 
@@ -73,11 +73,14 @@ pub(super) fn refusal(target: Target, survivors: &[Survivor<'_>]) -> Option<Refu
         }
         _ => "Leave --to out, and remove spec.recovery.toRelease.".into(),
     };
-    Some(Refusal::new(RefusalCode::UnknownRelease, vec![], format!("{objection} {remedy}")))
+    Some(RecoveryReason::new(RefusalCode::UnknownRelease, vec![], format!("{objection} {remedy}")))
 }
 
 /// Refuses to go on without a version upgrade, if a survivor would restart on a release that knows no leader.
-pub(super) fn forgotten(survivors: &[Survivor<'_>], supervisor: &Supervisor) -> Option<Refusal> {
+pub(super) fn forgotten(
+    survivors: &[Survivor<'_>],
+    supervisor: &Supervisor,
+) -> Option<RecoveryReason> {
     let behind = names(survivors.iter().filter(|node| !node.facts.has(Behavior::RecoveryLeader)));
     let nodes: Vec<_> = survivors.iter().map(|node| node.facts).collect();
     let target = way::nearest_target(&nodes).filter(|_| !behind.is_empty())?;
@@ -87,7 +90,7 @@ pub(super) fn forgotten(survivors: &[Survivor<'_>], supervisor: &Supervisor) -> 
          release. To go on, {}.",
         (supervisor.wording.new_release)(target)
     );
-    Some(Refusal::new(RefusalCode::AlreadyBegun, behind, message))
+    Some(RecoveryReason::new(RefusalCode::AlreadyBegun, behind, message))
 }
 
 /// Returns the release of the replacements, unless all survivors run it already. The oldest one has

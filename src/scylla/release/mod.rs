@@ -5,9 +5,9 @@
 //! 2026.1 is the last release that can finish it. [`Behavior`] is the table of all other differences
 //! between releases.
 
-pub(crate) mod caveats;
 pub(crate) mod ignored_keys;
 pub(crate) mod version_upgrade;
+pub(crate) mod warnings;
 
 use std::{fmt, str::FromStr};
 

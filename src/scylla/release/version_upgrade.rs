@@ -1,6 +1,6 @@
 //! The changes of release that ScyllaDB's guides allow: `docs/upgrade` in its sources.
 
-use super::{Behavior, Release, caveats};
+use super::{Behavior, Release, warnings};
 use std::{fmt, ops::Range, str::FromStr};
 
 pub(crate) use crate::scylla::request::Target;
@@ -114,7 +114,7 @@ impl Target {
 
     /// Says why a consent is needed, if nothing but the age of this program speaks against the upgrade.
     pub fn needs_consent(self, from: Release) -> Option<String> {
-        let Obstacle { text, releases: None } = self.obstacle(from)? else { return None };
+        let MissingPath { text, releases: None } = self.missing_path(from)? else { return None };
         self.is_beyond_table(from).then(|| {
             format!("{text} First install a newer group0. If none knows it, read ScyllaDB's upgrade guide")
         })
@@ -125,14 +125,14 @@ impl Target {
     }
 
     /// Says why a node of this older release must not get the target.
-    pub fn obstacle(self, from: Release) -> Option<Obstacle> {
+    pub fn missing_path(self, from: Release) -> Option<MissingPath> {
         let (series, to) = (from.series(), self.release());
         let is_allowed = series == self.series || successors(series).contains(&self.series);
         let needed_patch =
-            caveats::needed_patch(from, to).filter(|_| is_allowed || self.is_beyond_table(from));
+            warnings::needed_patch(from, to).filter(|_| is_allowed || self.is_beyond_table(from));
 
-        let (text, releases) = if let Some((caveat, patch)) = needed_patch {
-            (caveat.to_string(), Some(format!("{patch}, or a later patch level")))
+        let (text, releases) = if let Some((warning, patch)) = needed_patch {
+            (warning.to_string(), Some(format!("{patch}, or a later patch level")))
         } else if from >= COLUMN_MAPPINGS.0 && series < self.series && self.lacks_column_mappings()
         {
             let text = format!("{self} lacks a feature of {from}, so its nodes would not start.");
@@ -151,7 +151,7 @@ impl Target {
                 Some(next.join(" or ")),
             )
         };
-        Some(Obstacle { text, releases })
+        Some(MissingPath { text, releases })
     }
 
     /// The same for any release, in the words of `upgrade`.
@@ -162,14 +162,15 @@ impl Target {
                  an unfinished upgrade, or the last one within a series."
             ));
         }
-        Some(match self.obstacle(from)? {
-            Obstacle { text, releases: Some(next) } => format!("{text} Give --to {next}."),
-            Obstacle { text, .. } => format!("{text} Follow ScyllaDB's upgrade guide."),
+        Some(match self.missing_path(from)? {
+            MissingPath { text, releases: Some(next) } => format!("{text} Give --to {next}."),
+            MissingPath { text, .. } => format!("{text} Follow ScyllaDB's upgrade guide."),
         })
     }
 }
 
-pub(crate) struct Obstacle {
+/// An upgrade path that the guides do not have.
+pub(crate) struct MissingPath {
     pub text: String,
     /// Those that may follow instead, if any is known.
     pub releases: Option<String>,

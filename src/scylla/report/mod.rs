@@ -13,7 +13,7 @@ use super::{
         identity::{belongs, main_cluster},
         node::Migration,
     },
-    findings::finding::ExplainedFinding,
+    findings::finding::Finding,
     input::PlanInput,
     inventory::{Inventory, Pods},
     node::{NodeView, Observation, ScyllaNode},
@@ -253,7 +253,7 @@ pub(super) fn pods(input: &PlanInput<'_>) -> BTreeMap<PodName, RolloutPod> {
 pub(super) fn protection(
     input: &PlanInput<'_>,
     cluster_facts: &ClusterFacts,
-    findings: &[ExplainedFinding],
+    findings: &[Finding],
 ) -> Vec<Protection> {
     let (Some(pods), Some(layouts)) = (input.inventory.pods(), input.inventory.layouts()) else {
         return Vec::new();

@@ -4,7 +4,7 @@
 
 use super::{
     StopCheck,
-    answer::{Consistency, Ground, Ruling},
+    verdict::{Consistency, StopCode, Verdict},
 };
 use crate::{
     plan::finding::Code,
@@ -12,7 +12,7 @@ use crate::{
         cluster::{members::Member, view::View},
         findings::{
             self,
-            finding::{ExplainedFinding, Fix, Remedy},
+            finding::{Finding, Fix, Remedy},
             table::{Ban, policy},
         },
     },
@@ -26,7 +26,7 @@ use uuid::Uuid;
 const STOPS_MAX: usize = 5;
 
 /// Returns the findings of a cluster, with advice that is safe to print.
-pub(crate) fn checked(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedFinding> {
+pub(crate) fn checked(view: &View<'_>, stuck_after: SignedDuration) -> Vec<Finding> {
     let findings = findings::of(view, stuck_after);
 
     let mut checked = Vec::new();
@@ -72,15 +72,15 @@ fn stopped<'a>(view: &'a View<'_>, node: &str, remedy: &Remedy) -> Option<&'a Me
 }
 
 /// Returns the certain reasons of a refusal, if there are any.
-fn costs(ruling: &Ruling) -> Option<String> {
-    let certain = ruling.objections.iter().filter(|reason| reason.code != Ground::Unknown);
+fn costs(verdict: &Verdict) -> Option<String> {
+    let certain = verdict.reasons.iter().filter(|reason| reason.code != StopCode::Unknown);
     let messages: Vec<_> = certain.map(|reason| reason.message.as_str()).collect();
 
     (!messages.is_empty()).then(|| messages.join(" "))
 }
 
 impl StopCheck<'_> {
-    fn advise(&self, mut finding: ExplainedFinding) -> ExplainedFinding {
+    fn advise(&self, mut finding: Finding) -> Finding {
         let mut sentences = vec![std::mem::take(&mut finding.remedy)];
 
         let fatal = self.drop_fatal_stops(&mut finding);
@@ -116,7 +116,7 @@ impl StopCheck<'_> {
     }
 
     /// Drops the stops of nodes that would not start again. Returns the findings that say so.
-    fn drop_fatal_stops(&self, finding: &mut ExplainedFinding) -> BTreeSet<&'static str> {
+    fn drop_fatal_stops(&self, finding: &mut Finding) -> BTreeSet<&'static str> {
         let group = finding.code.group();
         let is_fatal = |code: &Code| policy(*code).stop == Ban::Own && code.group() != group;
 
@@ -133,7 +133,7 @@ impl StopCheck<'_> {
     }
 
     /// Says what each stop and each exclusion costs, and drops each removal that is refused.
-    fn add_costs(&self, finding: &mut ExplainedFinding, sentences: &mut Vec<String>) {
+    fn add_costs(&self, finding: &mut Finding, sentences: &mut Vec<String>) {
         let mut stops = 0;
         let mut known_costs = BTreeSet::new();
 
@@ -145,8 +145,8 @@ impl StopCheck<'_> {
                     continue;
                 }
 
-                let ruling = self.stop(&[member.host_id].into());
-                if let Some(cost) = costs(&ruling) {
+                let verdict = self.stop(&[member.host_id].into());
+                if let Some(cost) = costs(&verdict) {
                     sentences.push(if known_costs.insert(cost.clone()) {
                         format!("A stop of {node} has a cost, and `ok-to-stop` says no: {cost}")
                     } else {
@@ -156,7 +156,7 @@ impl StopCheck<'_> {
 
                 // The answer for a further stop depends on the return of the first node.
                 let lacks_facts =
-                    ruling.objections.iter().any(|reason| reason.code == Ground::Unknown);
+                    verdict.reasons.iter().any(|reason| reason.code == StopCode::Unknown);
                 if is_running && (stops > 1 || lacks_facts) {
                     sentences.push(format!(
                         "A stop can make requests fail: before each, ask `group0-operator \

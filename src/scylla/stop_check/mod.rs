@@ -3,15 +3,15 @@
 //!
 //! Unknown members, views and replicas are a no. A yes names every other fact that it lacks.
 //!
-//! A new check is a method that adds to the [`Ruling`], and one call in [`StopCheck::stop`].
+//! A new check is a method that adds to the [`Verdict`], and one call in [`StopCheck::stop`].
 
 pub(crate) mod advice;
-pub(crate) mod answer;
 mod next_start;
 mod outage;
 mod removal;
 mod replicas;
 pub(crate) mod room;
+pub(crate) mod verdict;
 
 use super::{
     cluster::{
@@ -23,7 +23,7 @@ use super::{
         states::{Mode, Work},
     },
     findings::{
-        finding::{ExplainedFinding, Fix},
+        finding::{Finding, Fix},
         table::{Ban, Policy, policy},
     },
 };
@@ -31,14 +31,14 @@ use crate::{
     plan::finding::Code,
     text::{counted, listed},
 };
-use answer::{Consistency, Gap, Ground, Ruling, StopRemedy};
 use std::collections::BTreeSet;
 use uuid::Uuid;
+use verdict::{Consistency, StopCode, StopRemedy, Verdict, WarningCode};
 
 /// A cluster, and the needs of its clients.
 pub(crate) struct StopCheck<'a> {
     pub view: &'a View<'a>,
-    pub findings: &'a [ExplainedFinding],
+    pub findings: &'a [Finding],
     pub levels: &'a [Consistency],
     /// The keyspaces that may become unavailable.
     pub ignored: &'a [String],
@@ -48,30 +48,30 @@ pub(crate) struct StopCheck<'a> {
 
 impl StopCheck<'_> {
     /// Says whether these members may stop together.
-    pub fn stop(&self, hosts: &BTreeSet<Uuid>) -> Ruling {
+    pub fn stop(&self, hosts: &BTreeSet<Uuid>) -> Verdict {
         let members = self.view.those(|member| hosts.contains(&member.host_id));
         let living = members.iter().filter(|member| !member.state.is_dead());
         let running: BTreeSet<_> = living.map(|member| member.host_id).collect();
 
-        let mut ruling = self.missing_facts(hosts);
+        let mut verdict = self.missing_facts(hosts);
         if running.is_empty() {
-            ruling.covers.push("It is down already.".into());
-            self.check_findings(hosts, &members, &mut ruling);
-            return ruling;
+            verdict.covers.push("It is down already.".into());
+            self.check_findings(hosts, &members, &mut verdict);
+            return verdict;
         }
 
-        self.check_voters(hosts, &mut ruling);
-        self.check_findings(hosts, &members, &mut ruling);
-        self.check_operations(hosts, &running, &mut ruling);
-        self.check_repairs(&mut ruling);
-        self.check_next_start(hosts, &members, &mut ruling);
-        self.check_replicas(hosts, &running, &mut ruling);
-        ruling
+        self.check_voters(hosts, &mut verdict);
+        self.check_findings(hosts, &members, &mut verdict);
+        self.check_operations(hosts, &running, &mut verdict);
+        self.check_repairs(&mut verdict);
+        self.check_next_start(hosts, &members, &mut verdict);
+        self.check_replicas(hosts, &running, &mut verdict);
+        verdict
     }
 
-    fn missing_facts(&self, hosts: &BTreeSet<Uuid>) -> Ruling {
+    fn missing_facts(&self, hosts: &BTreeSet<Uuid>) -> Verdict {
         let view = self.view;
-        let mut ruling = doubts(self.findings);
+        let mut verdict = doubts(self.findings);
 
         let without_view = view.those(|member| {
             member.answers() && !member.is_witness && !hosts.contains(&member.host_id)
@@ -83,10 +83,10 @@ impl StopCheck<'_> {
                  abort_on_internal_error is on. Add --ssh.",
                 names(&without_view)
             );
-            ruling.object(Ground::Unknown, message);
+            verdict.refuse(StopCode::Unknown, message);
         }
-        if ruling.objections.is_empty() && view.cluster_facts.activity.is_none() {
-            ruling.object(Ground::Unknown, "No node says which operations run. Try again.");
+        if verdict.reasons.is_empty() && view.cluster_facts.activity.is_none() {
+            verdict.refuse(StopCode::Unknown, "No node says which operations run. Try again.");
         }
 
         let unread = view.cluster_facts.nodes.iter().filter(|node| node.answer.is_err());
@@ -94,13 +94,13 @@ impl StopCheck<'_> {
         if !unread.is_empty() {
             let message =
                 format!("These nodes do not answer, and count as down: {}.", listed(&unread));
-            ruling.except(Gap::Nodes, message);
+            verdict.warn(WarningCode::Nodes, message);
         }
 
-        ruling
+        verdict
     }
 
-    fn check_voters(&self, hosts: &BTreeSet<Uuid>, ruling: &mut Ruling) {
+    fn check_voters(&self, hosts: &BTreeSet<Uuid>, verdict: &mut Verdict) {
         let view = self.view;
         let votes = |member: &Member| {
             serves(member, hosts) && matches!(member.state, State::Up | State::Leaving)
@@ -112,7 +112,7 @@ impl StopCheck<'_> {
 
         let count = format!("{} of {} voters of group 0", left.up, left.voters);
         if left.is_majority() {
-            ruling.covers.push(format!("{count} stay, which is a majority."));
+            verdict.covers.push(format!("{count} stay, which is a majority."));
         } else {
             let away = view
                 .those(|member| member.voter && !votes(member) && !hosts.contains(&member.host_id));
@@ -127,7 +127,7 @@ impl StopCheck<'_> {
             };
 
             let message = format!("Only {count} would be left, which is no majority. {remedy}");
-            ruling.object(Ground::Voters, message);
+            verdict.refuse(StopCode::Voters, message);
         }
 
         let unproven = view.those(|member| {
@@ -139,14 +139,20 @@ impl StopCheck<'_> {
                  release that offers one.",
                 names(&unproven)
             );
-            ruling.except(Gap::Voters, message);
+            verdict.warn(WarningCode::Voters, message);
         }
     }
 
-    fn check_findings(&self, hosts: &BTreeSet<Uuid>, members: &[&Member], ruling: &mut Ruling) {
+    fn check_findings(&self, hosts: &BTreeSet<Uuid>, members: &[&Member], verdict: &mut Verdict) {
         for finding in self.forbidding(|policy| policy.stop, members) {
             let fixed = is_fixed_by_stop(finding, hosts).then_some(finding.code);
-            self.unless_allowed(Ground::Unhealthy, finding.described(), Vec::new(), fixed, ruling);
+            self.unless_allowed(
+                StopCode::Unhealthy,
+                finding.described(),
+                Vec::new(),
+                fixed,
+                verdict,
+            );
         }
     }
 
@@ -154,9 +160,9 @@ impl StopCheck<'_> {
         &self,
         hosts: &BTreeSet<Uuid>,
         running: &BTreeSet<Uuid>,
-        ruling: &mut Ruling,
+        verdict: &mut Verdict,
     ) {
-        let mut messages = self.operations(ruling);
+        let mut messages = self.operations(verdict);
 
         let is_interrupted = |tablet: &&TabletMove| {
             [tablet.source, tablet.target].iter().flatten().any(|host| running.contains(host))
@@ -175,16 +181,22 @@ impl StopCheck<'_> {
             .map(|finding| finding.code)
             .max_by_key(|code| self.allows(*code));
         for message in messages {
-            self.unless_allowed(Ground::Operation, message, vec![StopRemedy::Wait], fixed, ruling);
+            self.unless_allowed(
+                StopCode::Operation,
+                message,
+                vec![StopRemedy::Wait],
+                fixed,
+                verdict,
+            );
         }
     }
 
     /// Describes each operation that is more than a migration of tablets.
-    fn operations(&self, ruling: &mut Ruling) -> Vec<String> {
+    fn operations(&self, verdict: &mut Verdict) -> Vec<String> {
         if self.view.hides_operations() {
             let message = "It is unknown whether a node leaves the cluster. Add --ssh, or look at \
                            `nodetool status`.";
-            ruling.except(Gap::Operations, message);
+            verdict.warn(WarningCode::Operations, message);
         }
 
         let mut messages = Vec::new();
@@ -197,9 +209,9 @@ impl StopCheck<'_> {
         messages
     }
 
-    fn check_repairs(&self, ruling: &mut Ruling) {
+    fn check_repairs(&self, verdict: &mut Verdict) {
         if let Some(message) = repairs(self.view).or_else(|| unread_repairs(self.view, |_| true)) {
-            ruling.except(Gap::Repairs, message);
+            verdict.warn(WarningCode::Repairs, message);
         }
     }
 
@@ -208,7 +220,7 @@ impl StopCheck<'_> {
     }
 
     /// Returns the findings that forbid an act on these members, by that column of the table.
-    fn forbidding(&self, column: fn(Policy) -> Ban, members: &[&Member]) -> Vec<&ExplainedFinding> {
+    fn forbidding(&self, column: fn(Policy) -> Ban, members: &[&Member]) -> Vec<&Finding> {
         let known = self.findings.iter().filter(|finding| !finding.is_doubt());
         known.filter(|finding| finding.forbids(column(policy(finding.code)), members)).collect()
     }
@@ -216,17 +228,17 @@ impl StopCheck<'_> {
     /// Refuses, unless the user has named the finding that is `fixed` by the stop.
     fn unless_allowed(
         &self,
-        code: Ground,
+        code: StopCode,
         message: String,
         mut remedies: Vec<StopRemedy>,
         fixed: Option<Code>,
-        ruling: &mut Ruling,
+        verdict: &mut Verdict,
     ) {
         if fixed.is_some_and(|finding| self.allows(finding)) {
             let codes: Vec<_> = self.allowed.iter().map(Code::to_string).collect();
             let message = format!("You vouch that this stop is the remedy for {}.", listed(&codes));
-            ruling.caveats.retain(|warning| warning.code != Gap::Allowed);
-            ruling.except(Gap::Allowed, message);
+            verdict.warnings.retain(|warning| warning.code != WarningCode::Allowed);
+            verdict.warn(WarningCode::Allowed, message);
             return;
         }
 
@@ -236,11 +248,11 @@ impl StopCheck<'_> {
         {
             remedies.push(StopRemedy::Allow(finding));
         }
-        ruling.object_with(code, message, remedies);
+        verdict.refuse_with(code, message, remedies);
     }
 }
 
-fn is_fixed_by_stop(finding: &ExplainedFinding, hosts: &BTreeSet<Uuid>) -> bool {
+fn is_fixed_by_stop(finding: &Finding, hosts: &BTreeSet<Uuid>) -> bool {
     matches!(finding.fix, Fix::Stop | Fix::Interrupt)
         && hosts.iter().all(|host| finding.hosts.contains(host))
 }
@@ -278,13 +290,13 @@ fn instead_of_start(away: &[&Member], stopping: &BTreeSet<Uuid>) -> Option<Strin
 }
 
 /// Refuses for each finding that stands for missing facts.
-pub(crate) fn doubts(findings: &[ExplainedFinding]) -> Ruling {
-    let mut ruling = Ruling::default();
+pub(crate) fn doubts(findings: &[Finding]) -> Verdict {
+    let mut verdict = Verdict::default();
     for finding in findings.iter().filter(|finding| finding.is_doubt()) {
-        ruling.object(Ground::Unknown, finding.described());
+        verdict.refuse(StopCode::Unknown, finding.described());
     }
 
-    ruling
+    verdict
 }
 
 /// Names the repairs that run. Each also works on other replicas than the node that leads it.

@@ -3,13 +3,13 @@
 
 use super::{
     StopCheck,
-    answer::{Gap, Ground, Ruling},
+    verdict::{StopCode, Verdict, WarningCode},
 };
 use crate::{
     observation::{FileSource, Layout},
     plan::finding::Code,
     scylla::{
-        cluster::{impediments::REMOVE_HOOK, members::Member},
+        cluster::{layout_reasons::REMOVE_HOOK, members::Member},
         facts::{gossip_key::disables_raft, node::Facts, pod::PodFacts},
     },
 };
@@ -21,11 +21,11 @@ impl StopCheck<'_> {
         &self,
         hosts: &BTreeSet<Uuid>,
         members: &[&Member],
-        ruling: &mut Ruling,
+        verdict: &mut Verdict,
     ) {
         if !self.view.reference.is_group0_node() {
-            self.check_stop_hooks(members, ruling);
-            self.warn_of_unread_configuration(members, ruling);
+            self.check_stop_hooks(members, verdict);
+            self.warn_of_unread_configuration(members, verdict);
         }
 
         if self.begins_schema_move(hosts) && !self.allows(Code::SchemaNotOnRaft) {
@@ -33,7 +33,7 @@ impl StopCheck<'_> {
                            undone: it gives consistent_cluster_management to the last node without \
                            it. Approve a Group0Upgrade with spec.rollout, or set that key to false. \
                            To move by hand, ask ok-to-stop with --allow SchemaNotOnRaft.";
-            ruling.object(Ground::Unhealthy, message);
+            verdict.refuse(StopCode::Unhealthy, message);
         }
     }
 
@@ -45,7 +45,7 @@ impl StopCheck<'_> {
         self.pod(member)?.layout.as_ref()
     }
 
-    fn check_stop_hooks(&self, members: &[&Member], ruling: &mut Ruling) {
+    fn check_stop_hooks(&self, members: &[&Member], verdict: &mut Verdict) {
         if self.allows(Code::StopHook) {
             return;
         }
@@ -58,12 +58,12 @@ impl StopCheck<'_> {
                      node, which then never starts again. {REMOVE_HOOK}",
                     member.node
                 );
-                ruling.object(Ground::Unhealthy, message);
+                verdict.refuse(StopCode::Unhealthy, message);
             }
         }
     }
 
-    fn warn_of_unread_configuration(&self, members: &[&Member], ruling: &mut Ruling) {
+    fn warn_of_unread_configuration(&self, members: &[&Member], verdict: &mut Verdict) {
         let cluster_facts = self.view.cluster_facts;
 
         let is_unread = |pod: &PodFacts| {
@@ -74,7 +74,7 @@ impl StopCheck<'_> {
         if members.iter().filter_map(|member| self.pod(member)).any(is_unread) {
             let message = "The scylla.yaml of the pod's next start was not read. That needs a \
                            ConfigMap that you may get.";
-            ruling.except(Gap::Configuration, message);
+            verdict.warn(WarningCode::Configuration, message);
         }
 
         // A roll judges the next start itself.
@@ -87,14 +87,14 @@ impl StopCheck<'_> {
         if cluster_facts.pods.is_empty() && lacks_file {
             let message = "The running settings stand for those of the next start. To read \
                            scylla.yaml, add --ssh.";
-            ruling.except(Gap::Configuration, message);
+            verdict.warn(WarningCode::Configuration, message);
         }
 
         let mut storages = answering().filter_map(|member| self.layout(member)?.storage.as_ref());
         if let Some(error) = storages.find_map(|storage| storage.pvcs.as_ref().err()) {
             let message =
                 format!("It is unknown whether the volume claims outlast the pod: {error}.");
-            ruling.except(Gap::Configuration, message);
+            verdict.warn(WarningCode::Configuration, message);
         }
     }
 

@@ -1,6 +1,6 @@
 //! Counts the replicas of each tablet or token range that are up during a stop.
 
-use super::answer::Consistency;
+use super::verdict::Consistency;
 use crate::{
     plan::quorum::Quorum,
     scylla::{

@@ -1,9 +1,8 @@
 //! Decides whether a dead host may be removed, or one that lives be decommissioned.
 
 use super::{
-    StopCheck,
-    answer::{Gap, Ground, Ruling, StopRemedy},
-    serves,
+    StopCheck, serves,
+    verdict::{StopCode, StopRemedy, Verdict, WarningCode},
 };
 use crate::scylla::{
     cluster::members::{Member, State, names},
@@ -13,7 +12,7 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 impl StopCheck<'_> {
-    pub fn removal(&self, host: Uuid) -> Ruling {
+    pub fn removal(&self, host: Uuid) -> Verdict {
         let view = self.view;
         let hosts = BTreeSet::from([host]);
 
@@ -23,38 +22,38 @@ impl StopCheck<'_> {
             member.is_none_or(|member| matches!(member.state, State::Down | State::Excluded));
         let stopped = if is_dead { hosts.clone() } else { BTreeSet::new() };
 
-        let mut ruling = self.missing_facts(&hosts);
-        self.check_voters(&stopped, &mut ruling);
+        let mut verdict = self.missing_facts(&hosts);
+        self.check_voters(&stopped, &mut verdict);
         for finding in self.forbidding(|policy| policy.removal, member.as_slice()) {
-            ruling.object(Ground::Unhealthy, finding.described());
+            verdict.refuse(StopCode::Unhealthy, finding.described());
         }
         if let Some(message) = member.and_then(neither_dead_nor_well) {
-            ruling.object(Ground::Unhealthy, message);
+            verdict.refuse(StopCode::Unhealthy, message);
         }
-        for message in self.operations(&mut ruling) {
-            ruling.object_with(Ground::Operation, message, vec![StopRemedy::Wait]);
+        for message in self.operations(&mut verdict) {
+            verdict.refuse_with(StopCode::Operation, message, vec![StopRemedy::Wait]);
         }
 
         let away = view.those(|other| other.host_id != host && !serves(other, &stopped));
-        self.check_others(&away, is_dead, &mut ruling);
+        self.check_others(&away, is_dead, &mut verdict);
         if view.members.iter().all(|other| other.host_id == host) {
-            ruling.object(Ground::Voters, "It is the only node. Add another one first.");
+            verdict.refuse(StopCode::Voters, "It is the only node. Add another one first.");
         }
 
         let lacks_rest_api = view.members.iter().all(|member| member.mode.is_none());
         if lacks_rest_api && member.is_some_and(|member| member.state == State::Down) {
             let message = "It is unknown whether the node is drained, and still runs. Add --ssh.";
-            ruling.except(Gap::Nodes, message);
+            verdict.warn(WarningCode::Nodes, message);
         }
 
-        self.check_room(host, &away, &mut ruling);
+        self.check_room(host, &away, &mut verdict);
         if is_dead {
-            self.check_replicas(&hosts, &hosts, &mut ruling);
+            self.check_replicas(&hosts, &hosts, &mut verdict);
         }
-        ruling
+        verdict
     }
 
-    fn check_others(&self, away: &[&Member], is_dead: bool, ruling: &mut Ruling) {
+    fn check_others(&self, away: &[&Member], is_dead: bool, verdict: &mut Verdict) {
         // ScyllaDB ignores excluded nodes only in a removal and a replacement.
         let mut needed = away.to_vec();
         if is_dead {
@@ -75,7 +74,7 @@ impl StopCheck<'_> {
             names(&needed),
             self.view.start_warning()
         );
-        ruling.object(Ground::Unhealthy, message);
+        verdict.refuse(StopCode::Unhealthy, message);
     }
 }
 

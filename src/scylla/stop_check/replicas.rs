@@ -1,11 +1,10 @@
 //! Finds the tablets and token ranges that lose a consistency level while some hosts are away.
 
 use super::{
-    StopCheck,
-    answer::{Consistency, Gap, Ground, Ruling, StopRemedy},
-    instead_of_start,
+    StopCheck, instead_of_start,
     outage::{FailingShares, Outage},
     serves,
+    verdict::{Consistency, StopCode, StopRemedy, Verdict, WarningCode},
 };
 use crate::{
     scylla::{
@@ -73,11 +72,11 @@ impl StopCheck<'_> {
         &self,
         hosts: &BTreeSet<Uuid>,
         hit: &BTreeSet<Uuid>,
-        ruling: &mut Ruling,
+        verdict: &mut Verdict,
     ) {
         let view = self.view;
-        let Some(placement) = self.placement(ruling) else { return };
-        let keyspaces = self.counted_keyspaces(placement, ruling);
+        let Some(placement) = self.placement(verdict) else { return };
+        let keyspaces = self.counted_keyspaces(placement, verdict);
 
         let locations = view.locations();
         let up = view.those(|member| serves(member, hosts) && !member.has_full_disk());
@@ -112,18 +111,18 @@ impl StopCheck<'_> {
             let mut away = staying;
             away.retain(|member| !outage.is_up(member.host_id));
             let message = format!("{cause} {}", self.remedy(placement, hosts, hit, &away));
-            ruling.object_with(Ground::Replicas, message, vec![StopRemedy::LowerNeeds]);
+            verdict.refuse_with(StopCode::Replicas, message, vec![StopRemedy::LowerNeeds]);
         }
         if let Some(message) = earlier.described("fails already") {
-            ruling.except(Gap::Failing, message);
+            verdict.warn(WarningCode::Failing, message);
         }
 
-        self.warn_of_unknown_replicas(placement, &keyspaces, &outage, ruling);
-        self.promise(keyspaces, ruling);
+        self.warn_of_unknown_replicas(placement, &keyspaces, &outage, verdict);
+        self.promise(keyspaces, verdict);
     }
 
     /// Returns `None` if there is no user data, or after a refusal.
-    pub(super) fn placement(&self, ruling: &mut Ruling) -> Option<&Placement> {
+    pub(super) fn placement(&self, verdict: &mut Verdict) -> Option<&Placement> {
         if self.view.reference.is_group0_node() {
             return None;
         }
@@ -131,7 +130,7 @@ impl StopCheck<'_> {
         if let Err(error) = self.view.placement {
             let message =
                 format!("The replicas of the data are not known: {error}. Ask the cluster again.");
-            ruling.object(Ground::Unknown, message);
+            verdict.refuse(StopCode::Unknown, message);
         }
         self.view.placement.ok()
     }
@@ -154,7 +153,7 @@ impl StopCheck<'_> {
     pub(super) fn counted_keyspaces<'p>(
         &self,
         placement: &'p Placement,
-        ruling: &mut Ruling,
+        verdict: &mut Verdict,
     ) -> BTreeSet<&'p str> {
         let reads_roles = self.reads_roles();
 
@@ -178,11 +177,11 @@ impl StopCheck<'_> {
         }
 
         // A removal asks twice.
-        if ruling.caveats.iter().all(|warning| warning.code != Gap::Keyspaces) {
-            ruling.except(Gap::Keyspaces, not_counted(&uncounted));
+        if verdict.warnings.iter().all(|warning| warning.code != WarningCode::Keyspaces) {
+            verdict.warn(WarningCode::Keyspaces, not_counted(&uncounted));
             if reads_roles.is_none() {
                 let message = "It is unknown whether logins need the replicas of system_auth.";
-                ruling.except(Gap::Logins, message);
+                verdict.warn(WarningCode::Logins, message);
             }
         }
 
@@ -252,7 +251,7 @@ impl StopCheck<'_> {
         placement: &Placement,
         keyspaces: &BTreeSet<&str>,
         outage: &Outage<'_>,
-        ruling: &mut Ruling,
+        verdict: &mut Verdict,
     ) {
         let view = self.view;
 
@@ -262,7 +261,7 @@ impl StopCheck<'_> {
         });
         if has_vnodes && !without_tokens.is_empty() {
             let message = format!("No tokens of {} are known.", names(&without_tokens));
-            ruling.except(Gap::Keyspaces, message);
+            verdict.warn(WarningCode::Keyspaces, message);
         }
 
         let unmeasured = view.those(|member| {
@@ -273,30 +272,30 @@ impl StopCheck<'_> {
         if !unmeasured.is_empty() {
             let message =
                 format!("ScyllaDB does not report the free disk space of {}.", names(&unmeasured));
-            ruling.except(Gap::Disks, message);
+            verdict.warn(WarningCode::Disks, message);
         }
 
         let data_centers = view.members.iter().map(|member| member.data_center.as_str());
         let stopped: BTreeSet<_> = data_centers.filter(|name| !outage.has_clients(name)).collect();
         if !stopped.is_empty() {
             let stopped = listed(&Vec::from_iter(stopped));
-            ruling.except(
-                Gap::Clients,
+            verdict.warn(
+                WarningCode::Clients,
                 format!("Clients in {stopped} must use another data centre."),
             );
         }
     }
 
-    fn promise(&self, mut keyspaces: BTreeSet<&str>, ruling: &mut Ruling) {
+    fn promise(&self, mut keyspaces: BTreeSet<&str>, verdict: &mut Verdict) {
         if keyspaces.remove(AUTH) {
-            ruling.covers.push("Logins keep working.".into());
+            verdict.covers.push("Logins keep working.".into());
         }
         if keyspaces.is_empty() {
             return;
         }
 
         let levels: Vec<_> = self.levels.iter().map(|level| level.name()).collect();
-        ruling.covers.push(format!(
+        verdict.covers.push(format!(
             "No tablet or token range loses {} in {}: {}.",
             levels.join(" or "),
             counted(keyspaces.len(), "keyspace"),

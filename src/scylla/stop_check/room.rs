@@ -3,7 +3,7 @@
 
 use super::{
     StopCheck,
-    answer::{Gap, Ground, Ruling},
+    verdict::{StopCode, Verdict, WarningCode},
 };
 use crate::{
     scylla::{
@@ -19,8 +19,8 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 impl StopCheck<'_> {
-    pub(super) fn check_room(&self, host: Uuid, away: &[&Member], ruling: &mut Ruling) {
-        let Some(placement) = self.placement(ruling) else { return };
+    pub(super) fn check_room(&self, host: Uuid, away: &[&Member], verdict: &mut Verdict) {
+        let Some(placement) = self.placement(verdict) else { return };
         let Some(leaving) = self.view.member(host) else { return };
         if !placement.stores(host) {
             return;
@@ -33,7 +33,7 @@ impl StopCheck<'_> {
         let locations: Vec<_> = takers.iter().map(|member| member.location()).collect();
         let locations = Vec::from_iter(&locations);
 
-        let mut too_wide = Vec::from_iter(self.counted_keyspaces(placement, ruling));
+        let mut too_wide = Vec::from_iter(self.counted_keyspaces(placement, verdict));
         too_wide.retain(|name| {
             let has_tablets = placement.with_tablets.contains(*name);
             !placement.keyspaces[*name].fits_without(&leaving.location(), has_tablets, &locations)
@@ -45,13 +45,13 @@ impl StopCheck<'_> {
                 listed(&too_wide),
                 leaving.data_center
             );
-            return ruling.object(Ground::Replicas, message);
+            return verdict.refuse(StopCode::Replicas, message);
         }
 
-        ruling.covers.push("Enough nodes and racks stay for the replicas.".into());
-        vnode_space(self.view, placement, &[host].into(), ruling);
+        verdict.covers.push("Enough nodes and racks stay for the replicas.".into());
+        vnode_space(self.view, placement, &[host].into(), verdict);
         if placement.names(host) {
-            tablet_space(placement, leaving, takers, ruling);
+            tablet_space(placement, leaving, takers, verdict);
         }
     }
 }
@@ -60,9 +60,9 @@ impl StopCheck<'_> {
 pub(crate) fn lack_of_space(view: &View<'_>, placement: &Placement, host: Uuid) -> Option<String> {
     let takers = view.those(|member| member.answers() && placement.stores(member.host_id));
 
-    let mut ruling = Ruling::default();
-    tablet_space(placement, view.member(host)?, takers, &mut ruling);
-    ruling.objections.pop().map(|reason| reason.message)
+    let mut verdict = Verdict::default();
+    tablet_space(placement, view.member(host)?, takers, &mut verdict);
+    verdict.reasons.pop().map(|reason| reason.message)
 }
 
 /// Compares the tablets of a host with the room on the nodes that would get them.
@@ -70,7 +70,7 @@ fn tablet_space(
     placement: &Placement,
     leaving: &Member,
     mut takers: Vec<&Member>,
-    ruling: &mut Ruling,
+    verdict: &mut Verdict,
 ) {
     takers.retain(|member| member.data_center == leaving.data_center);
     let racks: BTreeSet<_> = takers.iter().map(|member| &member.rack).collect();
@@ -84,14 +84,17 @@ fn tablet_space(
             "The disk space for the node's tablets is unknown. Check it with `df` on {}.",
             names(&takers)
         );
-        return ruling.except(Gap::Disks, message);
+        return verdict.warn(WarningCode::Disks, message);
     }
 
     // The leader may have no figure of a dead host. ScyllaDB keeps the nodes of a rack about equal.
     let needed = if let Some(disk) = leaving.disk {
         disk.tablets
     } else {
-        ruling.except(Gap::Disks, "The size of the node's tablets is estimated from other nodes.");
+        verdict.warn(
+            WarningCode::Disks,
+            "The size of the node's tablets is estimated from other nodes.",
+        );
         disks.iter().map(|disk| disk.tablets).fold(0, u64::max)
     };
     let room = disks.iter().map(|disk| disk.room).fold(0, u64::saturating_add);
@@ -103,12 +106,12 @@ fn tablet_space(
         names(&takers)
     );
     if needed < room {
-        ruling.covers.push(sizes);
+        verdict.covers.push(sizes);
     } else {
         let message = format!(
             "{sizes} A full node refuses writes. Replace the node, or first add one to its rack."
         );
-        ruling.object(Ground::Space, message);
+        verdict.refuse(StopCode::Space, message);
     }
 }
 
@@ -125,7 +128,7 @@ pub(crate) fn vnode_space(
     view: &View<'_>,
     placement: &Placement,
     leaving: &BTreeSet<Uuid>,
-    ruling: &mut Ruling,
+    verdict: &mut Verdict,
 ) {
     let mut replications = Vec::new();
     for (name, replication) in &placement.keyspaces {
@@ -144,7 +147,7 @@ pub(crate) fn vnode_space(
     let mut demands = Vec::new();
     for taker in takers {
         let Some(volume) = view.cluster_facts.volumes.get(&taker.host_id) else {
-            return ruling.except(Gap::Disks, unread_volume(view, taker));
+            return verdict.warn(WarningCode::Disks, unread_volume(view, taker));
         };
         let data = volume.data.saturating_sub(taker.disk.map_or(0, |disk| disk.tablets));
 
@@ -170,11 +173,11 @@ pub(crate) fn vnode_space(
         gigabytes(free)
     );
     if needed <= free {
-        ruling.covers.push(sizes);
+        verdict.covers.push(sizes);
     } else {
         let message =
             format!("{sizes} Delete snapshots that you do not need, or enlarge its disk.");
-        ruling.object(Ground::Space, message);
+        verdict.refuse(StopCode::Space, message);
     }
 }
 

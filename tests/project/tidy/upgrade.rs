@@ -43,5 +43,8 @@ fn a_step_that_knows_its_caller_is_found() {
     let found = |file: &str, code: &str| complaints(&format!("{FOLDER}{file}"), code).len();
     assert_eq!(found("steps/a.rs", "fn f() { super::super::drivers::decide() }"), 1);
     assert_eq!(found("checks/a.rs", "fn f() { input.request.is_cancelled }"), 1);
-    assert_eq!(found("drivers/a.rs", "fn f() { super::super::steps::f(input.request.is_cancelled) }"), 0);
+    assert_eq!(
+        found("drivers/a.rs", "fn f() { super::super::steps::f(input.request.is_cancelled) }"),
+        0
+    );
 }

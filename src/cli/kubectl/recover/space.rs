@@ -14,7 +14,7 @@ use crate::{
     },
     crd::Group0Upgrade,
     plan::finding::RefusalCode,
-    scylla::recovery::refusal::Refusal,
+    scylla::recovery::refusal::RecoveryReason,
     text::{listed, outline::Section},
 };
 
@@ -57,7 +57,7 @@ pub(super) async fn check(
 }
 
 /// The operator has a plan, so a node that this one reading has missed needs no advice.
-fn cause(refusal: &Refusal) -> String {
+fn cause(refusal: &RecoveryReason) -> String {
     let nodes = listed(&refusal.nodes);
 
     match refusal.code {
@@ -74,7 +74,8 @@ fn cause(refusal: &Refusal) -> String {
 #[test]
 fn a_missed_answer_is_named_without_advice() {
     let nodes = vec!["db-0".into()];
-    let refusal = Refusal::new(RefusalCode::SurvivorUnreadable, nodes, "Do not declare them lost.");
+    let refusal =
+        RecoveryReason::new(RefusalCode::SurvivorUnreadable, nodes, "Do not declare them lost.");
 
     assert_eq!(cause(&refusal), "this command has got no full answer from db-0");
 }

@@ -12,7 +12,7 @@ use crate::{
         recovery::steps::{RecoveryStep, StepKind},
         stop_check::{
             StopCheck,
-            answer::{Consistency, Ground},
+            verdict::{Consistency, StopCode},
         },
     },
     stored::journal::Mark,
@@ -118,7 +118,7 @@ impl LeaderRecovery<'_> {
     /// Returns the worst verdict on these members. To restart only some of them would gain nothing.
     fn restart_of(&self, view: &View<'_>, holders: &[&Member]) -> Restart {
         let findings = findings::of(view, STUCK_AFTER);
-        let gate = StopCheck {
+        let stop_check = StopCheck {
             view,
             findings: &findings,
             levels: &Consistency::USUAL,
@@ -129,20 +129,20 @@ impl LeaderRecovery<'_> {
 
         for holder in holders {
             let node = &holder.node;
-            let objections = gate.stop(&[holder.host_id].into()).objections;
-            let of = |ground| objections.iter().find(|objection| objection.code == ground);
+            let reasons = stop_check.stop(&[holder.host_id].into()).reasons;
+            let of = |ground| reasons.iter().find(|objection| objection.code == ground);
 
             let hazard = self.situation.restart_hazards.get(node).map(|why| format!("{why}."));
-            if let Some(why) = hazard.or_else(|| Some(of(Ground::Unhealthy)?.message.clone())) {
+            if let Some(why) = hazard.or_else(|| Some(of(StopCode::Unhealthy)?.message.clone())) {
                 return Restart::Forbidden { node: node.clone(), why };
             }
 
             let started = view.vitals(holder).and_then(|vitals| vitals.started);
-            if of(Ground::Replicas).is_some() {
+            if of(StopCode::Replicas).is_some() {
                 costs.push(format!("While {node} restarts, requests at QUORUM would fail."));
-            } else if of(Ground::Voters).is_some() {
+            } else if of(StopCode::Voters).is_some() {
                 costs.push(format!("While {node} restarts, group 0 would have no majority."));
-            } else if let Some(objection) = objections.first() {
+            } else if let Some(objection) = reasons.first() {
                 costs.push(objection.message.clone());
             } else if self.earlier_restarts(node, started) >= RESTARTS_MAX {
                 costs.push(format!("{node} has restarted {RESTARTS_MAX} times, and has new ones."));

@@ -7,7 +7,7 @@ use crate::{
         procedure::pods::is_pod,
         recovery::{
             RecoveryPlan, Situation,
-            refusal::Refusal,
+            refusal::RecoveryReason,
             safety_snapshot,
             steps::{RecoveryStep, StepKind, isolate},
             survivors::Survivor,
@@ -65,7 +65,7 @@ impl<'a> LeaderRecovery<'a> {
     }
 
     /// Refuses a plan that needs a new node for a host without a pod.
-    pub fn lacking_place(&self, plan: &RecoveryPlan) -> Option<Refusal> {
+    pub fn lacking_place(&self, plan: &RecoveryPlan) -> Option<RecoveryReason> {
         let fates = plan.led.iter().flat_map(|led| &led.fates);
         let unplaced = fates.filter(|(_, fate)| fate.is_replaced && !is_pod(&fate.node));
         let hosts: Vec<_> = unplaced.map(|(host, _)| host.to_string()).collect();
@@ -78,6 +78,6 @@ impl<'a> LeaderRecovery<'a> {
                        not in spec.clusterRef.statefulSets, add it. If a further pod still \
                        waits for its first join, remove that pod first. To remove the host instead, \
                        first lower the replication of the keyspaces.";
-        Some(Refusal::new(RefusalCode::UnknownState, hosts, message))
+        Some(RecoveryReason::new(RefusalCode::UnknownState, hosts, message))
     }
 }

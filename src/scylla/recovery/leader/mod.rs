@@ -17,7 +17,7 @@ pub(super) mod version_upgrade;
 
 use super::{
     Situation,
-    refusal::Refusal,
+    refusal::RecoveryReason,
     survivors::{RecoveryStage, Survivor},
 };
 use crate::{
@@ -56,7 +56,7 @@ pub(super) fn choose<'a>(survivors: &'a [Survivor<'a>]) -> Option<&'a Survivor<'
 pub(super) fn is_present(
     situation: &Situation<'_>,
     survivors: &[Survivor<'_>],
-) -> Result<(), Vec<Refusal>> {
+) -> Result<(), Vec<RecoveryReason>> {
     let Some(led) = situation.begun.as_ref().and_then(|begun| begun.led.as_ref()) else {
         return Ok(());
     };
@@ -74,7 +74,7 @@ pub(super) fn is_present(
         }
         Liveness::Alive | Liveness::Unknown => NOT_SEEN_DOWN,
     };
-    Err(vec![Refusal::new(RefusalCode::SurvivorStarting, vec![name], message)])
+    Err(vec![RecoveryReason::new(RefusalCode::SurvivorStarting, vec![name], message)])
 }
 
 fn find<'a>(survivors: &'a [Survivor<'a>], host: Uuid) -> Option<&'a Survivor<'a>> {

@@ -7,7 +7,7 @@ use crate::{
         cluster::liveness::{Liveness, Views},
         facts::{node::Member, states::Standing},
         recovery::{
-            refusal::{Refusal, no_view},
+            refusal::{RecoveryReason, no_view},
             survivors::names,
             version_upgrade,
         },
@@ -16,7 +16,7 @@ use crate::{
 use uuid::Uuid;
 
 impl LeaderRecovery<'_> {
-    pub fn objections(&self) -> Vec<Refusal> {
+    pub fn objections(&self) -> Vec<RecoveryReason> {
         let views = Views::of(self.survivors.iter().map(|node| node.facts));
         let own = [
             self.living(&views),
@@ -53,7 +53,7 @@ impl LeaderRecovery<'_> {
         }
     }
 
-    fn living(&self, views: &Views) -> Option<Refusal> {
+    fn living(&self, views: &Views) -> Option<RecoveryReason> {
         let answers = |host| {
             self.situation
                 .nodes
@@ -68,10 +68,10 @@ impl LeaderRecovery<'_> {
              the cluster never sees. Switch it off, and keep it off.{}",
             self.rollback_advice()
         );
-        unless_empty(Refusal::new(RefusalCode::LostNodeAlive, hosts, message))
+        unless_empty(RecoveryReason::new(RefusalCode::LostNodeAlive, hosts, message))
     }
 
-    fn unwitnessed(&self, views: &Views) -> Option<Refusal> {
+    fn unwitnessed(&self, views: &Views) -> Option<RecoveryReason> {
         // Once the new group exists, ScyllaDB itself refuses to exclude or remove a host that lives.
         if (self.new_group().is_some() && !self.keeps_group) || self.situation.is_assumed_down {
             return None;
@@ -87,18 +87,18 @@ impl LeaderRecovery<'_> {
         unless_empty(objection)
     }
 
-    fn in_third_group(&self) -> Option<Refusal> {
+    fn in_third_group(&self) -> Option<RecoveryReason> {
         let is_third = |group| group != self.former && Some(group) != self.new_group();
         let nodes =
             names(self.survivors.iter().filter(|node| node.facts.group.is_some_and(is_third)));
 
         let message = "The survivor is neither in the former group 0 nor in the leader's. Do \
                        not restart any node, and ask ScyllaDB's support.";
-        unless_empty(Refusal::new(RefusalCode::GroupsDiffer, nodes, message))
+        unless_empty(RecoveryReason::new(RefusalCode::GroupsDiffer, nodes, message))
     }
 
     /// Names the unresponsive survivors that the others see down, or else those that they do not.
-    fn absent(&self, views: &Views, are_down: bool) -> Option<Refusal> {
+    fn absent(&self, views: &Views, are_down: bool) -> Option<RecoveryReason> {
         // A replacement is unresponsive for hours. It is in the new group 0, or about to join it.
         let facts = self.leader.facts;
         let is_replacement = |host: Uuid| {
@@ -126,10 +126,10 @@ impl LeaderRecovery<'_> {
         } else {
             NOT_SEEN_DOWN
         };
-        unless_empty(Refusal::new(RefusalCode::SurvivorStarting, nodes, message))
+        unless_empty(RecoveryReason::new(RefusalCode::SurvivorStarting, nodes, message))
     }
 
-    fn of_release(&self) -> Option<Refusal> {
+    fn of_release(&self) -> Option<RecoveryReason> {
         match self.new_release {
             None if self.keeps_group => None,
             None => version_upgrade::forgotten(self.survivors, self.situation.supervisor),
@@ -141,6 +141,6 @@ impl LeaderRecovery<'_> {
     }
 }
 
-fn unless_empty(objection: Refusal) -> Option<Refusal> {
+fn unless_empty(objection: RecoveryReason) -> Option<RecoveryReason> {
     (!objection.nodes.is_empty()).then_some(objection)
 }

@@ -4,7 +4,7 @@ use super::due;
 use crate::{
     observation::{FileSource, Layout, PodName},
     plan::finding::RefusalCode,
-    scylla::{input::PlanInput, procedure::pods::FILE_VOLUME, recovery::refusal::Refusal},
+    scylla::{input::PlanInput, procedure::pods::FILE_VOLUME, recovery::refusal::RecoveryReason},
 };
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -13,7 +13,11 @@ const PATH: &str = "/etc/scylla/scylla.yaml";
 
 /// Each refusal ends with one command at most. A person runs these in their order. `survivor` has
 /// the file that all pods get.
-pub(super) fn refusals(input: &PlanInput<'_>, survivor: &PodName, cause: &str) -> Vec<Refusal> {
+pub(super) fn refusals(
+    input: &PlanInput<'_>,
+    survivor: &PodName,
+    cause: &str,
+) -> Vec<RecoveryReason> {
     let layouts = input.inventory.layouts().into_iter().flat_map(|all| &all.pods);
     let fixed = layouts.filter(|(_, layout)| layout.file.is_fixed());
     let racks: BTreeMap<_, _> = fixed.map(|(name, layout)| (name.rack, layout)).collect();
@@ -21,7 +25,11 @@ pub(super) fn refusals(input: &PlanInput<'_>, survivor: &PodName, cause: &str) -
     let mut refusals = Vec::new();
     for layout in racks.into_values() {
         for step in steps(input, layout, survivor, cause) {
-            refusals.push(Refusal::new(RefusalCode::WriteRefused, vec![layout.set.clone()], step));
+            refusals.push(RecoveryReason::new(
+                RefusalCode::WriteRefused,
+                vec![layout.set.clone()],
+                step,
+            ));
         }
     }
 

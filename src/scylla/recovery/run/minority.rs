@@ -7,17 +7,17 @@ use crate::{
     observation::{FileSource, Instance, PodName, PodState},
     plan::finding::RefusalCode,
     scylla::{
-        cluster::impediments::Impediment,
+        cluster::layout_reasons::LayoutReason,
         input::PlanInput,
         procedure::pods::parallel_start,
-        recovery::{RecoveryPlan, Situation, refusal::Refusal},
+        recovery::{RecoveryPlan, Situation, refusal::RecoveryReason},
         release::Release,
     },
     text::outline::Section,
 };
 
 /// Returns the reasons outside of the database for which no new pod could replace its host.
-pub(super) fn obstacles(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec<Refusal> {
+pub(super) fn obstacles(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec<RecoveryReason> {
     let names = situation.names_of_the_lost();
     let pods: Vec<_> =
         names.iter().filter_map(|pod| Some((pod, due::instance(input, pod)?))).collect();
@@ -43,15 +43,15 @@ pub(super) fn obstacles(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec
         refusals.extend(file::refusals(input, survivor, &cause));
     }
     if let Some(reason) = input.inventory.pods().and_then(|pods| pods.refused_write.as_ref()) {
-        let impediment = Impediment::RefusedWrite(reason.clone());
-        let message = format!("{} {}", impediment.cause(), impediment.remedy());
-        refusals.push(Refusal::new(RefusalCode::WriteRefused, Vec::new(), message));
+        let reason = LayoutReason::RefusedWrite(reason.clone());
+        let message = format!("{} {}", reason.cause(), reason.remedy());
+        refusals.push(RecoveryReason::new(RefusalCode::WriteRefused, Vec::new(), message));
     }
 
     refusals
 }
 
-fn of_scylla_operator(input: &PlanInput<'_>, pod: &str) -> Refusal {
+fn of_scylla_operator(input: &PlanInput<'_>, pod: &str) -> RecoveryReason {
     let message = format!(
         "Group 0 has its majority, so scylla-operator can replace this node itself. It deletes the \
          PVC for that. Replace one node at a time, and repair the data afterwards: kubectl label \
@@ -59,11 +59,11 @@ fn of_scylla_operator(input: &PlanInput<'_>, pod: &str) -> Refusal {
         due::namespace(input)
     );
 
-    Refusal::new(RefusalCode::NodesReplaced, vec![pod.into()], message)
+    RecoveryReason::new(RefusalCode::NodesReplaced, vec![pod.into()], message)
 }
 
 /// Refuses while Kubernetes would not create a new pod, because an earlier survivor is not Ready.
-fn of_order(input: &PlanInput<'_>, situation: &Situation<'_>) -> Option<Refusal> {
+fn of_order(input: &PlanInput<'_>, situation: &Situation<'_>) -> Option<RecoveryReason> {
     let (lost, pods) = (situation.names_of_the_lost(), || input.inventory.names());
 
     let awaits_creation = |pod: &&PodName| {
@@ -91,11 +91,11 @@ fn of_order(input: &PlanInput<'_>, situation: &Situation<'_>) -> Option<Refusal>
          PVCs: {}",
         parallel_start(&kubectl, &input.set_of(pod)?.name)
     );
-    Some(Refusal::new(RefusalCode::OrderedPods, vec![pod.name.clone()], message))
+    Some(RecoveryReason::new(RefusalCode::OrderedPods, vec![pod.name.clone()], message))
 }
 
 /// Refuses a release that no rollout has checked on any pod.
-fn of_release(situation: &Situation<'_>, pod: &str, instance: &Instance) -> Option<Refusal> {
+fn of_release(situation: &Situation<'_>, pod: &str, instance: &Instance) -> Option<RecoveryReason> {
     let next = instance.image.next_target()?;
     let running: Vec<Release> =
         situation.answers().filter_map(|facts| facts.version.parse().ok()).collect();
@@ -108,7 +108,7 @@ fn of_release(situation: &Situation<'_>, pod: &str, instance: &Instance) -> Opti
          again. Commit the new image once the node is replaced.",
         running.iter().min()?
     );
-    Some(Refusal::new(RefusalCode::TemplatePending, vec![pod.into()], message))
+    Some(RecoveryReason::new(RefusalCode::TemplatePending, vec![pod.into()], message))
 }
 
 /// Says what the approval means for a rollout that has not ended.

@@ -35,7 +35,7 @@ mod waits;
 
 pub(in crate::scylla) use outcome::Outcome;
 
-use super::{Situation, refusal::Refusal};
+use super::{Situation, refusal::RecoveryReason};
 use crate::{
     observation::{HostId, NodeFacts},
     plan::{blocker::Blocker, finding::RefusalCode},
@@ -231,7 +231,7 @@ fn await_raft(input: &PlanInput<'_>) -> Outcome {
 }
 
 /// Explains ScyllaDB's answer that a lost host is alive.
-fn contradicted(input: &PlanInput<'_>, contradiction: &Contradiction) -> Refusal {
+fn contradicted(input: &PlanInput<'_>, contradiction: &Contradiction) -> RecoveryReason {
     let message = format!(
         "ScyllaDB answers that a host which is declared lost is alive ({}). The recovery \
          has stopped. The cluster may now be split in two: change neither schema nor topology, \
@@ -242,14 +242,14 @@ fn contradicted(input: &PlanInput<'_>, contradiction: &Contradiction) -> Refusal
         Supervisor::of(input.inventory).wording.resume
     );
 
-    Refusal::new(RefusalCode::LostNodeAlive, vec![], message)
+    RecoveryReason::new(RefusalCode::LostNodeAlive, vec![], message)
 }
 
 /// Reports why no plan can be made now.
 fn refused(
     input: &PlanInput<'_>,
     active: Option<&RecoveryState>,
-    objections: Vec<Refusal>,
+    objections: Vec<RecoveryReason>,
 ) -> Outcome {
     let are_all = |code| objections.iter().all(|objection| objection.code == code);
     let is_needless = are_all(RefusalCode::NotNeeded);
@@ -266,7 +266,7 @@ fn refused(
         }
     }
 
-    let blocker = |Refusal { code, nodes, message, .. }| Blocker::RecoveryRefused {
+    let blocker = |RecoveryReason { code, nodes, message, .. }| Blocker::RecoveryRefused {
         code,
         nodes,
         why: message,

@@ -5,12 +5,12 @@ use crate::{
     observation::PodName,
     plan::finding::RefusalCode,
     scylla::{
-        cluster::impediments::{self, Impediment},
+        cluster::layout_reasons::{self, LayoutReason},
         input::PlanInput,
         observation::answers,
         recovery::{
             Situation,
-            refusal::{self, Refusal, RestartedPod},
+            refusal::{self, RecoveryReason, RestartedPod},
             version_upgrade,
         },
         release::version_upgrade::Target,
@@ -23,7 +23,7 @@ const ORDER_FOLLOWS: &str = "The StatefulSet also needs the podManagementPolicy 
 
 /// Returns the reasons why the operator must not restart the survivors' pods. For example, a pod's
 /// template may have changed after the pod was created.
-pub(super) fn of(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec<Refusal> {
+pub(super) fn of(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec<RecoveryReason> {
     let restarts = Restarts::new(input, situation);
     let names = || input.inventory.names();
 
@@ -33,17 +33,20 @@ pub(super) fn of(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec<Refusa
 
     // A parallel StatefulSet starts its missing pods at once, so none of them may be a seed then.
     let of_seeds = seeds::refusals(input, situation, restarts.is_led);
-    let is_premature =
-        |refusal: &mut Refusal| !of_seeds.is_empty() && refusal.code == RefusalCode::OrderedPods;
+    let is_premature = |refusal: &mut RecoveryReason| {
+        !of_seeds.is_empty() && refusal.code == RefusalCode::OrderedPods
+    };
     let of_order: Vec<_> = refusals.extract_if(.., is_premature).collect();
 
     refusals.extend(restarts.of_images());
     refusals.extend(restarts.unsettled());
     refusals.extend(of_seeds);
     refusals.extend(
-        of_order.into_iter().map(|refusal| Refusal { message: ORDER_FOLLOWS.into(), ..refusal }),
+        of_order
+            .into_iter()
+            .map(|refusal| RecoveryReason { message: ORDER_FOLLOWS.into(), ..refusal }),
     );
-    refusals.extend(of_impediments(
+    refusals.extend(of_layouts(
         input,
         situation,
         restarts.is_led,
@@ -53,7 +56,7 @@ pub(super) fn of(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec<Refusa
     if let Some(why) = input.inventory.answers().find_map(|node| node.rehearsal.as_ref()?.denial())
     {
         let message = format!("The plan could not be carried out: {why}.");
-        refusals.push(Refusal::new(RefusalCode::MissingRights, vec![], message));
+        refusals.push(RecoveryReason::new(RefusalCode::MissingRights, vec![], message));
     }
 
     refusals
@@ -78,7 +81,7 @@ impl<'a> Restarts<'a> {
         // scylla-operator permits no version upgrade.
         let may_change_release = offered.is_some() && !input.inventory.is_managed();
         let needs_leader =
-            impediments::needs_leader(input.inventory.answers().map(|node| &node.facts));
+            layout_reasons::needs_leader(input.inventory.answers().map(|node| &node.facts));
 
         Self {
             input,
@@ -141,7 +144,7 @@ impl<'a> Restarts<'a> {
         }
     }
 
-    fn of_images(&self) -> Vec<Refusal> {
+    fn of_images(&self) -> Vec<RecoveryReason> {
         let mut refusals = BTreeMap::new();
 
         for name in self.input.inventory.names() {
@@ -155,7 +158,7 @@ impl<'a> Restarts<'a> {
             for (code, message) in self.wrong_image(name).into_iter().chain(of_owner) {
                 let refusal = refusals
                     .entry(message.clone())
-                    .or_insert_with(|| Refusal::new(code, Vec::new(), message));
+                    .or_insert_with(|| RecoveryReason::new(code, Vec::new(), message));
                 refusal.nodes.push(name.name.clone());
             }
         }
@@ -163,7 +166,7 @@ impl<'a> Restarts<'a> {
         refusals.into_values().collect()
     }
 
-    fn unsettled(&self) -> Option<Refusal> {
+    fn unsettled(&self) -> Option<RecoveryReason> {
         self.input.inventory.pods()?;
 
         let names = self
@@ -176,17 +179,17 @@ impl<'a> Restarts<'a> {
         let message = "This pod or its StatefulSet has just changed, or cannot be read now. So the \
                        operator cannot tell what a restart would change. Wait, or check that both \
                        exist.";
-        (!pods.is_empty()).then(|| Refusal::new(RefusalCode::TemplatePending, pods, message))
+        (!pods.is_empty()).then(|| RecoveryReason::new(RefusalCode::TemplatePending, pods, message))
     }
 }
 
 /// Refuses for the reasons that `health` names while the cluster is whole.
-fn of_impediments(
+fn of_layouts(
     input: &PlanInput<'_>,
     situation: &Situation<'_>,
     is_led: bool,
     survivor: Option<&PodName>,
-) -> Vec<Refusal> {
+) -> Vec<RecoveryReason> {
     let sets = input.known_sets();
     let mut refusals = refusal::replaced(
         sets.filter_map(|set| Some((set.name.clone(), set.replaces_nodes.clone()?))),
@@ -194,10 +197,10 @@ fn of_impediments(
 
     // A person who only wants the plan writes the file by other means.
     let writes = situation.options.is_carried_out;
-    for (impediment, mut pods) in impediments::of(&answers::pods(input), is_led) {
-        let code = match impediment {
-            Impediment::UnknownServer(_) => RefusalCode::UnknownState,
-            Impediment::StopHook(_) => {
+    for (reason, mut pods) in layout_reasons::of(&answers::pods(input), is_led) {
+        let code = match reason {
+            LayoutReason::UnknownServer(_) => RefusalCode::UnknownState,
+            LayoutReason::StopHook(_) => {
                 // A lost pod's hook reaches no node.
                 let mut names = input.inventory.names();
                 if !names.any(|name| pods.contains(&name.name) && input.node(name).is_some()) {
@@ -205,25 +208,27 @@ fn of_impediments(
                 }
                 RefusalCode::WouldNotStart
             }
-            Impediment::RefusedWrite(_) if writes => {
+            LayoutReason::RefusedWrite(_) if writes => {
                 pods.clear();
                 RefusalCode::WriteRefused
             }
-            Impediment::FixedFile if writes => {
+            LayoutReason::FixedFile if writes => {
                 refusals.extend(
                     survivor
                         .into_iter()
-                        .flat_map(|pod| file::refusals(input, pod, &impediment.cause())),
+                        .flat_map(|pod| file::refusals(input, pod, &reason.cause())),
                 );
                 continue;
             }
-            Impediment::RefusedWrite(_) | Impediment::FixedFile | Impediment::ReplacedNodes(_) => {
+            LayoutReason::RefusedWrite(_)
+            | LayoutReason::FixedFile
+            | LayoutReason::ReplacedNodes(_) => {
                 continue;
             }
         };
 
-        let message = format!("{} {}", impediment.cause(), impediment.remedy());
-        refusals.push(Refusal::new(code, pods, message));
+        let message = format!("{} {}", reason.cause(), reason.remedy());
+        refusals.push(RecoveryReason::new(code, pods, message));
     }
 
     refusals

@@ -8,7 +8,7 @@ use crate::{
         facts::node::Facts,
         input::PlanInput,
         procedure::pods::{NAME_LABEL, seed_service},
-        recovery::{Situation, refusal::Refusal},
+        recovery::{Situation, refusal::RecoveryReason},
     },
     text::shell_word,
 };
@@ -23,7 +23,7 @@ pub(super) fn refusals(
     input: &PlanInput<'_>,
     situation: &Situation<'_>,
     is_led: bool,
-) -> Vec<Refusal> {
+) -> Vec<RecoveryReason> {
     let answering: BTreeSet<_> = situation.answers().map(|facts| facts.host_id).collect();
     let is_lost =
         |pod: &PodName| input.state.host_of(pod).is_none_or(|host| !answering.contains(&host.0));
@@ -61,7 +61,11 @@ pub(super) fn refusals(
                     "scylla.yaml names this pod as a seed. With an empty disk, it would found a \
                      new cluster. Make {survivor} the only seed in that ConfigMap, and in Git."
                 );
-                refusals.push(Refusal::new(RefusalCode::NoSeed, vec![pod.name.clone()], message));
+                refusals.push(RecoveryReason::new(
+                    RefusalCode::NoSeed,
+                    vec![pod.name.clone()],
+                    message,
+                ));
             }
             _ => {}
         }
@@ -73,20 +77,20 @@ pub(super) fn refusals(
         steps
             .into_iter()
             .flatten()
-            .map(|step| Refusal::new(RefusalCode::NoSeed, pods.clone(), step)),
+            .map(|step| RecoveryReason::new(RefusalCode::NoSeed, pods.clone(), step)),
     );
 
     refusals
 }
 
-fn without_address(input: &PlanInput<'_>, name: &PodName, instance: &Instance) -> Refusal {
+fn without_address(input: &PlanInput<'_>, name: &PodName, instance: &Instance) -> RecoveryReason {
     let message = format!(
         "The only survivor would not start again: scylla-operator takes the address of this lost \
          pod as its seed, and the pod has none, or loses it with its Node. Give up its data, so \
          that it runs elsewhere: {}",
         due::deletion_with_pod(input, &name.name, &instance.pvcs).command
     );
-    Refusal::new(RefusalCode::NoSeed, vec![name.name.clone()], message)
+    RecoveryReason::new(RefusalCode::NoSeed, vec![name.name.clone()], message)
 }
 
 /// A Service is no node's own address. That matters for a survivor, too: ScyllaDB refuses to start as its own seed

@@ -4,7 +4,7 @@ use super::context::Context;
 use crate::{
     observation::{HostId, PodName},
     plan::finding::RefusalCode,
-    scylla::recovery::refusal::Refusal,
+    scylla::recovery::refusal::RecoveryReason,
     text::listed,
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -39,13 +39,13 @@ pub(super) fn awaited(context: Context<'_>, nodes: &[&PodName]) -> String {
 }
 
 /// Returns the wait that takes the place of these refusals, if missed readings explain them all.
-pub(super) fn instead_of(context: Context<'_>, refusals: &[Refusal]) -> Option<String> {
+pub(super) fn instead_of(context: Context<'_>, refusals: &[RecoveryReason]) -> Option<String> {
     let inventory = context.input.inventory;
     let is_missed =
         |node: &&PodName| context.is_unresponsive(node) && context.surviving_host(node).is_some();
     let missed: Vec<_> = inventory.names().filter(is_missed).collect();
 
-    let is_of_unresponsive_node = |refusal: &Refusal| {
+    let is_of_unresponsive_node = |refusal: &RecoveryReason| {
         matches!(
             refusal.code,
             RefusalCode::NoSurvivor

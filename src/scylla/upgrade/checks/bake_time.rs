@@ -6,8 +6,8 @@ use crate::{
         coverage::Check,
         upgrade::{
             context::{ActiveRoll, Context},
-            reason::{Obstacle, wait::Wait},
-            roll::{Batch, Fault, lack::Lack},
+            reason::{CheckReason, returning::ReturnReason, wait::Wait},
+            roll::{Batch, HaltReason},
         },
     },
     stored::journal::Turn,
@@ -31,7 +31,7 @@ pub(crate) fn before_change(active: ActiveRoll<'_>, batch: &Batch) -> Result<(),
 
     for host in batch {
         if let Some(Err(error)) = own_check(context, *host) {
-            return Err(Wait::refused(Obstacle::BrokenCheck(error.clone())));
+            return Err(Wait::refused(CheckReason::BrokenCheck(error.clone())));
         }
     }
 
@@ -48,17 +48,17 @@ pub(crate) fn is_check_due(active: ActiveRoll<'_>, turn: &Turn) -> bool {
 }
 
 /// Returns the trial that a node must still pass.
-pub(crate) fn of(active: ActiveRoll<'_>, turn: &Turn) -> Result<Option<Lack>, Fault> {
+pub(crate) fn of(active: ActiveRoll<'_>, turn: &Turn) -> Result<Option<ReturnReason>, HaltReason> {
     // The user's check runs last, and may take so long that the verdict before it is outdated.
     match own_check(active.context, turn.host) {
-        Some(Err(error)) => return Err(Fault { why: error.clone(), alarm: None }),
+        Some(Err(error)) => return Err(HaltReason { why: error.clone(), alarm: None }),
         Some(Ok(())) => return Ok(None),
         None => {}
     }
 
     let of_clients = clients::judge(active, turn)?;
     let of_probes = readiness::judge(active, turn)?;
-    let of_user = active.context.request.check.is_some().then_some(Lack::OwnCheck);
+    let of_user = active.context.request.check.is_some().then_some(ReturnReason::OwnCheck);
 
     Ok(of_probes.or(of_clients).or(of_user))
 }

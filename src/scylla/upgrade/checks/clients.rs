@@ -11,8 +11,8 @@ use crate::{
         request::Risk,
         upgrade::{
             context::{ActiveRoll, Context},
-            reason::{Obstacle, Pending, wait::Wait},
-            roll::{Batch, Fault, lack::Lack},
+            reason::{CheckReason, PendingReason, returning::ReturnReason, wait::Wait},
+            roll::{Batch, HaltReason},
         },
     },
     stored::journal::{Canary, ClientPresence, RunState, Turn, TurnStage, canary::Verdict},
@@ -266,7 +266,7 @@ pub(crate) fn require_metrics(context: Context<'_>) -> Result<(), Wait> {
     }
 
     if let ClientPresence::Unreadable(error) = &context.run.clients {
-        let mut wait = Wait::refused(Obstacle::UnreadableMetrics(error.clone()));
+        let mut wait = Wait::refused(CheckReason::UnreadableMetrics(error.clone()));
         wait.needs.traffic = Some(FIRST_PROBE);
         return Err(wait);
     }
@@ -290,12 +290,12 @@ pub(crate) fn permit(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> 
 fn require_pass(active: ActiveRoll<'_>) -> Result<(), Wait> {
     let mut wait = match verdict(active) {
         Some(Verdict::Pass) => return Ok(()),
-        Some(Verdict::Fail(harm)) => Wait::refused(Obstacle::ClientErrors(harm.clone())),
+        Some(Verdict::Fail(harm)) => Wait::refused(CheckReason::ClientErrors(harm.clone())),
         Some(Verdict::Wait(why)) => match active.job.canary.distress() {
-            Some(failed) => Wait::on(Pending::FailingClients(failed)),
-            None => Wait::on(Pending::ClientVerdict(why.clone())),
+            Some(failed) => Wait::on(PendingReason::FailingClients(failed)),
+            None => Wait::on(PendingReason::ClientVerdict(why.clone())),
         },
-        None => Wait::on(Pending::ClientCount),
+        None => Wait::on(PendingReason::ClientCount),
     };
     request_count(active, &mut wait.needs);
 
@@ -316,7 +316,7 @@ fn require_test(active: ActiveRoll<'_>) -> Result<(), Wait> {
         return Ok(());
     }
 
-    let mut wait = Wait::held(Obstacle::Unwatched);
+    let mut wait = Wait::held(CheckReason::Unwatched);
     if are_wanted(context) {
         wait.needs.traffic = Some(SECOND_PROBE);
     }
@@ -325,7 +325,10 @@ fn require_test(active: ActiveRoll<'_>) -> Result<(), Wait> {
 
 /// Returns what the clients must still show of this node. Harm counts against the nodes that were
 /// changed last.
-pub(crate) fn judge(active: ActiveRoll<'_>, turn: &Turn) -> Result<Option<Lack>, Fault> {
+pub(crate) fn judge(
+    active: ActiveRoll<'_>,
+    turn: &Turn,
+) -> Result<Option<ReturnReason>, HaltReason> {
     let is_latest = turn.stage == TurnStage::Restarting
         || active.roll.turns.iter().all(|other| other.requested_at <= turn.requested_at);
     if !is_latest || !are_watched(active) {
@@ -335,9 +338,9 @@ pub(crate) fn judge(active: ActiveRoll<'_>, turn: &Turn) -> Result<Option<Lack>,
     match verdict(active) {
         Some(Verdict::Pass) => Ok(None),
         Some(Verdict::Fail(harm)) => {
-            Err(Fault { why: harm.clone(), alarm: Some(Risk::ClientErrors) })
+            Err(HaltReason { why: harm.clone(), alarm: Some(Risk::ClientErrors) })
         }
-        Some(Verdict::Wait(why)) => Ok(Some(Lack::ClientVerdict(why.clone()))),
-        None => Ok(Some(Lack::ClientCount)),
+        Some(Verdict::Wait(why)) => Ok(Some(ReturnReason::ClientVerdict(why.clone()))),
+        None => Ok(Some(ReturnReason::ClientCount)),
     }
 }

@@ -6,7 +6,7 @@ use crate::{
         request::Risk,
         upgrade::{
             context::{ActiveRoll, Context},
-            roll::Fault,
+            roll::HaltReason,
         },
     },
     stored::journal::{Turn, TurnStage},
@@ -60,7 +60,7 @@ fn crash_free_since(context: Context<'_>, turn: &Turn) -> Option<Timestamp> {
     if inspection.start_failure.is_some() { None } else { inspection.shows_crashes_since }
 }
 
-pub(crate) fn fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
+pub(crate) fn fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<HaltReason> {
     let context = active.context;
     let since = turn.watched_from.or(turn.requested_at)?;
     let pod = context.pod(turn.host);
@@ -73,7 +73,7 @@ pub(crate) fn fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
         && !is_left_over
     {
         let alarm = failure.is_crash.then_some(Risk::Crash);
-        return Some(Fault { why: failure.text.clone(), alarm });
+        return Some(HaltReason { why: failure.text.clone(), alarm });
     }
 
     if let Some(pod) = pod
@@ -81,7 +81,7 @@ pub(crate) fn fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
         && !is_former_pod
     {
         let alarm = pod.state.has_crashed().then_some(Risk::Crash);
-        return Some(Fault { why: why.clone(), alarm });
+        return Some(HaltReason { why: why.clone(), alarm });
     }
 
     // The next inspection brings the log, which says more than this.
@@ -90,7 +90,7 @@ pub(crate) fn fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
     if is_inspected && has_gone(active, turn) && active.serves(turn.host) {
         let why = "its server has started once more, so it has crashed, or somebody else has \
                    restarted it";
-        return Some(Fault { why: why.into(), alarm: Some(Risk::Crash) });
+        return Some(HaltReason { why: why.into(), alarm: Some(Risk::Crash) });
     }
 
     None

@@ -10,7 +10,7 @@ use crate::{
         settings::values::{self, Keys},
         upgrade::{
             context::ActiveRoll,
-            reason::{command::CommandObstacle, wait::Wait},
+            reason::{command::CommandReason, wait::Wait},
             roll::{Batch, diff},
         },
     },
@@ -62,7 +62,7 @@ pub(crate) fn check(active: ActiveRoll<'_>) -> Result<(), Wait> {
             && failure.is_crash
             && !context.accepts(Risk::Crash)
         {
-            return Err(Wait::refused(CommandObstacle::EarlierCrash {
+            return Err(Wait::refused(CommandReason::EarlierCrash {
                 node: active.view.name(host),
                 crash: failure.text.clone(),
             }));
@@ -87,7 +87,7 @@ fn check_halt(active: ActiveRoll<'_>, earlier: &Job, turn: &Turn) -> Result<(), 
         return Ok(());
     }
 
-    Err(Wait::refused(CommandObstacle::EarlierHalt {
+    Err(Wait::refused(CommandReason::EarlierHalt {
         node: turn.node.clone(),
         began_at: earlier.began_at,
         error: turn.error.clone(),

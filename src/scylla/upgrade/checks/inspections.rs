@@ -8,7 +8,7 @@ use crate::{
         request::Goal,
         upgrade::{
             context::Context,
-            reason::{Obstacle, machine::MachineFault, wait::Wait},
+            reason::{CheckReason, server::ServerReason, wait::Wait},
             roll::Batch,
         },
     },
@@ -37,9 +37,9 @@ pub(crate) fn require(context: Context<'_>, nodes: BTreeSet<PodName>) -> Result<
 pub(crate) fn require_files(context: Context<'_>, nodes: BTreeSet<PodName>) -> Result<(), Wait> {
     require(context, nodes.clone())?;
 
-    let faults: Vec<_> = nodes.iter().filter_map(|node| silence(context, node)).collect();
-    if !faults.is_empty() {
-        let obstacle = Obstacle::Machines { faults, cluster_size: context.cluster_size() };
+    let reasons: Vec<_> = nodes.iter().filter_map(|node| silence(context, node)).collect();
+    if !reasons.is_empty() {
+        let obstacle = CheckReason::Servers { reasons, cluster_size: context.cluster_size() };
         return Err(Wait::held(obstacle).needing(nodes).lasting(INSPECT_EVERY));
     }
 
@@ -47,7 +47,7 @@ pub(crate) fn require_files(context: Context<'_>, nodes: BTreeSet<PodName>) -> R
 }
 
 /// Returns the fault of a machine that cannot be reached, if its node does not answer either.
-fn silence(context: Context<'_>, node: &PodName) -> Option<(String, MachineFault)> {
+fn silence(context: Context<'_>, node: &PodName) -> Option<(String, ServerReason)> {
     let error = context.inventory().inspection(node)?.fault.clone()?;
     let answers = context.facts().any(|facts| context.node(facts.host_id) == Some(node));
 
@@ -55,7 +55,7 @@ fn silence(context: Context<'_>, node: &PodName) -> Option<(String, MachineFault
     let is_seen_down =
         members.any(|member| member.node == node.name && context.is_seen_down(member.host_id));
 
-    (!answers).then(|| (node.name.clone(), MachineFault::Silent { error, is_seen_down }))
+    (!answers).then(|| (node.name.clone(), ServerReason::Silent { error, is_seen_down }))
 }
 
 /// Fails unless this very observation has the configuration of these nodes, as far as the platform

@@ -5,7 +5,7 @@ use crate::{
         request::BeforeLast,
         upgrade::{
             context::{ActiveRoll, Context},
-            reason::{Reason, command::CommandObstacle, wait::Wait},
+            reason::{Reason, command::CommandReason, wait::Wait},
             roll::Batch,
         },
     },
@@ -58,7 +58,7 @@ pub(crate) fn check(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
 
     if !is_reached && let Some(host) = batch.difference(&active.options.preference.inside).next() {
         let node = active.view.name(*host);
-        return Err(Wait::refused(CommandObstacle::FailedOutsideDataCenter(node)));
+        return Err(Wait::refused(CommandReason::FailedOutsideDataCenter(node)));
     }
 
     Ok(())

@@ -9,7 +9,7 @@ use crate::scylla::{
         placement::{AUTH, Replication, WHOLE_CLUSTER},
     },
     request::Goal,
-    stop_check::{StopCheck, answer::Ground},
+    stop_check::{StopCheck, verdict::StopCode},
     upgrade::context::{ActiveRoll, Context},
 };
 use std::collections::BTreeMap;
@@ -55,10 +55,10 @@ pub(crate) fn needed_replication(context: Context<'_>, goal: Goal) -> Option<Rep
     }
 
     // Without any level of the clients, only the logins count.
-    let gate = StopCheck { view, findings: &[], levels: &[], ignored: &[], allowed: &[] };
+    let stop_check = StopCheck { view, findings: &[], levels: &[], ignored: &[], allowed: &[] };
     let locks_out = |host: Uuid| {
-        let objections = gate.stop(&[host].into()).objections;
-        objections.iter().any(|objection| objection.code == Ground::Replicas)
+        let reasons = stop_check.stop(&[host].into()).reasons;
+        reasons.iter().any(|reason| reason.code == StopCode::Replicas)
     };
     let mut restarting =
         view.facts().filter(|facts| goal == Goal::Restart || goal.miss(facts).is_some());

@@ -8,7 +8,7 @@ use crate::{
         request::{Risk, Target},
         upgrade::{
             context::Context,
-            reason::machine::{MachineFault, PackageRemedy, SigningKey},
+            reason::server::{PackageRemedy, ServerReason, SigningKey},
             roll,
         },
     },
@@ -70,19 +70,19 @@ pub(crate) fn are_kept(context: Context<'_>, job: &Job, host: Uuid) -> bool {
         && answer(context, host).is_some_and(can_keep)
 }
 
-pub(crate) fn fault(context: Context<'_>, job: &Job, host: Uuid) -> Option<MachineFault> {
+pub(crate) fn fault(context: Context<'_>, job: &Job, host: Uuid) -> Option<ServerReason> {
     let target = job.target()?;
 
     if let Some(flags) = &context.inspection(host)?.missing_flags
         && target.needs_newer_processor()
     {
-        return Some(MachineFault::OldProcessor { target, missing_flags: flags.clone() });
+        return Some(ServerReason::OldProcessor { target, missing_flags: flags.clone() });
     }
 
     of_install(context, job, host, target).or_else(|| of_rollback(context, job, host, target))
 }
 
-fn of_install(context: Context<'_>, job: &Job, host: Uuid, target: Target) -> Option<MachineFault> {
+fn of_install(context: Context<'_>, job: &Job, host: Uuid, target: Target) -> Option<ServerReason> {
     // A preparation may bring the repository or its key.
     if !job.changes.installs_packages() || job.changes.prepare.is_some() {
         return None;
@@ -92,7 +92,7 @@ fn of_install(context: Context<'_>, job: &Job, host: Uuid, target: Target) -> Op
     let Some(error) = &answer.error else {
         let own: Release = answer.server()?.parse().ok()?;
         let least = offered(context, target)?;
-        return (own != least).then_some(MachineFault::UnequalPatches { own, least });
+        return (own != least).then_some(ServerReason::UnequalPatches { own, least });
     };
 
     let releases: Vec<_> = answer
@@ -112,7 +112,7 @@ fn of_install(context: Context<'_>, job: &Job, host: Uuid, target: Target) -> Op
         PackageRemedy::ChooseRelease(releases)
     };
 
-    Some(MachineFault::CannotInstall { error: error.clone(), remedy })
+    Some(ServerReason::CannotInstall { error: error.clone(), remedy })
 }
 
 fn of_rollback(
@@ -120,13 +120,13 @@ fn of_rollback(
     job: &Job,
     host: Uuid,
     target: Target,
-) -> Option<MachineFault> {
+) -> Option<ServerReason> {
     let former = untouched(context, job, host)?;
     if context.accepts(Risk::NoRollback) {
         return None;
     }
     if target.rollback_restores_tables(former) {
-        return Some(MachineFault::RollbackNeedsTables(target));
+        return Some(ServerReason::RollbackNeedsTables(target));
     }
 
     let answer = answer(context, host)?;
@@ -146,7 +146,7 @@ fn of_rollback(
         }
     };
 
-    Some(MachineFault::NoFormerPackages { former, remedy })
+    Some(ServerReason::NoFormerPackages { former, remedy })
 }
 
 /// Leaves out the errors of other repositories.

@@ -5,7 +5,7 @@ use crate::{
     observation::{HostId, NodeFacts as _, Part},
     plan::{
         blocker::Blocker,
-        finding::{Code, Finding, Outcome},
+        finding::{Code, FindingSummary, Outcome},
         quorum::Quorum,
     },
     scylla::{
@@ -34,7 +34,7 @@ const WITNESSES: usize = 2;
 pub(crate) const POLL_EVERY: SignedDuration = SignedDuration::from_secs(1);
 
 /// Returns the findings as blockers. A lost majority comes first, because it matters most.
-pub(crate) fn blockers(mut findings: Vec<Finding>) -> Vec<Blocker> {
+pub(crate) fn blockers(mut findings: Vec<FindingSummary>) -> Vec<Blocker> {
     findings.sort_by_key(|finding| finding.code != Code::QuorumLost);
     findings.into_iter().map(|finding| Blocker::ClusterNotReady { finding }).collect()
 }
@@ -60,7 +60,7 @@ pub(crate) fn unmet(context: Context<'_>) -> Vec<Blocker> {
     // A remote member without an answer is a finding already.
     for (_, remote) in context.inventory().remote() {
         for what in remote_answer(remote).into_iter().flat_map(|node| &node.under_way) {
-            let finding = Finding {
+            let finding = FindingSummary {
                 code: Code::NotNormal,
                 outcome: Outcome::Todo,
                 nodes: vec![remote.address.clone()],
@@ -72,7 +72,7 @@ pub(crate) fn unmet(context: Context<'_>) -> Vec<Blocker> {
 
     // On this release, the topology cannot move to Raft. The summary says what to do.
     if blockers.is_empty() && context.verdict.next.is_none() {
-        let finding = Finding {
+        let finding = FindingSummary {
             code: Code::UnknownRelease,
             outcome: Outcome::Ready,
             nodes: Vec::new(),

@@ -20,7 +20,7 @@ use crate::{
         upgrade::{
             context::Context,
             reason::{
-                Obstacle, Reason, command::CommandObstacle, machine::MachineFault, wait::Wait,
+                CheckReason, Reason, command::CommandReason, server::ServerReason, wait::Wait,
             },
             roll::{self, Batch, hazards::Change},
         },
@@ -37,13 +37,13 @@ pub(super) const FREE_MIN: u64 = 256 << 20;
 pub(crate) fn check(context: Context<'_>, job: &Job, hosts: &Batch) -> Result<(), Wait> {
     inspections::require(context, context.all_nodes())?;
 
-    let obstacles = faults(context, job, hosts).into_iter().chain(mistyped_key(context, job));
+    let obstacles = reasons(context, job, hosts).into_iter().chain(mistyped_key(context, job));
     Wait::on_all(obstacles.map(Reason::Refused)).into_result()
 }
 
 /// Fails if these hosts cannot have their turn now.
 pub(crate) fn recheck(context: Context<'_>, job: &Job, hosts: &Batch) -> Result<(), Wait> {
-    let Some(obstacle) = faults(context, job, hosts) else {
+    let Some(obstacle) = reasons(context, job, hosts) else {
         return Ok(());
     };
 
@@ -56,13 +56,13 @@ pub(crate) fn recheck(context: Context<'_>, job: &Job, hosts: &Batch) -> Result<
     Err(wait.needing(context.nodes(hosts.iter().copied())).lasting(INSPECT_EVERY))
 }
 
-fn faults(context: Context<'_>, job: &Job, hosts: &Batch) -> Option<Obstacle> {
+fn reasons(context: Context<'_>, job: &Job, hosts: &Batch) -> Option<CheckReason> {
     if !context.covers(Check::MachineAccess) {
         return None;
     }
 
     let with_gossip_key: BTreeSet<_> = with_returned_gossip_key(context.input).collect();
-    let mut faults = Vec::new();
+    let mut reasons = Vec::new();
     for &host in hosts {
         if let Some(node) = context.node(host)
             && let Some(inspection) = context.inspection(host)
@@ -74,7 +74,7 @@ fn faults(context: Context<'_>, job: &Job, hosts: &Batch) -> Option<Obstacle> {
                 inspection,
                 has_gossip_key: with_gossip_key.contains(node),
             };
-            faults.extend(machine.faults().into_iter().map(|fault| (node.name.clone(), fault)));
+            reasons.extend(machine.reasons().into_iter().map(|fault| (node.name.clone(), fault)));
         }
     }
 
@@ -82,31 +82,31 @@ fn faults(context: Context<'_>, job: &Job, hosts: &Batch) -> Option<Obstacle> {
         if let Some(node) = context.node(facts.host_id) {
             let of_finished =
                 [other_packages(context, job, facts), filled_disk(context, job, facts)];
-            faults
+            reasons
                 .extend(of_finished.into_iter().flatten().map(|fault| (node.name.clone(), fault)));
         }
     }
 
-    if faults.is_empty() {
+    if reasons.is_empty() {
         return None;
     }
-    Some(Obstacle::Machines { faults, cluster_size: context.cluster_size() })
+    Some(CheckReason::Servers { reasons, cluster_size: context.cluster_size() })
 }
 
 /// Finds a node that runs the new release, but would start with another. After the last node, that
 /// start fails.
-fn other_packages(context: Context<'_>, job: &Job, facts: &Facts) -> Option<MachineFault> {
+fn other_packages(context: Context<'_>, job: &Job, facts: &Facts) -> Option<ServerReason> {
     let target = job.target()?;
     if job.goal.miss(facts).is_some() || context.accepts(Risk::OtherPackages) {
         return None;
     }
 
     let installed = context.fresh_inspection(facts.host_id)?.release.as_ref()?.parse().ok()?;
-    (!target.is(installed)).then_some(MachineFault::OtherPackages { target, installed })
+    (!target.is(installed)).then_some(ServerReason::OtherPackages { target, installed })
 }
 
 /// Finds a node whose snapshot has grown until its disk is nearly full.
-fn filled_disk(context: Context<'_>, job: &Job, facts: &Facts) -> Option<MachineFault> {
+fn filled_disk(context: Context<'_>, job: &Job, facts: &Facts) -> Option<ServerReason> {
     // The cure of a node that is down comes first.
     if !job.snapshots.contains(&facts.host_id)
         || context.accepts(Risk::LittleSpace)
@@ -116,11 +116,11 @@ fn filled_disk(context: Context<'_>, job: &Job, facts: &Facts) -> Option<Machine
     }
 
     let free = context.inspection(facts.host_id)?.free_bytes?;
-    (free < FREE_MIN).then(|| MachineFault::FilledBySnapshot { free, tag: job.tag() })
+    (free < FREE_MIN).then(|| ServerReason::FilledBySnapshot { free, tag: job.tag() })
 }
 
 /// Finds a key to remove that neither a server nor a file knows.
-fn mistyped_key(context: Context<'_>, job: &Job) -> Option<Obstacle> {
+fn mistyped_key(context: Context<'_>, job: &Job) -> Option<CheckReason> {
     let inventory = context.inventory();
     let inspections: Vec<_> =
         inventory.names().filter_map(|name| inventory.inspection(name)).collect();
@@ -130,7 +130,7 @@ fn mistyped_key(context: Context<'_>, job: &Job) -> Option<Obstacle> {
 
     for (key, value) in &job.changes.settings {
         if value.is_none() && inspections.iter().all(|inspection| lacks_key(inspection, key)) {
-            return Some(CommandObstacle::MistypedKey { key: key.clone() }.into());
+            return Some(CommandReason::MistypedKey { key: key.clone() }.into());
         }
     }
 
@@ -160,92 +160,92 @@ struct Machine<'a> {
 }
 
 impl Machine<'_> {
-    fn faults(&self) -> Vec<MachineFault> {
-        let mut faults = Vec::new();
+    fn reasons(&self) -> Vec<ServerReason> {
+        let mut reasons = Vec::new();
         if let Some(fault) = self.access() {
-            faults.push(fault);
+            reasons.push(fault);
         } else {
-            faults.extend(self.gossip_key());
-            faults.extend(self.file().or_else(|| self.settings()).or_else(|| self.start()));
-            faults.extend(self.release());
-            faults.extend(self.space());
+            reasons.extend(self.gossip_key());
+            reasons.extend(self.file().or_else(|| self.settings()).or_else(|| self.start()));
+            reasons.extend(self.release());
+            reasons.extend(self.space());
         }
 
-        faults.extend(packages::fault(self.context, self.job, self.host));
-        faults
+        reasons.extend(packages::fault(self.context, self.job, self.host));
+        reasons
     }
 
     fn running(&self) -> Option<Release> {
         roll::release(self.context.view?, self.host)
     }
 
-    fn access(&self) -> Option<MachineFault> {
+    fn access(&self) -> Option<ServerReason> {
         let access = &self.context.request.access;
 
         if let Some(error) = &self.inspection.fault {
             if self.running().is_none() {
                 let is_seen_down = self.context.is_seen_down(self.host);
-                return Some(MachineFault::Silent { error: error.clone(), is_seen_down });
+                return Some(ServerReason::Silent { error: error.clone(), is_seen_down });
             }
-            return Some(MachineFault::Unreachable(error.clone()));
+            return Some(ServerReason::Unreachable(error.clone()));
         }
         if !self.job.changes.settings.is_empty() && !access.can_configure {
-            return Some(MachineFault::CannotConfigure);
+            return Some(ServerReason::CannotConfigure);
         }
         if self.job.changes.installs_packages() && access.has_hooks {
-            return Some(MachineFault::PackagesWithHooks);
+            return Some(ServerReason::PackagesWithHooks);
         }
         if let Some(Service::Ended(error)) = &self.inspection.service
             && self.running().is_some()
         {
-            return Some(MachineFault::WrongService(error.clone()));
+            return Some(ServerReason::WrongService(error.clone()));
         }
 
         None
     }
 
-    fn gossip_key(&self) -> Option<MachineFault> {
+    fn gossip_key(&self) -> Option<ServerReason> {
         let key = self.context.gossip_key();
         let stays =
             self.job.goal == Goal::Restart && !self.job.changes.settings.contains_key(key.name());
 
-        (self.has_gossip_key && stays).then_some(MachineFault::ReturnedGossipKey(key))
+        (self.has_gossip_key && stays).then_some(ServerReason::ReturnedGossipKey(key))
     }
 
-    fn file(&self) -> Option<MachineFault> {
+    fn file(&self) -> Option<ServerReason> {
         let access = &self.context.request.access;
         let changes = &self.job.changes;
 
         let file = match &self.inspection.configuration {
             Some(Ok(file)) => file,
             Some(Err(_)) if changes.is_empty() && access.has_hooks => return None,
-            Some(Err(error)) => return Some(MachineFault::UnreadableFile(error.clone())),
+            Some(Err(error)) => return Some(ServerReason::UnreadableFile(error.clone())),
             None => {
                 let undoes_settings = self.job.undoes.is_some() && !changes.settings.is_empty();
                 return (undoes_settings && access.can_restart)
-                    .then_some(MachineFault::RollbackNeedsFile);
+                    .then_some(ServerReason::RollbackNeedsFile);
             }
         };
 
         if let Some(line) = file.invalid_line
             && !self.context.accepts(Risk::UnparsedFile)
         {
-            return Some(MachineFault::InvalidYaml { path: file.place.clone(), line });
+            return Some(ServerReason::InvalidYaml { path: file.place.clone(), line });
         }
         if let Err(error) = file.check_undoing(self.job.settings(self.host)) {
-            return Some(MachineFault::UneditableFile(error));
+            return Some(ServerReason::UneditableFile(error));
         }
         if access.keeps_copy
             && !changes.is_empty()
             && let Err(error) = file.changed(self.job.settings(self.host))
         {
-            return Some(MachineFault::UneditableFile(error));
+            return Some(ServerReason::UneditableFile(error));
         }
 
         None
     }
 
-    fn settings(&self) -> Option<MachineFault> {
+    fn settings(&self) -> Option<ServerReason> {
         // The former values of a rollback have worked before.
         if self.job.undoes.is_some() {
             return None;
@@ -259,7 +259,7 @@ impl Machine<'_> {
         if let Some(server) = &self.inspection.in_effect
             && let Some(hazard) = change.without_effect(server, self.job.changes.prepare.is_some())
         {
-            return Some(MachineFault::Hazards(vec![hazard]));
+            return Some(ServerReason::Settings(vec![hazard]));
         }
 
         let is_shared = self.job.chosen.len() != 1;
@@ -270,11 +270,11 @@ impl Machine<'_> {
         hazards.extend(change.danger(self.context.request.access.connection, is_shared));
         hazards.retain(|hazard| !hazard.risk().is_some_and(|risk| self.context.accepts(risk)));
 
-        if hazards.is_empty() { None } else { Some(MachineFault::Hazards(hazards)) }
+        if hazards.is_empty() { None } else { Some(ServerReason::Settings(hazards)) }
     }
 
     /// Asks the start conditions for the file and the release that the node gets.
-    fn start(&self) -> Option<MachineFault> {
+    fn start(&self) -> Option<ServerReason> {
         let (view, job) = (self.context.view?, self.job);
         if job.undoes.is_some() || self.context.accepts(Risk::RiskySetting) {
             return None;
@@ -293,10 +293,10 @@ impl Machine<'_> {
         }
 
         let violation = start.with_release(job.target()).violations().into_iter().next()?;
-        Some(MachineFault::RefusedStart(violation))
+        Some(ServerReason::RefusedStart(violation))
     }
 
-    fn release(&self) -> Option<MachineFault> {
+    fn release(&self) -> Option<ServerReason> {
         let job = self.job;
 
         if let Some(former) = job.restored_release_of(self.host) {
@@ -305,7 +305,7 @@ impl Machine<'_> {
             if is_restored || job.changes.install.is_some() {
                 return None;
             }
-            return Some(MachineFault::NoReinstall { former: former.into() });
+            return Some(ServerReason::NoReinstall { former: former.into() });
         }
 
         let installed: Release = self.inspection.release.as_ref()?.parse().ok()?;
@@ -314,11 +314,11 @@ impl Machine<'_> {
             || job.target().is_some_and(|target| target.is(installed))
             || job.snapshots.contains(&self.host);
 
-        (!is_expected).then_some(MachineFault::OtherRelease { running, installed })
+        (!is_expected).then_some(ServerReason::OtherRelease { running, installed })
     }
 
     /// Compaction writes all data anew in the end, while the snapshot keeps the former files.
-    fn space(&self) -> Option<MachineFault> {
+    fn space(&self) -> Option<ServerReason> {
         let takes_snapshot = self.job.installs()
             && !self.job.snapshots.contains(&self.host)
             && !self.context.accepts(Risk::NoSnapshot);
@@ -333,7 +333,7 @@ impl Machine<'_> {
             Some(_) | None => FREE_MIN,
         };
 
-        (free < needed).then_some(MachineFault::LittleSpace {
+        (free < needed).then_some(ServerReason::LittleSpace {
             free,
             needed,
             fits_system: free >= FREE_MIN,

@@ -7,11 +7,12 @@ use crate::{
         request::Goal,
         upgrade::{
             context::{ActiveRoll, Context},
-            reason::{NodeFailure, Pending, Reason, wait::Wait},
-            roll::{
-                self, Batch, Effect,
-                lack::{Lack, Returning},
+            reason::{
+                NodeFailure, PendingReason, Reason,
+                returning::{ReturnReason, Returning},
+                wait::Wait,
             },
+            roll::{self, Batch, Effect},
         },
     },
     stored::journal::{ClientPresence, FailedAction, Job, Roll, RunState, Turn, TurnStage},
@@ -101,7 +102,9 @@ fn after_restart(active: ActiveRoll<'_>, turn: &Turn) -> Effect {
 
     match bake_time::of(active, turn) {
         Err(fault) => effect.fault = Some(fault),
-        Ok(None) if crashes::has_gone(active, turn) => effect.bake_time = Some(Lack::Inspection),
+        Ok(None) if crashes::has_gone(active, turn) => {
+            effect.bake_time = Some(ReturnReason::Inspection)
+        }
         Ok(lack) => effect.bake_time = lack,
     }
 
@@ -129,7 +132,8 @@ pub(crate) fn wait(active: ActiveRoll<'_>) -> Wait {
 
     if !context.returning.is_empty() {
         let is_refused = context.failed_action().is_some();
-        wait.reasons.push(Pending::Return { nodes: context.returning.to_vec(), is_refused }.into());
+        wait.reasons
+            .push(PendingReason::Return { nodes: context.returning.to_vec(), is_refused }.into());
     }
 
     clients::count_if_due(active, &mut wait.needs);

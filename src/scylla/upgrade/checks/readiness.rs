@@ -7,10 +7,11 @@ use crate::{
         upgrade::{
             context::{ActiveRoll, Context},
             reason::{
-                pod::{PodObstacle, UnreadyPod},
+                pod::{PodReason, UnreadyPod},
+                returning::ReturnReason,
                 wait::Wait,
             },
-            roll::{Batch, Fault, lack::Lack},
+            roll::{Batch, HaltReason},
         },
     },
     stored::journal::{Turn, TurnStage},
@@ -123,7 +124,10 @@ pub(crate) fn awaits_predecessor(context: Context<'_>, name: &PodName) -> bool {
 }
 
 /// Returns what a pod on trial lacks. Fails once its node has served for too long without that.
-pub(crate) fn judge(active: ActiveRoll<'_>, turn: &Turn) -> Result<Option<Lack>, Fault> {
+pub(crate) fn judge(
+    active: ActiveRoll<'_>,
+    turn: &Turn,
+) -> Result<Option<ReturnReason>, HaltReason> {
     let (TurnStage::Restarting, Some(why)) = (turn.stage, failure(active.context, turn.host))
     else {
         return Ok(None);
@@ -132,10 +136,10 @@ pub(crate) fn judge(active: ActiveRoll<'_>, turn: &Turn) -> Result<Option<Lack>,
     let deadline = active.context.request.ready_within;
     if turn.back_at.is_some_and(|at| active.view.age(at).abs() >= deadline) {
         let why = format!("its node serves, but its pod is not Ready: {why}");
-        return Err(Fault { why, alarm: None });
+        return Err(HaltReason { why, alarm: None });
     }
 
-    Ok(Some(Lack::Readiness(why.into())))
+    Ok(Some(ReturnReason::Readiness(why.into())))
 }
 
 /// Fails if another pod is not Ready, unless the next one is not Ready either, and would return.
@@ -151,13 +155,13 @@ pub(crate) fn of_others(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wai
 
     for pod in unready(context).into_iter().filter(|pod| pod.name != *next) {
         if holds_back(context, &pod.name, next) {
-            return Err(Wait::held(PodObstacle::UnreadyPredecessor { pod, next: next.clone() }));
+            return Err(Wait::held(PodReason::UnreadyPredecessor { pod, next: next.clone() }));
         }
 
         // A pod that has the change may be unready because of it.
         let has_change = !outdated.contains(&pod.name) && !awaits_predecessor(context, &pod.name);
         if is_ready || (!is_fix && has_change) {
-            return Err(Wait::held(PodObstacle::Unready(pod)));
+            return Err(Wait::held(PodReason::Unready(pod)));
         }
     }
 
@@ -166,7 +170,7 @@ pub(crate) fn of_others(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wai
 
 /// Finds an unready pod that needs its restart, and a pod behind it that is down. The first must not
 /// stop before the second is back, and the second does not return before the first is Ready.
-pub(crate) fn deadlock(active: ActiveRoll<'_>) -> Option<(Uuid, PodObstacle)> {
+pub(crate) fn deadlock(active: ActiveRoll<'_>) -> Option<(Uuid, PodReason)> {
     let context = active.context;
 
     // A pod that has never joined costs no vote. A member may run in one that we cannot identify.
@@ -187,6 +191,6 @@ pub(crate) fn deadlock(active: ActiveRoll<'_>) -> Option<(Uuid, PodObstacle)> {
     let first = pods.iter().find(|pod| holds_back(context, &pod.name, &down.name))?;
 
     let host = waiting.iter().find(|turn| context.node(turn.host) == Some(&first.name))?.host;
-    let obstacle = PodObstacle::Deadlock { pod: first.clone(), down: down.name.clone() };
+    let obstacle = PodReason::Deadlock { pod: first.clone(), down: down.name.clone() };
     (active.serves(host) && failure(context, host).is_some()).then_some((host, obstacle))
 }

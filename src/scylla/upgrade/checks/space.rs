@@ -9,7 +9,7 @@ use crate::{
         request::Risk,
         upgrade::{
             context::{ActiveRoll, Context},
-            reason::{Pending, pod::PodObstacle, wait::Wait},
+            reason::{PendingReason, pod::PodReason, wait::Wait},
         },
     },
     stored::journal::{Job, snapshot_name},
@@ -45,13 +45,13 @@ pub(crate) fn require_room(active: ActiveRoll<'_>) -> Result<(), Wait> {
 
 fn of_host(context: Context<'_>, job: &Job, host: Uuid) -> Result<(), Wait> {
     let (Some(pod), Some(instance)) = (context.node(host), context.instance(host)) else {
-        return Err(Wait::held(PodObstacle::HostWithoutPod));
+        return Err(Wait::held(PodReason::HostWithoutPod));
     };
     let unknown = |why: &str| {
-        Wait::refused(PodObstacle::UnknownSpace { pod: pod.clone(), why: why.to_owned() })
+        Wait::refused(PodReason::UnknownSpace { pod: pod.clone(), why: why.to_owned() })
     };
     let space = match &instance.space {
-        None => return Err(Wait::on(Pending::FreeSpace).lasting(READ_AFTER)),
+        None => return Err(Wait::on(PendingReason::FreeSpace).lasting(READ_AFTER)),
         Some(Err(why)) => return Err(unknown(why)),
         Some(Ok(space)) => space,
     };
@@ -70,7 +70,7 @@ fn of_host(context: Context<'_>, job: &Job, host: Uuid) -> Result<(), Wait> {
     }
 
     let is_estimate = space.free.is_none();
-    Err(Wait::refused(PodObstacle::LittleSpace { pod: pod.clone(), free, needed, is_estimate }))
+    Err(Wait::refused(PodReason::LittleSpace { pod: pod.clone(), free, needed, is_estimate }))
 }
 
 /// Returns the free space once the snapshots with these tags are deleted. Without the server's

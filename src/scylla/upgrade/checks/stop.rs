@@ -12,11 +12,11 @@ use crate::{
         request::Risk,
         stop_check::{
             self,
-            answer::{Ground, Objection},
+            verdict::{StopCode, StopReason},
         },
         upgrade::{
             context::{ActiveRoll, Context},
-            reason::{Obstacle, Reason, wait::Wait},
+            reason::{CheckReason, Reason, wait::Wait},
             roll::{Batch, Next},
         },
     },
@@ -41,7 +41,7 @@ pub(crate) fn clear(active: ActiveRoll<'_>, next: Next) -> Result<Cleared, Wait>
             before_change(active, &batch)?;
             unless_reverted(active, batch)
         }
-        Next::Refused(objections) => Err(refusal(active.view, objections)),
+        Next::Refused(reasons) => Err(refusal(active.view, reasons)),
         Next::Wait | Next::Failed | Next::Done => Err(progress::wait(active)),
     }
 }
@@ -86,18 +86,18 @@ pub(crate) fn without_repair(context: Context<'_>) -> Result<(), Wait> {
     }
 
     match context.view.and_then(stop_check::repairs) {
-        Some(repair) => Err(Wait::held(Obstacle::RunningRepair(repair)).lasting(INSPECT_EVERY)),
+        Some(repair) => Err(Wait::held(CheckReason::RunningRepair(repair)).lasting(INSPECT_EVERY)),
         None => Ok(()),
     }
 }
 
-/// Returns the objections of the gate as reasons.
-pub(crate) fn refusal(view: &View<'_>, objections: Vec<Objection>) -> Wait {
+/// Returns the reasons of the pre-stop check as a wait.
+pub(crate) fn refusal(view: &View<'_>, reasons: Vec<StopReason>) -> Wait {
     let is_whole =
         view.members.iter().all(|member| member.state == State::Up && member.unseen_by.is_empty());
 
-    Wait::on_all(objections.into_iter().map(|objection| Reason::StopCheck {
-        is_lasting: is_whole && matches!(objection.code, Ground::Replicas | Ground::Voters),
-        objection,
+    Wait::on_all(reasons.into_iter().map(|reason| Reason::StopCheck {
+        is_lasting: is_whole && matches!(reason.code, StopCode::Replicas | StopCode::Voters),
+        reason,
     }))
 }

@@ -5,8 +5,8 @@ pub(super) mod approval;
 pub(super) mod migration;
 
 use super::{
-    reason::{pod::PodObstacle, wait::Wait},
-    roll::{self, Batch, lack::Returning, options::RollOptions},
+    reason::{pod::PodReason, returning::Returning, wait::Wait},
+    roll::{self, Batch, options::RollOptions},
 };
 use crate::{
     observation::{Configuration, HostId, Inspection, Instance, Pod, PodName, Traffic},
@@ -127,7 +127,7 @@ impl<'a> Context<'a> {
     /// Returns the first host of a batch with its node, which gets the request.
     pub fn first_of(self, batch: &Batch) -> Result<(Uuid, &'a PodName), Wait> {
         let first = batch.first().and_then(|host| Some((*host, self.node(*host)?)));
-        first.ok_or_else(|| Wait::held(PodObstacle::HostWithoutPod))
+        first.ok_or_else(|| Wait::held(PodReason::HostWithoutPod))
     }
 
     pub fn instance(self, host: Uuid) -> Option<&'a Instance> {

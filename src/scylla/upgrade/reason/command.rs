@@ -1,10 +1,10 @@
-//! The obstacles that only `roll` and `upgrade` have.
+//! The reasons that only `roll` and `upgrade` have.
 
 use crate::{
     observation::PodName,
     scylla::{
         cluster::downgrade::Downgrade,
-        findings::finding::ExplainedFinding,
+        findings::finding::Finding,
         release::Release,
         request::{Origin, Risk, Target},
     },
@@ -15,7 +15,7 @@ use k8s_openapi::jiff::Timestamp;
 /// Why a command cannot go on. A lone text is the name of a node, unless its variant says
 /// otherwise.
 #[derive(Clone, Debug)]
-pub(crate) enum CommandObstacle {
+pub(crate) enum CommandReason {
     FailedTask {
         task: MaintenanceTask,
         error: String,
@@ -27,7 +27,7 @@ pub(crate) enum CommandObstacle {
     PendingStop,
     /// Each command of the remedy comes with its node.
     Finding {
-        finding: Box<ExplainedFinding>,
+        finding: Box<Finding>,
         commands: Vec<(String, String)>,
     },
     /// The `complaint` comes with its node.
@@ -35,7 +35,7 @@ pub(crate) enum CommandObstacle {
         nodes: Vec<String>,
         complaint: Option<(String, String)>,
     },
-    /// The table of jumps says why.
+    /// The table of upgrade paths says why.
     NoUpgradePath(String),
     /// The text says that this program is too old for the release.
     NewerRelease(String),
@@ -50,7 +50,7 @@ pub(crate) enum CommandObstacle {
         node: String,
         has_failed: bool,
     },
-    /// The finding says how to replace a machine between two releases.
+    /// The finding says how to replace a server between two releases.
     LostMachine(String),
     HiddenReturn {
         node: String,

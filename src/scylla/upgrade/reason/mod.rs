@@ -1,28 +1,30 @@
-//! The reasons for which a run waits. They carry facts: a text in a field is a name, or a quote
-//! from a server, the gate or the watch of clients.
+//! The reasons for which a run waits or refuses. They carry facts: a text in a field is a name, or a
+//! quote from a server, the pre-stop check or the canary analysis.
 //!
-//! Each variant has one remedy, or a field that chooses it. Only the wording turns both into
-//! sentences.
+//! Each type whose name ends in `Reason` is a group of the variants of [`Reason`]. Each variant has
+//! one remedy, or a field that chooses it. Only the wording turns both into sentences.
 
 pub(super) mod command;
-pub(super) mod machine;
 pub(super) mod pod;
+pub(super) mod returning;
+pub(super) mod server;
+pub(super) mod setting;
 pub(super) mod wait;
 
-use super::roll::lack::Returning;
 use crate::{
     observation::PodName,
     plan::blocker::Blocker,
     scylla::{
         release::Release,
         request::{Risk, Target},
-        stop_check::answer::Objection,
+        stop_check::verdict::StopReason,
     },
     stored::journal::{Comparison, Job},
 };
-use command::CommandObstacle;
-use machine::MachineFault;
-use pod::{CommitFault, PodObstacle, SetupFault, UnreadyPod};
+use command::CommandReason;
+use pod::{CommitReason, PodReason, SetupReason, UnreadyPod};
+use returning::Returning;
+use server::ServerReason;
 
 /// Why a step has no action now.
 #[derive(Clone, Debug)]
@@ -35,18 +37,18 @@ pub(crate) enum Reason {
         former: Release,
     },
     /// It ends by itself.
-    Pending(Pending),
-    /// The gate forbids the next stop. If it `is_lasting`, all nodes are up already.
+    Pending(PendingReason),
+    /// The pre-stop check forbids the next stop. If it `is_lasting`, all nodes are up already.
     StopCheck {
-        objection: Objection,
+        reason: StopReason,
         is_lasting: bool,
     },
-    /// The obstacle may pass.
-    Held(Obstacle),
-    /// Only a person can remove the obstacle.
-    Refused(Obstacle),
+    /// The cause may pass.
+    Held(CheckReason),
+    /// Only a person can remove the cause.
+    Refused(CheckReason),
     /// The pods need another set-up.
-    Unprepared(SetupFault),
+    Unprepared(SetupReason),
     Halted(NodeFailure),
     /// So many nodes have the change, which is all that the user has asked for.
     LimitReached {
@@ -61,8 +63,8 @@ pub(crate) enum Reason {
 
 /// An event for which no person is needed.
 #[derive(Clone, Debug)]
-pub(crate) enum Pending {
-    /// Nodes of the roll restart, or are on trial. An eviction that `is_refused` may never end.
+pub(crate) enum PendingReason {
+    /// Nodes of the roll restart, or bake. An eviction that `is_refused` may never end.
     Return {
         nodes: Vec<Returning>,
         is_refused: bool,
@@ -87,9 +89,9 @@ pub(crate) enum Pending {
     FreeSpace,
 }
 
-/// Something that forbids the next action.
+/// Why a check forbids the next action.
 #[derive(Clone, Debug)]
-pub(crate) enum Obstacle {
+pub(crate) enum CheckReason {
     RunningRepair(String),
     UnreadableMetrics(String),
     ClientErrors(String),
@@ -100,14 +102,14 @@ pub(crate) enum Obstacle {
     ChangedMetadata(Comparison),
     /// This node has had its turn.
     UnreadableAfterRestart(String),
-    /// The faults by node, in a cluster of this size.
-    Machines {
-        faults: Vec<(String, MachineFault)>,
+    /// The reasons by node, in a cluster of this size.
+    Servers {
+        reasons: Vec<(String, ServerReason)>,
         cluster_size: usize,
     },
-    Command(CommandObstacle),
-    Pod(PodObstacle),
-    Commit(CommitFault),
+    Command(CommandReason),
+    Pod(PodReason),
+    Commit(CommitReason),
 }
 
 /// A node that has failed in its turn.
@@ -122,7 +124,7 @@ pub(crate) struct NodeFailure {
     pub alarm: Option<Risk>,
 }
 
-/// The way on from a failed node.
+/// The next step after a node has failed.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum HaltRemedy {
     RunAgain,
@@ -150,32 +152,32 @@ impl From<Blocker> for Reason {
     }
 }
 
-impl From<Pending> for Reason {
-    fn from(pending: Pending) -> Self {
+impl From<PendingReason> for Reason {
+    fn from(pending: PendingReason) -> Self {
         Self::Pending(pending)
     }
 }
 
-impl From<SetupFault> for Reason {
-    fn from(fault: SetupFault) -> Self {
-        Self::Unprepared(fault)
+impl From<SetupReason> for Reason {
+    fn from(reason: SetupReason) -> Self {
+        Self::Unprepared(reason)
     }
 }
 
-impl From<CommandObstacle> for Obstacle {
-    fn from(obstacle: CommandObstacle) -> Self {
-        Self::Command(obstacle)
+impl From<CommandReason> for CheckReason {
+    fn from(reason: CommandReason) -> Self {
+        Self::Command(reason)
     }
 }
 
-impl From<PodObstacle> for Obstacle {
-    fn from(obstacle: PodObstacle) -> Self {
-        Self::Pod(obstacle)
+impl From<PodReason> for CheckReason {
+    fn from(reason: PodReason) -> Self {
+        Self::Pod(reason)
     }
 }
 
-impl From<CommitFault> for Obstacle {
-    fn from(fault: CommitFault) -> Self {
-        Self::Commit(fault)
+impl From<CommitReason> for CheckReason {
+    fn from(reason: CommitReason) -> Self {
+        Self::Commit(reason)
     }
 }

@@ -1,21 +1,21 @@
-//! The obstacles that only pods have.
+//! The reasons that only pods have.
 
+use super::setting::SettingReason;
 use crate::{
     observation::PodName,
-    plan::finding::Finding,
+    plan::finding::FindingSummary,
     scylla::{
         cluster::{downgrade::Downgrade, start::Violation},
         facts::gossip_key::GossipKey,
         release::Release,
         request::Target,
-        upgrade::roll::hazards::Hazard,
     },
     stored::journal::AuthVeto,
 };
 
 /// Why the next pod must not be evicted now.
 #[derive(Clone, Debug)]
-pub(crate) enum PodObstacle {
+pub(crate) enum PodReason {
     HostWithoutPod,
     Unreadable(PodName),
     InTransit(PodName),
@@ -65,9 +65,9 @@ pub(crate) struct UnreadyPod {
 
 /// A part of the set-up that a person must change first.
 #[derive(Clone, Debug)]
-pub(crate) enum SetupFault {
+pub(crate) enum SetupReason {
     NoReadinessGate,
-    /// Our gate keeps the `held` pod unready, so Kubernetes does not create the `missing` one.
+    /// Our readiness gate keeps the `held` pod unready, so Kubernetes does not create the `missing` one.
     HeldBack {
         held: PodName,
         missing: PodName,
@@ -100,7 +100,7 @@ pub(crate) enum SetupFault {
 
 /// Why a new template or `scylla.yaml` must reach no pod.
 #[derive(Clone, Debug)]
-pub(crate) enum CommitFault {
+pub(crate) enum CommitReason {
     UnknownRelease,
     Downgrade {
         target: Target,
@@ -128,14 +128,14 @@ pub(crate) enum CommitFault {
     /// The same would hold for their successors, by this container.
     NewStopHook(String),
     OtherOwner(OwnerChange),
-    BadConfiguration(Finding),
-    /// Without a `file`, an argument has the hazard.
-    Hazard {
-        hazard: Hazard,
+    BadConfiguration(FindingSummary),
+    /// Without a `file`, an argument has the setting.
+    Setting {
+        setting: SettingReason,
         file: Option<String>,
     },
     /// The refused release has reached pods all the same.
-    AfterSpread(Box<CommitFault>, Spread),
+    AfterSpread(Box<CommitReason>, Spread),
 }
 
 /// The pods that have a refused release.

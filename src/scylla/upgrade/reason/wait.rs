@@ -1,6 +1,6 @@
 //! The answer of a step that has no action: its reasons, and what to read next.
 
-use super::{Obstacle, Reason};
+use super::{CheckReason, Reason};
 use crate::{
     crd::DueCommand,
     observation::PodName,
@@ -29,12 +29,12 @@ impl Wait {
         Self { reasons: reasons.into_iter().map(Into::into).collect(), ..Self::default() }
     }
 
-    pub fn held(obstacle: impl Into<Obstacle>) -> Self {
-        Self::on(Reason::Held(obstacle.into()))
+    pub fn held(reason: impl Into<CheckReason>) -> Self {
+        Self::on(Reason::Held(reason.into()))
     }
 
-    pub fn refused(obstacle: impl Into<Obstacle>) -> Self {
-        Self::on(Reason::Refused(obstacle.into()))
+    pub fn refused(reason: impl Into<CheckReason>) -> Self {
+        Self::on(Reason::Refused(reason.into()))
     }
 
     /// Waits for nothing but an observation with these machines.
@@ -71,7 +71,7 @@ impl Wait {
         matches!(self.reasons.first(), Some(Reason::Blocker(Blocker::AwaitingApproval { .. })))
     }
 
-    /// Adds the obstacles of a further check. An inspection that this check lacks comes first.
+    /// Adds the reasons of a further check. An inspection that this check lacks comes first.
     pub fn and<T>(mut self, check: Result<T, Self>) -> Self {
         if self.has_obstacle()
             && let Err(other) = check

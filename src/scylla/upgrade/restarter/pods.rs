@@ -17,8 +17,8 @@ use crate::{
             },
             context::{ActiveRoll, Context, approval::Subject},
             reason::{
-                Pending,
-                pod::{PodObstacle, SetupFault},
+                PendingReason,
+                pod::{PodReason, SetupReason},
                 wait::Wait,
             },
             roll::{self, Batch, Next, options::RollOptions},
@@ -133,7 +133,7 @@ impl Restarter for Eviction {
             roll::preview(active.roll, view, active.options)
         }) {
             Ok(_) => Ok(()),
-            Err(objections) => Err(stop::refusal(active.view, objections)),
+            Err(reasons) => Err(stop::refusal(active.view, reasons)),
         }
     }
 
@@ -224,17 +224,17 @@ fn fixed_settings(context: Context<'_>) -> Option<&'static str> {
 }
 
 /// Says why the nodes would return with the key that keeps gossip.
-fn kept_gossip_key(context: Context<'_>) -> Option<SetupFault> {
+fn kept_gossip_key(context: Context<'_>) -> Option<SetupReason> {
     let key = context.gossip_key();
     let holders = || context.facts().filter(|facts| key.holds(facts));
 
     if holders().any(|facts| context.gossip_argument(facts) == Some(true)) {
-        return Some(SetupFault::GossipArgument(key));
+        return Some(SetupReason::GossipArgument(key));
     }
 
     let cause = fixed_settings(context)?;
     let keeps_key = holders().any(|facts| !context.drops_gossip_key(facts));
-    keeps_key.then_some(SetupFault::FixedSettings(cause, key))
+    keeps_key.then_some(SetupReason::FixedSettings(cause, key))
 }
 
 /// A pod that cannot be read may be gone.
@@ -242,7 +242,7 @@ fn is_in_transit(context: Context<'_>, name: &PodName) -> bool {
     context.input.pod(name).is_none_or(|pod| pod.state != PodState::Running)
 }
 
-fn setup_fault(active: ActiveRoll<'_>) -> Option<SetupFault> {
+fn setup_fault(active: ActiveRoll<'_>) -> Option<SetupReason> {
     let ActiveRoll { context, job, .. } = active;
 
     if job.goal.lifts_gossip()
@@ -256,10 +256,10 @@ fn setup_fault(active: ActiveRoll<'_>) -> Option<SetupFault> {
 
     // The release that lacked the steps for system_auth also lacked this move.
     if context.run.auth.veto == Some(AuthVeto::FormerPlan) {
-        return Some(SetupFault::FormerPlan);
+        return Some(SetupReason::FormerPlan);
     }
 
-    addresses::changing(context.input).map(SetupFault::ChangingAddresses)
+    addresses::changing(context.input).map(SetupReason::ChangingAddresses)
 }
 
 /// Fails once a tool that still syncs has brought the gossip key back. It would do so during each
@@ -301,7 +301,7 @@ fn permit(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
     if !active.revives_node()
         && let Some(pod) = context.all_nodes().into_iter().find(is_moving)
     {
-        return Err(Wait::held(PodObstacle::InTransit(pod)));
+        return Err(Wait::held(PodReason::InTransit(pod)));
     }
     Eviction.foresee(active)?;
     approve_last(context, batch)?;
@@ -316,7 +316,7 @@ fn permit(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
     if last_stop
         .is_some_and(|at| context.now().duration_since(at).abs() < context.request.between_stops)
     {
-        return Err(Wait::on(Pending::Pacing));
+        return Err(Wait::on(PendingReason::Pacing));
     }
 
     context.approve(Subject::Restart)
@@ -344,7 +344,7 @@ fn prepare(active: ActiveRoll<'_>, batch: &Batch) -> Result<Action, Wait> {
 fn evict(active: ActiveRoll<'_>, batch: &Batch) -> Result<Action, Wait> {
     let (host, node) = active.context.first_of(batch)?;
     let Some(pod) = active.context.input.pod(node) else {
-        return Err(Wait::held(PodObstacle::Unreadable(node.clone())));
+        return Err(Wait::held(PodReason::Unreadable(node.clone())));
     };
 
     // An earlier node may have restarted again. A move then waits for it, also with a repetition.

@@ -2,7 +2,7 @@
 
 use crate::{
     scylla::{
-        release::caveats,
+        release::warnings,
         request::{Risk, Settings},
         upgrade::{
             checks::{inspections, packages, preflight},
@@ -80,7 +80,7 @@ fn hinted_peers(active: ActiveRoll<'_>, host: Uuid) -> Vec<std::net::IpAddr> {
 
     let next = packages::release_for(context, job, host).and_then(|release| release.parse().ok());
     let change = roll::release(view, host).zip(next);
-    if !change.is_some_and(|(from, to)| caveats::changes_hints(from, to)) {
+    if !change.is_some_and(|(from, to)| warnings::changes_hints(from, to)) {
         return Vec::new();
     }
 

@@ -12,7 +12,7 @@ use crate::{
         upgrade::{
             checks::{progress, readiness},
             context::{ActiveRoll, Context, approval::Subject},
-            reason::{Pending, Reason, pod::SetupFault, wait::Wait},
+            reason::{PendingReason, Reason, pod::SetupReason, wait::Wait},
             roll::options::RollOptions,
         },
     },
@@ -46,7 +46,7 @@ impl Restarter for ReadinessGate {
             return Err(progress::wait(active));
         }
         let Some(action) = admissions.pop() else {
-            return Err(Wait::on(Pending::ScyllaOperator));
+            return Err(Wait::on(PendingReason::ScyllaOperator));
         };
 
         let waiting = roll.hosts_in(TurnStage::Waiting);
@@ -61,14 +61,14 @@ impl Restarter for ReadinessGate {
 }
 
 /// Finds a missing pod that cannot return before this admission.
-fn held_back(context: Context<'_>, admission: &Action) -> Option<SetupFault> {
+fn held_back(context: Context<'_>, admission: &Action) -> Option<SetupReason> {
     let held = admission.pod()?;
     let is_kept_out = |name: &PodName| {
         context.input.pod(name).is_none() && readiness::holds_back(context, held, name)
     };
 
     let missing = context.all_nodes().into_iter().find(is_kept_out)?;
-    Some(SetupFault::HeldBack { held: held.clone(), missing })
+    Some(SetupReason::HeldBack { held: held.clone(), missing })
 }
 
 /// Returns the action that opens the gate of this pod, if it is closed.

@@ -13,7 +13,7 @@ use crate::{
                 stop::{self, Cleared},
             },
             context::ActiveRoll,
-            reason::{Reason, command::CommandObstacle, wait::Wait},
+            reason::{Reason, command::CommandReason, wait::Wait},
             roll::{self, Batch, options::RollOptions},
         },
     },
@@ -63,7 +63,7 @@ fn restart(active: ActiveRoll<'_>, batch: &Batch) -> Result<Action, Wait> {
     preflight::recheck(context, job, batch)?;
     for turn in roll.turns.iter().filter(|turn| batch.contains(&turn.host)) {
         if turn.requests >= REQUESTS_MAX {
-            return Err(Wait::refused(CommandObstacle::IgnoredStop {
+            return Err(Wait::refused(CommandReason::IgnoredStop {
                 node: turn.node.clone(),
                 requests: REQUESTS_MAX,
             }));
@@ -102,9 +102,8 @@ fn require_idle_servers(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wai
     });
     let busy = inspections::busy(context).filter(|node| !restarts_first.contains(node));
 
-    let reasons = busy
-        .chain(locked)
-        .map(|node| Reason::Held(CommandObstacle::BusyServer(node.clone()).into()));
+    let reasons =
+        busy.chain(locked).map(|node| Reason::Held(CommandReason::BusyServer(node.clone()).into()));
     Wait::on_all(reasons)
         .needing(inspections::before_stop(context, job, roll, batch))
         .lasting(INSPECT_EVERY)

@@ -11,8 +11,9 @@ use crate::{
             Release,
             ignored_keys::{is_ignored, real_name},
         },
-        request::{ConnectionSettings, Risk, Settings},
+        request::{ConnectionSettings, Settings},
         settings::values::{self, Keys},
+        upgrade::reason::setting::SettingReason,
     },
 };
 use serde_json::Value;
@@ -37,41 +38,6 @@ const ADDRESSES: [&str; 6] = [
     "prometheus_address",
 ];
 const FOLDERS: [&str; 3] = ["workdir", "data_file_directories", "commitlog_directory"];
-
-/// The way in which a change would fail.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Hazard {
-    UnknownKey { key: String, known: Vec<String> },
-    WrongType { key: String, kind: String },
-    SetByArgument { key: String },
-    LostKeys { key: String, lost: Vec<String> },
-    IgnoredKeys(Vec<String>),
-
-    NeedsLogin,
-    NeedsCertificate,
-    ClosesCqlPort,
-    MovesApiPort,
-    EndsCql,
-
-    SharedAddress(&'static str),
-    OtherFolder(&'static str),
-    ForcesGossip,
-    DisablesRaft,
-    OtherClusterName,
-    OtherPartitioner,
-    OtherStoragePort,
-}
-
-impl Hazard {
-    /// Returns the risk that overrules it. A change without effect has none.
-    pub const fn risk(&self) -> Option<Risk> {
-        match self {
-            Self::UnknownKey { .. } | Self::WrongType { .. } | Self::SetByArgument { .. } => None,
-            Self::LostKeys { .. } => Some(Risk::LostKeys),
-            _ => Some(Risk::RiskySetting),
-        }
-    }
-}
 
 /// The file of one node before and after its change.
 pub(crate) struct Change<'a> {
@@ -143,23 +109,26 @@ impl<'a> Change<'a> {
     }
 
     /// Finds a key that the server does not know. `server` must have all its rows.
-    pub fn unknown_key(&self, server: &InEffect) -> Option<Hazard> {
+    pub fn unknown_key(&self, server: &InEffect) -> Option<SettingReason> {
         let (key, _) =
             self.new_values().find(|(key, _)| !server.rows.contains_key(real_name(key)))?;
-        Some(Hazard::UnknownKey { key: key.clone(), known: server.rows.keys().cloned().collect() })
+        Some(SettingReason::UnknownKey {
+            key: key.clone(),
+            known: server.rows.keys().cloned().collect(),
+        })
     }
 
     /// Finds a change that has no key which this release reads.
-    pub fn in_vain(&self, release: Option<Release>) -> Option<Hazard> {
+    pub fn in_vain(&self, release: Option<Release>) -> Option<SettingReason> {
         let keys: Vec<_> = self.settings.keys().cloned().collect();
         let is_in_vain = !keys.is_empty() && keys.iter().all(|key| is_ignored(key, release));
 
-        is_in_vain.then_some(Hazard::IgnoredKeys(keys))
+        is_in_vain.then_some(SettingReason::IgnoredKeys(keys))
     }
 
     /// Finds a value that the server would not take. A roll that `prepares` may also change its
     /// arguments.
-    pub fn without_effect(&self, server: &InEffect, prepares: bool) -> Option<Hazard> {
+    pub fn without_effect(&self, server: &InEffect, prepares: bool) -> Option<SettingReason> {
         let plain = |text: &str| values::unquoted(&values::parsed(text));
 
         for (key, wanted) in self.new_values() {
@@ -168,10 +137,10 @@ impl<'a> Change<'a> {
             };
 
             if !fits(kind, key, wanted) {
-                return Some(Hazard::WrongType { key: key.clone(), kind: kind.clone() });
+                return Some(SettingReason::WrongType { key: key.clone(), kind: kind.clone() });
             }
             if source == "cli" && !prepares && plain(present) != plain(wanted) {
-                return Some(Hazard::SetByArgument { key: key.clone() });
+                return Some(SettingReason::SetByArgument { key: key.clone() });
             }
         }
 
@@ -179,7 +148,7 @@ impl<'a> Change<'a> {
     }
 
     /// Finds a map whose new value drops some of its keys.
-    pub fn lost_keys(&self) -> Option<Hazard> {
+    pub fn lost_keys(&self) -> Option<SettingReason> {
         for (key, _) in self.new_values() {
             let Some(Value::Object(map)) = values::get(self.before, key) else {
                 continue;
@@ -189,7 +158,7 @@ impl<'a> Change<'a> {
                 |inner: &String| values::get(&self.after, &format!("{key}.{inner}")).is_none();
             let lost: Vec<_> = diff::leaves(map).into_keys().filter(is_lost).collect();
             if !lost.is_empty() {
-                return Some(Hazard::LostKeys { key: key.clone(), lost });
+                return Some(SettingReason::LostKeys { key: key.clone(), lost });
             }
         }
 
@@ -198,28 +167,28 @@ impl<'a> Change<'a> {
 
     /// Finds a change that cuts this program off, or breaks the node. `is_shared` says that several
     /// nodes get it.
-    pub fn danger(&self, connection: ConnectionSettings, is_shared: bool) -> Option<Hazard> {
+    pub fn danger(&self, connection: ConnectionSettings, is_shared: bool) -> Option<SettingReason> {
         self.lockout(connection).or_else(|| self.breakage(is_shared))
     }
 
-    fn lockout(&self, connection: ConnectionSettings) -> Option<Hazard> {
+    fn lockout(&self, connection: ConnectionSettings) -> Option<SettingReason> {
         let needs_login = ["Password", "Saslauthd", "Transitional"]
             .iter()
             .any(|kind| self.gets("authenticator", kind));
         if needs_login && !connection.has_login {
-            return Some(Hazard::NeedsLogin);
+            return Some(SettingReason::NeedsLogin);
         }
 
         let needs_certificate = self.gets("authenticator", "CertificateAuth")
             || (connection.has_tls && self.switches_on(CLIENT_AUTH));
         if needs_certificate && !connection.has_certificate {
-            return Some(Hazard::NeedsCertificate);
+            return Some(SettingReason::NeedsCertificate);
         }
 
         let cql_port = (connection.cql_port.into(), connection.has_tls);
         if cql_ports(self.before).contains(&cql_port) && !cql_ports(&self.after).contains(&cql_port)
         {
-            return Some(Hazard::ClosesCqlPort);
+            return Some(SettingReason::ClosesCqlPort);
         }
 
         let has_api = |keys| {
@@ -227,43 +196,43 @@ impl<'a> Change<'a> {
                 == u64::from(connection.api_port)
         };
         if has_api(self.before) && !has_api(&self.after) {
-            return Some(Hazard::MovesApiPort);
+            return Some(SettingReason::MovesApiPort);
         }
 
         if self.switches_off("start_native_transport") || self.switches_on("maintenance_mode") {
-            return Some(Hazard::EndsCql);
+            return Some(SettingReason::EndsCql);
         }
 
         None
     }
 
-    fn breakage(&self, is_shared: bool) -> Option<Hazard> {
+    fn breakage(&self, is_shared: bool) -> Option<SettingReason> {
         if is_shared
             && let Some(key) =
                 ADDRESSES.into_iter().find(|key| self.changes(key) && !self.suits_all_nodes(key))
         {
-            return Some(Hazard::SharedAddress(key));
+            return Some(SettingReason::SharedAddress(key));
         }
         if let Some(key) = FOLDERS.into_iter().find(|key| self.changes(key)) {
-            return Some(Hazard::OtherFolder(key));
+            return Some(SettingReason::OtherFolder(key));
         }
 
         if self.switches_on(GossipKey::Topology.name()) {
-            return Some(Hazard::ForcesGossip);
+            return Some(SettingReason::ForcesGossip);
         }
         if self.switches_off(GossipKey::Schema.name()) {
-            return Some(Hazard::DisablesRaft);
+            return Some(SettingReason::DisablesRaft);
         }
 
         if self.changes("cluster_name") {
-            return Some(Hazard::OtherClusterName);
+            return Some(SettingReason::OtherClusterName);
         }
         if self.gets("partitioner", "") && !self.has("partitioner", "Murmur3") {
-            return Some(Hazard::OtherPartitioner);
+            return Some(SettingReason::OtherPartitioner);
         }
 
         let port = |keys| value(keys, "storage_port").as_u64().unwrap_or(DEFAULT_STORAGE_PORT);
-        (port(self.before) != port(&self.after)).then_some(Hazard::OtherStoragePort)
+        (port(self.before) != port(&self.after)).then_some(SettingReason::OtherStoragePort)
     }
 
     /// Peers and clients need the node's own address. The two ports for tools work on any.
@@ -290,23 +259,23 @@ fn known_hazards_are_named_and_their_safe_forms_pass() {
         ConnectionSettings { cql_port: 9042, api_port: 10_000, ..ConnectionSettings::default() };
 
     for (line, hazard) in [
-        ("m={a: 2}", Some(Hazard::LostKeys { key: "m".into(), lost: vec!["b".into()] })),
+        ("m={a: 2}", Some(SettingReason::LostKeys { key: "m".into(), lost: vec!["b".into()] })),
         ("m.a=2", None),
         ("m", None),
-        ("authenticator=PasswordAuthenticator", Some(Hazard::NeedsLogin)),
-        ("client_encryption_options.enabled=yes", Some(Hazard::ClosesCqlPort)),
+        ("authenticator=PasswordAuthenticator", Some(SettingReason::NeedsLogin)),
+        ("client_encryption_options.enabled=yes", Some(SettingReason::ClosesCqlPort)),
         ("client_encryption_options.enabled=yes;native_transport_port_ssl=9142", None),
-        ("native_transport_port=9043", Some(Hazard::ClosesCqlPort)),
+        ("native_transport_port=9043", Some(SettingReason::ClosesCqlPort)),
         ("native_transport_port", None),
-        ("api_port=1", Some(Hazard::MovesApiPort)),
-        ("start_native_transport=off", Some(Hazard::EndsCql)),
-        ("listen_address=10.0.0.1", Some(Hazard::SharedAddress("listen_address"))),
-        ("rpc_address", Some(Hazard::SharedAddress("rpc_address"))),
+        ("api_port=1", Some(SettingReason::MovesApiPort)),
+        ("start_native_transport=off", Some(SettingReason::EndsCql)),
+        ("listen_address=10.0.0.1", Some(SettingReason::SharedAddress("listen_address"))),
+        ("rpc_address", Some(SettingReason::SharedAddress("rpc_address"))),
         ("api_address=0.0.0.0", None),
-        ("cluster_name=b", Some(Hazard::OtherClusterName)),
+        ("cluster_name=b", Some(SettingReason::OtherClusterName)),
         ("cluster_name=a", None),
-        ("force_gossip_topology_changes=true", Some(Hazard::ForcesGossip)),
-        ("workdir=/new", Some(Hazard::OtherFolder("workdir"))),
+        ("force_gossip_topology_changes=true", Some(SettingReason::ForcesGossip)),
+        ("workdir=/new", Some(SettingReason::OtherFolder("workdir"))),
     ] {
         let settings = line
             .split(';')

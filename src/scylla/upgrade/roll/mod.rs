@@ -6,14 +6,13 @@
 
 pub(crate) mod diff;
 pub(crate) mod hazards;
-pub(crate) mod lack;
 pub(crate) mod options;
 mod order;
 mod returned;
 pub(crate) mod summary;
 
 use crate::{
-    scylla::{audit, cluster::view::View, stop_check::answer::Objection},
+    scylla::{audit, cluster::view::View, stop_check::verdict::StopReason},
     stored::journal::{Roll, Turn, TurnStage},
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -23,7 +22,7 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 pub(crate) use order::upcoming;
-pub(crate) use returned::{Effect, Fault, follow, missed_writes, process, release};
+pub(crate) use returned::{Effect, HaltReason, follow, missed_writes, process, release};
 
 /// A request that has left the node's process running is repeated after this time.
 pub(crate) const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(10);
@@ -38,7 +37,7 @@ pub(crate) enum Next {
     Stop(Batch),
     /// Nodes restart.
     Wait,
-    Refused(Vec<Objection>),
+    Refused(Vec<StopReason>),
     Failed,
     Done,
 }
@@ -89,7 +88,7 @@ pub(crate) fn next(roll: &Roll, view: &View<'_>, options: &RollOptions) -> Next 
         if !again.is_empty() {
             return match Chooser::new(roll, view, options).permit(&away) {
                 Ok(()) => Next::Stop(again),
-                Err(objections) => Next::Refused(objections),
+                Err(reasons) => Next::Refused(reasons),
             };
         }
 
@@ -101,7 +100,7 @@ pub(crate) fn next(roll: &Roll, view: &View<'_>, options: &RollOptions) -> Next 
 
     let batch = match Chooser::new(roll, view, options).batch() {
         Ok(batch) => batch,
-        Err(objections) => return Next::Refused(objections),
+        Err(reasons) => return Next::Refused(reasons),
     };
 
     let unprepared = &batch & &roll.hosts_in(TurnStage::Waiting);
@@ -145,13 +144,13 @@ pub(crate) fn begin(
     Ok(())
 }
 
-/// Returns the stops that are left, if the cluster stays as it is. Fails if the gate refuses any of
-/// them.
+/// Returns the stops that are left, if the cluster stays as it is. Fails if the pre-stop check
+/// refuses any of them.
 pub(crate) fn preview(
     roll: &Roll,
     view: &View<'_>,
     options: &RollOptions,
-) -> Result<Vec<Batch>, Vec<Objection>> {
+) -> Result<Vec<Batch>, Vec<StopReason>> {
     let mut chooser = Chooser::new(roll, view, options);
     let mut batches = Vec::new();
 
@@ -162,7 +161,7 @@ pub(crate) fn preview(
         return Ok(batches);
     }
 
-    // The gate can judge the others only when the stranded nodes are back.
+    // The others can be checked only when the first nodes are back.
     batches.push(chooser.batch()?);
     for member in upcoming(roll, view, options) {
         if !options.restarts_first.contains(&member.host_id) {

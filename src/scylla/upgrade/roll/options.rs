@@ -8,9 +8,9 @@ use crate::{
             gossip_key::{GOSSIP_KEY, GossipKey},
             node::Facts,
         },
-        findings::finding::ExplainedFinding,
+        findings::finding::Finding,
         request::{Goal, Request},
-        stop_check::{StopCheck, answer::Consistency},
+        stop_check::{StopCheck, verdict::Consistency},
     },
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -63,7 +63,7 @@ pub(crate) struct RollOptions {
     pub levels: Vec<Consistency>,
     /// The keyspaces that may become unavailable.
     pub ignored: Vec<String>,
-    /// The findings that the restarts are meant to cure.
+    /// The findings that the restarts are meant to fix.
     pub allowed: Vec<Code>,
     pub is_parallel: bool,
     /// Whether anything must be done to a node before its stop.
@@ -84,7 +84,7 @@ pub(crate) struct RollOptions {
 /// The hosts that go before others in a new order. Each field counts more than the next.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Preference {
-    /// Those whose pod is not Ready, in their order. The change may be their cure.
+    /// Those whose pod is not Ready, in their order. The change may be their fix.
     pub unready: Vec<Uuid>,
     /// Those that may have this very change already. It does no new harm there.
     pub exposed: BTreeSet<Uuid>,
@@ -148,11 +148,7 @@ impl RollOptions {
         }
     }
 
-    pub fn gate<'a>(
-        &'a self,
-        view: &'a View<'a>,
-        findings: &'a [ExplainedFinding],
-    ) -> StopCheck<'a> {
+    pub fn stop_check<'a>(&'a self, view: &'a View<'a>, findings: &'a [Finding]) -> StopCheck<'a> {
         StopCheck {
             view,
             findings,
@@ -176,8 +172,8 @@ fn only_an_approved_roll_restarts_the_last_pod_without_raft() {
         }
         let (view, hosts) =
             (View::of(&cluster_facts).unwrap(), [cluster_facts.nodes[0].host_id.unwrap()].into());
-        let ruling = RollOptions::new(goal).gate(&view, &[]).stop(&hosts);
-        ruling.objections.iter().any(|it| it.message.contains("would begin the move"))
+        let verdict = RollOptions::new(goal).stop_check(&view, &[]).stop(&hosts);
+        verdict.reasons.iter().any(|it| it.message.contains("would begin the move"))
     };
     assert!(is_refused(1, true, Goal::Restart) && !is_refused(1, true, Goal::WithRaftSchema));
     assert!(!is_refused(2, true, Goal::Restart) && !is_refused(1, false, Goal::Restart));

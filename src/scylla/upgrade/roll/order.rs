@@ -15,9 +15,9 @@ use crate::{
             view::View,
             voters::rack,
         },
-        findings::{self, STUCK_AFTER, finding::ExplainedFinding},
+        findings::{self, STUCK_AFTER, finding::Finding},
         request::Goal,
-        stop_check::answer::{Ground, Objection, Ruling},
+        stop_check::verdict::{StopCode, StopReason, Verdict},
     },
     stored::journal::{Roll, Turn, TurnStage},
 };
@@ -87,7 +87,7 @@ pub(super) struct Chooser<'a> {
     roll: &'a Roll,
     view: &'a View<'a>,
     options: &'a RollOptions,
-    findings: Vec<ExplainedFinding>,
+    findings: Vec<Finding>,
     /// The members that are still to stop, in their order.
     left: Vec<&'a Member>,
     /// The data centres in which a node has returned with the change. The first one of each goes
@@ -118,7 +118,7 @@ impl<'a> Chooser<'a> {
     }
 
     /// Takes the next hosts that may stop together.
-    pub fn batch(&mut self) -> Result<Batch, Vec<Objection>> {
+    pub fn batch(&mut self) -> Result<Batch, Vec<StopReason>> {
         if !self.options.restarts_first.is_empty() {
             self.permit_first_restart()?;
             return Ok(self.options.restarts_first.clone());
@@ -139,7 +139,7 @@ impl<'a> Chooser<'a> {
         Ok(batch)
     }
 
-    /// Adds as many nodes of the same rack as the gate and the user's limit permit.
+    /// Adds as many nodes of the same rack as the pre-stop check and the user's limit permit.
     fn add_rack(&self, first: &Member, batch: &mut Batch) {
         let finished = self.roll.turns.len() - self.left.len();
 
@@ -157,7 +157,7 @@ impl<'a> Chooser<'a> {
 
     /// A node that its peers see down serves nobody. Of any other, only votes and replicas count,
     /// because its findings are the reason for the restart.
-    fn permit_first_restart(&self) -> Result<(), Vec<Objection>> {
+    fn permit_first_restart(&self) -> Result<(), Vec<StopReason>> {
         let hosts = &self.options.restarts_first;
         let witnesses = self.view.those(|member| member.is_witness).len().max(1);
         let is_down = |member: &Member| {
@@ -168,32 +168,32 @@ impl<'a> Chooser<'a> {
             return Ok(());
         }
 
-        let objections = self.options.gate(self.view, &[]).stop(hosts).objections;
-        if objections.is_empty() { Ok(()) } else { Err(objections) }
+        let reasons = self.options.stop_check(self.view, &[]).stop(hosts).reasons;
+        if reasons.is_empty() { Ok(()) } else { Err(reasons) }
     }
 
-    /// Asks the gate, after the roll's own rules.
-    pub fn permit(&self, hosts: &Batch) -> Result<(), Vec<Objection>> {
-        let mut ruling = Ruling::default();
-        self.demand_all_nodes(&mut ruling);
+    /// Asks the pre-stop check, after the roll's own rules.
+    pub fn permit(&self, hosts: &Batch) -> Result<(), Vec<StopReason>> {
+        let mut verdict = Verdict::default();
+        self.demand_all_nodes(&mut verdict);
 
         match self.options.goal {
             Goal::WithRaftSchema => {
-                self.demand_one_schema(&mut ruling);
-                self.demand_readiness(&[Code::MixedReleases, Code::SchemaNotOnRaft], &mut ruling);
+                self.demand_one_schema(&mut verdict);
+                self.demand_readiness(&[Code::MixedReleases, Code::SchemaNotOnRaft], &mut verdict);
             }
-            Goal::Release(_) => self.demand_readiness(&[Code::MixedReleases], &mut ruling),
+            Goal::Release(_) => self.demand_readiness(&[Code::MixedReleases], &mut verdict),
             Goal::Restart | Goal::WithoutForcedGossip => {}
         }
 
-        let gate = self.options.gate(self.view, &self.findings);
-        ruling.objections.extend(gate.stop(hosts).objections);
+        let stop_check = self.options.stop_check(self.view, &self.findings);
+        verdict.reasons.extend(stop_check.stop(hosts).reasons);
 
-        if ruling.objections.is_empty() { Ok(()) } else { Err(ruling.objections) }
+        if verdict.reasons.is_empty() { Ok(()) } else { Err(verdict.reasons) }
     }
 
     /// A node that has ended after its restart may have ended because of the change.
-    fn demand_all_nodes(&self, ruling: &mut Ruling) {
+    fn demand_all_nodes(&self, verdict: &mut Verdict) {
         for turn in self.roll.turns.iter().filter(|turn| turn.stage != TurnStage::Restarting) {
             let member = self.view.member(turn.host);
             if member.is_some() && returned::process(self.view, turn.host).is_some() {
@@ -206,7 +206,7 @@ impl<'a> Chooser<'a> {
                      once it serves.",
                     turn.node
                 );
-                ruling.object(Ground::Operation, message);
+                verdict.refuse(StopCode::Operation, message);
                 continue;
             }
 
@@ -220,12 +220,12 @@ impl<'a> Chooser<'a> {
                  meanwhile. {advice}",
                 turn.node
             );
-            ruling.object(Ground::Unhealthy, message);
+            verdict.refuse(StopCode::Unhealthy, message);
         }
     }
 
     /// The move of the schema cannot end while two nodes disagree, and the last restart begins it.
-    fn demand_one_schema(&self, ruling: &mut Ruling) {
+    fn demand_one_schema(&self, verdict: &mut Verdict) {
         let view = self.view;
         let version = view.reference.schema_version;
 
@@ -236,17 +236,17 @@ impl<'a> Chooser<'a> {
                 view.name(view.reference.host_id),
                 view.name(other.host_id)
             );
-            ruling.object(Ground::Unhealthy, message);
+            verdict.refuse(StopCode::Unhealthy, message);
         }
     }
 
-    /// Objects to each finding that forbids an upgrade, unless it is `expected` during this roll.
-    fn demand_readiness(&self, expected: &[Code], ruling: &mut Ruling) {
+    /// Refuses for each finding that forbids an upgrade, unless it is `expected` during this roll.
+    fn demand_readiness(&self, expected: &[Code], verdict: &mut Verdict) {
         for finding in self.findings.iter().filter(|finding| finding.forbids_upgrade()) {
             if !expected.contains(&finding.code)
                 && !self.options.allowed.iter().any(|word| word.allows(finding.code))
             {
-                ruling.object(Ground::Unhealthy, finding.described());
+                verdict.refuse(StopCode::Unhealthy, finding.described());
             }
         }
     }

@@ -1,15 +1,13 @@
 //! Moves each turn of a roll on, from the evidence of one observation.
 
-use super::{
-    lack::{Lack, Returning},
-    options::RollOptions,
-};
+use super::options::RollOptions;
 use crate::{
     scylla::{
         cluster::view::View,
         facts::{answer::ReadFailure, cluster::Downtime},
         release::Release,
         request::{Goal, Risk},
+        upgrade::reason::returning::{ReturnReason, Returning},
     },
     stored::journal::{Roll, Turn, TurnStage},
 };
@@ -51,7 +49,7 @@ fn time_away(turn: &Turn, started: Option<Timestamp>) -> Option<SignedDuration> 
 }
 
 /// A sign that the change does not work on a node.
-pub(crate) struct Fault {
+pub(crate) struct HaltReason {
     /// The journal keeps it for people.
     pub why: String,
     pub alarm: Option<Risk>,
@@ -68,9 +66,9 @@ pub(crate) struct Effect {
     pub is_unread: bool,
     /// The error of its server, if nothing will start that.
     pub ended: Option<String>,
-    pub fault: Option<Fault>,
-    /// The trial that it must still pass once it is back.
-    pub bake_time: Option<Lack>,
+    pub fault: Option<HaltReason>,
+    /// The bake time that it must still pass once it is back.
+    pub bake_time: Option<ReturnReason>,
     /// Changes while its start advances.
     pub advance: Option<String>,
     /// Whether it is done without a restart.
@@ -124,8 +122,9 @@ struct Observed<'a> {
 }
 
 impl Observed<'_> {
-    fn lack(&self, turn: &Turn) -> Option<Lack> {
-        Lack::of(turn, self.view).or(self.effect.is_unread.then_some(Lack::RunningValues))
+    fn lack(&self, turn: &Turn) -> Option<ReturnReason> {
+        ReturnReason::of(turn, self.view)
+            .or(self.effect.is_unread.then_some(ReturnReason::RunningValues))
     }
 
     /// A process does not show every value, so a plain roll believes only one whose file has kept
@@ -159,7 +158,7 @@ impl Observed<'_> {
         }
     }
 
-    fn during_restart(&self, turn: &mut Turn) -> Option<Lack> {
+    fn during_restart(&self, turn: &mut Turn) -> Option<ReturnReason> {
         turn.was_reverted |= self.effect.is_reverted;
 
         if let Some(fault) = &self.effect.fault {
@@ -187,7 +186,7 @@ impl Observed<'_> {
 
         let back_at = *turn.back_at.get_or_insert(self.view.cluster_facts.at);
         if self.view.age(back_at).abs() < self.options.pause {
-            return Some(Lack::BakeTime(self.options.pause));
+            return Some(ReturnReason::BakeTime(self.options.pause));
         }
         if let Some(bake_time) = &self.effect.bake_time {
             return Some(bake_time.clone());
@@ -254,7 +253,7 @@ impl Observed<'_> {
     }
 }
 
-impl Fault {
+impl HaltReason {
     fn halt(&self, turn: &mut Turn) {
         turn.fail(self.why.clone());
         turn.alarm = self.alarm;

@@ -12,7 +12,7 @@ use crate::{
         upgrade::{
             checks::stop,
             context::{Context, approval::Subject},
-            reason::{Pending, pod::SetupFault, wait::Wait},
+            reason::{PendingReason, pod::SetupReason, wait::Wait},
         },
     },
     stored::journal::{Action, MaintenanceTask, RunState},
@@ -62,7 +62,7 @@ impl Step for ReplicateAuth<'_> {
 
         permit(context, &self.forecast)?;
         if let Some(veto) = context.run.auth.veto.clone() {
-            return Err(Wait::on(SetupFault::TooFewAuthReplicas { veto, statement }));
+            return Err(Wait::on(SetupReason::TooFewAuthReplicas { veto, statement }));
         }
 
         // The new replicas must be repaired at once, and no repair begins beside another.
@@ -152,7 +152,7 @@ fn repair_in_pods(context: Context<'_>) -> Result<Action, Wait> {
     // A pod that cannot be read may run. If it does not, the repair fails, and is repeated.
     for name in context.all_nodes() {
         if context.input.pod(&name).is_some_and(|pod| pod.state != PodState::Running) {
-            return Err(Wait::on(Pending::PodForRepair(name)));
+            return Err(Wait::on(PendingReason::PodForRepair(name)));
         }
     }
 

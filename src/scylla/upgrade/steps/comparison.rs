@@ -12,7 +12,7 @@ use crate::{
         upgrade::{
             checks::preconditions,
             context::Context,
-            reason::{Obstacle, wait::Wait},
+            reason::{CheckReason, wait::Wait},
         },
     },
     stored::journal::{Action, Comparison, MaintenanceTask, RunState},
@@ -46,7 +46,7 @@ impl Step for CompareMetadata<'_> {
     fn next(&self) -> Result<Action, Wait> {
         let context = self.context;
         if let Some(difference @ Comparison::Differs(_)) = &context.run.migration.comparison {
-            return Err(Wait::refused(Obstacle::ChangedMetadata(difference.clone())));
+            return Err(Wait::refused(CheckReason::ChangedMetadata(difference.clone())));
         }
 
         views::await_move(context)?;

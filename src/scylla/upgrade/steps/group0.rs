@@ -16,7 +16,7 @@ use crate::{
         upgrade::{
             checks::preconditions::{self, POLL_EVERY},
             context::Context,
-            reason::{Pending, wait::Wait},
+            reason::{PendingReason, wait::Wait},
         },
     },
     stored::journal::{Action, RunState, TurnStage},
@@ -117,7 +117,7 @@ impl Step for AwaitRaftSchema<'_> {
         if let [last] = &unresponsive[..]
             && is_starting(last)
         {
-            return Err(Wait::on(Pending::LastStart(last.node.clone())).lasting(POLL_EVERY));
+            return Err(Wait::on(PendingReason::LastStart(last.node.clone())).lasting(POLL_EVERY));
         }
 
         let needed = unresponsive

@@ -125,8 +125,8 @@ impl<'a> Restarts<'a> {
             || preflight::check(context, &self.job, &self.order().into_iter().collect());
 
         let order =
-            roll::preview(&self.roll, preview.view, preview.options).map_err(|objections| {
-                let refusal = stop::refusal(self.view, objections);
+            roll::preview(&self.roll, preview.view, preview.options).map_err(|reasons| {
+                let refusal = stop::refusal(self.view, reasons);
                 if context.request.is_dry_run { refusal.and(check_machines()) } else { refusal }
             })?;
 

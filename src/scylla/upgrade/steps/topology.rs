@@ -7,7 +7,7 @@ use crate::{
     plan::blocker::Blocker,
     scylla::{
         facts::node::Migration,
-        release::{Release, caveats},
+        release::{Release, warnings},
         upgrade::{
             checks::{inspections, preconditions},
             context::{Context, approval::Subject},
@@ -90,8 +90,8 @@ impl Step for MoveTopology<'_> {
         }
 
         if let Some(release) = context.release_of_move() {
-            let defects = caveats::defects_of_move(release, context.may_use_cdc());
-            entries.extend(caveats::warning(release, &defects).map(Entry::Item));
+            let defects = warnings::defects_of_move(release, context.may_use_cdc());
+            entries.extend(warnings::warning(release, &defects).map(Entry::Item));
             entries.extend(defects.iter().map(|defect| Entry::detail(defect.source())));
         }
 

@@ -13,7 +13,7 @@ use crate::{
                 inspections::{self, INSPECT_EVERY},
             },
             context::{ActiveRoll, Context},
-            reason::{Obstacle, Reason, wait::Wait},
+            reason::{CheckReason, Reason, wait::Wait},
             roll::options::RollOptions,
         },
     },
@@ -57,7 +57,7 @@ fn check_roll(context: Context<'_>, view: &View<'_>) -> Result<(), Wait> {
         .turns
         .iter()
         .filter(|turn| !active.serves(turn.host) || effect::of(active, turn).is_unread)
-        .map(|turn| Reason::Held(Obstacle::UnreadableAfterRestart(turn.node.clone())));
+        .map(|turn| Reason::Held(CheckReason::UnreadableAfterRestart(turn.node.clone())));
 
     Wait::on_all(reasons).lasting(INSPECT_EVERY).into_result()
 }

@@ -6,7 +6,7 @@ use crate::{
     crd::Phase,
     plan::{
         blocker::Blocker,
-        finding::{Code, Finding, Outcome},
+        finding::{Code, FindingSummary, Outcome},
     },
     scylla::{
         facts::node::Migration,
@@ -36,7 +36,7 @@ pub(crate) fn await_move(context: Context<'_>) -> Result<(), Wait> {
 
     let message = "The build status of materialized views moves to Raft. That takes seconds, and \
                    needs every node. If it lasts, look for view_builder in the log of the leader.";
-    let finding = Finding {
+    let finding = FindingSummary {
         code: Code::ViewsNotOnRaft,
         outcome: Outcome::Todo,
         nodes: nodes.into_iter().map(|node| node.name).collect(),

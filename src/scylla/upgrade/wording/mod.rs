@@ -3,17 +3,17 @@
 //! differ.
 
 mod audience;
+mod check_reason;
 pub(super) mod client_plan;
-mod command_obstacle;
-pub(super) mod commit_fault;
-mod hazard;
-mod machine_fault;
+mod command_reason;
+pub(super) mod commit_reason;
 pub(super) mod machine_plan;
-mod obstacle;
 pub(super) mod package_plan;
-mod pending;
-mod pod_obstacle;
+mod pending_reason;
+mod pod_reason;
 pub(super) mod roll_plan;
+mod server_reason;
+mod setting_reason;
 pub(super) mod status;
 pub(super) mod terminal;
 pub(super) mod worded;

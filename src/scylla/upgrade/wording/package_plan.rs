@@ -4,7 +4,7 @@ use super::machine_plan;
 use crate::{
     observation::Packages,
     scylla::{
-        release::{Release, caveats},
+        release::{Release, warnings},
         upgrade::{
             checks::packages,
             context::Context,
@@ -37,7 +37,7 @@ pub(crate) fn entries(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Ent
         )));
     }
 
-    for caveat in caveats::of_jump(oldest, target.release()) {
+    for caveat in warnings::of_jump(oldest, target.release()) {
         let short = if caveat.is_handled() {
             Short::As("Each first delivers its hints, which the new release may not read.".into())
         } else {

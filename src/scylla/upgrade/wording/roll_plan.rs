@@ -5,7 +5,7 @@ use crate::{
         cluster::{members::Member, view::View, voters::rack},
         release::Release,
         request::{BeforeLast, Goal, Request},
-        stop_check::answer::{Caveat, Gap},
+        stop_check::verdict::{Warning, WarningCode},
         upgrade::{
             context::{ActiveRoll, Context},
             roll::{Batch, options::RollOptions, summary::STORE},
@@ -284,13 +284,15 @@ pub(crate) fn promise(active: ActiveRoll<'_>, order: &[Batch]) -> Section {
     });
 
     // The gate names the nodes that stay during the first stop. The short plan speaks of all stops.
-    let caveats =
-        order.iter().take(1).flat_map(|batch| options.gate(view, &[]).stop(batch).caveats);
-    let entries = caveats.map(|Caveat { code, message }| {
+    let warnings =
+        order.iter().take(1).flat_map(|batch| options.stop_check(view, &[]).stop(batch).warnings);
+    let entries = warnings.map(|Warning { code, message }| {
         let short = match code {
-            Gap::Disks if knows_space => Short::Omitted,
-            Gap::Disks => Short::Gap("ScyllaDB does not report the free disk space.".into()),
-            Gap::Voters => {
+            WarningCode::Disks if knows_space => Short::Omitted,
+            WarningCode::Disks => {
+                Short::Gap("ScyllaDB does not report the free disk space.".into())
+            }
+            WarningCode::Voters => {
                 Short::Gap("Whether Raft runs on each voter: no read barrier proves it.".into())
             }
             _ => Short::Gap(message.clone()),

@@ -1,6 +1,8 @@
 //! Words each reason as a blocker in the status of a `Group0Upgrade`.
 
-use super::{audience::Audience, client_plan, obstacle, pending, pod_obstacle, worded::Worded};
+use super::{
+    audience::Audience, check_reason, client_plan, pending_reason, pod_reason, worded::Worded,
+};
 use crate::{
     plan::{
         RECONCILE_EVERY,
@@ -14,7 +16,7 @@ use crate::{
         request::Risk,
         upgrade::{
             context::Context,
-            reason::{HaltRemedy, Obstacle, Pending, Reason, wait::Wait},
+            reason::{CheckReason, HaltRemedy, PendingReason, Reason, wait::Wait},
         },
     },
     stored::journal::Job,
@@ -24,7 +26,7 @@ use serde_json::json;
 
 pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
     if wait.reasons.is_empty() && wait.needs.traffic.is_some() {
-        wait.reasons.push(Pending::ClientCount.into());
+        wait.reasons.push(PendingReason::ClientCount.into());
     }
 
     let audience = Audience::Status { run_id: &input.state.known.run_id };
@@ -42,33 +44,33 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
                 continue;
             }
             Reason::Pending(event) => {
-                if let Pending::FailingClients(_) = event {
+                if let PendingReason::FailingClients(_) = event {
                     remark = Some(urgent_way(input, audience));
                 }
                 blockers.extend(of_pending(&event, has_rollout));
                 continue;
             }
-            Reason::StopCheck { objection, is_lasting: true } => {
-                Blocker::StopNeedsChange { why: objection.in_status() }
+            Reason::StopCheck { reason, is_lasting: true } => {
+                Blocker::StopNeedsChange { why: reason.in_status() }
             }
-            Reason::StopCheck { objection, is_lasting: false } => {
-                Blocker::StopRefused { why: objection.in_status() }
+            Reason::StopCheck { reason, is_lasting: false } => {
+                Blocker::StopRefused { why: reason.in_status() }
             }
             Reason::Held(cause) => {
-                if matches!(cause, Obstacle::Unwatched) {
+                if matches!(cause, CheckReason::Unwatched) {
                     remark = Some(way_without_clients(input, audience));
                 }
                 Blocker::StopRefused { why: one_line(&cause, audience) }
             }
             Reason::Refused(cause) => Blocker::RolloutRefused { why: one_line(&cause, audience) },
-            Reason::Unprepared(fault) => pod_obstacle::of_setup(fault),
+            Reason::Unprepared(fault) => pod_reason::of_setup(fault),
             Reason::Halted(failure) if has_rollout => Blocker::RolloutHalted {
-                why: obstacle::of_failure(&failure),
+                why: check_reason::of_failure(&failure),
                 way: audience.after_halt(&failure),
                 pod: failure.node,
             },
             Reason::Halted(failure) => {
-                let mut why = obstacle::of_failure(&failure);
+                let mut why = check_reason::of_failure(&failure);
                 if let HaltRemedy::PinTag(_) = failure.remedy {
                     why += ". Give the image a tag that does not move";
                 }
@@ -148,32 +150,32 @@ fn way_to_accept(input: &PlanInput<'_>, audience: Audience<'_>, risk: Risk) -> S
 }
 
 /// `RollWaits` can become a stall. `RolloutWaits` is intended, or ends in a halt.
-fn of_pending(event: &Pending, has_rollout: bool) -> Vec<Blocker> {
+fn of_pending(event: &PendingReason, has_rollout: bool) -> Vec<Blocker> {
     let can_stall = match event {
-        Pending::Return { is_refused, .. } => *is_refused || !has_rollout,
-        Pending::LastStart(_)
-        | Pending::PodForRepair(_)
-        | Pending::Readiness(_)
-        | Pending::StatefulSets
-        | Pending::FreeSpace
-        | Pending::SystemConfig => true,
-        Pending::ClientCount
-        | Pending::ClientVerdict(_)
-        | Pending::FailingClients(_)
-        | Pending::Pacing
-        | Pending::RestOfCommit
-        | Pending::Revision(_)
-        | Pending::LateEviction(_)
-        | Pending::ScyllaOperator => false,
+        PendingReason::Return { is_refused, .. } => *is_refused || !has_rollout,
+        PendingReason::LastStart(_)
+        | PendingReason::PodForRepair(_)
+        | PendingReason::Readiness(_)
+        | PendingReason::StatefulSets
+        | PendingReason::FreeSpace
+        | PendingReason::SystemConfig => true,
+        PendingReason::ClientCount
+        | PendingReason::ClientVerdict(_)
+        | PendingReason::FailingClients(_)
+        | PendingReason::Pacing
+        | PendingReason::RestOfCommit
+        | PendingReason::Revision(_)
+        | PendingReason::LateEviction(_)
+        | PendingReason::ScyllaOperator => false,
     };
 
     let blocker =
         |why| if can_stall { Blocker::RollWaits { why } } else { Blocker::RolloutWaits { why } };
-    pending::texts(event).into_iter().map(blocker).collect()
+    pending_reason::texts(event).into_iter().map(blocker).collect()
 }
 
-fn one_line(cause: &Obstacle, audience: Audience<'_>) -> String {
-    let lines: Vec<_> = obstacle::entries(cause, audience)
+fn one_line(cause: &CheckReason, audience: Audience<'_>) -> String {
+    let lines: Vec<_> = check_reason::entries(cause, audience)
         .iter()
         .map(|entry| entry.line().text().trim().to_owned())
         .collect();

@@ -1,11 +1,13 @@
 //! Words each reason as a notice for the person who runs `roll` or `upgrade`.
 
-use super::{audience::Audience, obstacle, pending, pod_obstacle, roll_plan, worded::Worded};
+use super::{
+    audience::Audience, check_reason, pending_reason, pod_reason, roll_plan, worded::Worded,
+};
 use crate::{
     plan::{RECONCILE_EVERY, blocker::Blocker, details::Notice},
     scylla::{
         request::Risk,
-        upgrade::reason::{Obstacle, Pending, Reason, wait::Wait},
+        upgrade::reason::{CheckReason, PendingReason, Reason, wait::Wait},
     },
     text::{counted, outline::Entry},
 };
@@ -24,22 +26,27 @@ pub(crate) fn word(wait: Wait, waits: bool) -> Worded {
             Reason::Blocker(blocker) => blockers.push(blocker),
             // A command always names its release.
             Reason::UnnamedRelease { .. } => {}
-            Reason::Unprepared(fault) => blockers.push(pod_obstacle::of_setup(fault)),
+            Reason::Unprepared(fault) => blockers.push(pod_reason::of_setup(fault)),
             // No turn limits this wait, so `--wait` must.
-            Reason::Pending(event @ Pending::LastStart(_)) => {
+            Reason::Pending(event @ PendingReason::LastStart(_)) => {
                 blockers.extend(
-                    pending::texts(&event).into_iter().map(|why| Blocker::RollWaits { why }),
+                    pending_reason::texts(&event).into_iter().map(|why| Blocker::RollWaits { why }),
                 );
             }
-            Reason::Pending(Pending::ClientCount) => notices.push(Notice::Returning(Vec::new())),
-            Reason::Pending(event @ Pending::FailingClients(_)) => {
+            Reason::Pending(PendingReason::ClientCount) => {
+                notices.push(Notice::Returning(Vec::new()))
+            }
+            Reason::Pending(event @ PendingReason::FailingClients(_)) => {
                 let way = Audience::Terminal.accept(Risk::Urgent);
-                let text = format!("{}. If it is the cure, {way}", pending::texts(&event).concat());
+                let text =
+                    format!("{}. If it is the cure, {way}", pending_reason::texts(&event).concat());
                 notices.push(Notice::Returning(vec![text]));
             }
-            Reason::Pending(event) => notices.push(Notice::Returning(pending::texts(&event))),
-            Reason::StopCheck { objection, .. } => {
-                let text = if waits { objection.while_waiting() } else { objection.message };
+            Reason::Pending(event) => {
+                notices.push(Notice::Returning(pending_reason::texts(&event)))
+            }
+            Reason::StopCheck { reason, .. } => {
+                let text = if waits { reason.while_waiting() } else { reason.message };
                 notices.push(Notice::Held(vec![Entry::Item(text)]));
             }
             Reason::Held(cause) => notices.push(Notice::Held(entries(&cause))),
@@ -48,7 +55,7 @@ pub(crate) fn word(wait: Wait, waits: bool) -> Worded {
                 let text = format!(
                     "{} has failed: {}. {}.",
                     failure.node,
-                    obstacle::of_failure(&failure),
+                    check_reason::of_failure(&failure),
                     Audience::Terminal.after_halt(&failure)
                 );
                 notices.push(Notice::Held(vec![Entry::Item(text)]));
@@ -72,8 +79,8 @@ pub(crate) fn word(wait: Wait, waits: bool) -> Worded {
     }
 }
 
-pub(crate) fn entries(cause: &Obstacle) -> Vec<Entry> {
-    obstacle::entries(cause, Audience::Terminal)
+pub(crate) fn entries(cause: &CheckReason) -> Vec<Entry> {
+    check_reason::entries(cause, Audience::Terminal)
 }
 
 fn at_limit(done: usize) -> String {

@@ -7,13 +7,13 @@ mod servers;
 use crate::{
     scylla::{
         supervisor::Stop,
-        upgrade::{context::ActiveRoll, reason::HaltRemedy, roll::Fault},
+        upgrade::{context::ActiveRoll, reason::HaltRemedy, roll::HaltReason},
     },
     stored::journal::Turn,
 };
 
 /// Returns the fault of a node that runs a release for which nobody has asked.
-pub(super) fn release_fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
+pub(super) fn release_fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<HaltReason> {
     match active.context.supervisor.stop {
         Stop::Service => servers::release_fault(active, turn),
         Stop::Eviction | Stop::ReadinessGate => pods::release_fault(active, turn),

@@ -8,13 +8,13 @@ use crate::{
             checks::{effect, readiness},
             context::ActiveRoll,
             reason::{HaltRemedy, ReleaseChange},
-            roll::{self, Effect, Fault},
+            roll::{self, Effect, HaltReason},
         },
     },
     stored::journal::{Turn, TurnStage},
 };
 
-pub(super) fn release_fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
+pub(super) fn release_fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<HaltReason> {
     if turn.stage != TurnStage::Restarting {
         return None;
     }
@@ -22,7 +22,7 @@ pub(super) fn release_fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault
     let ReleaseChange { expected, running } = moved_tag(active, turn)?;
     let why = format!("its restart has changed its release from {expected} to {running}");
 
-    Some(Fault { why, alarm: None })
+    Some(HaltReason { why, alarm: None })
 }
 
 pub(super) fn remedy(active: ActiveRoll<'_>, turn: &Turn) -> HaltRemedy {

@@ -7,13 +7,13 @@ use crate::{
             checks::{clients, effect},
             context::ActiveRoll,
             reason::ReleaseChange,
-            roll::{self, Fault},
+            roll::{self, HaltReason},
         },
     },
     stored::journal::{Turn, TurnStage},
 };
 
-pub(super) fn release_fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
+pub(super) fn release_fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<HaltReason> {
     if turn.stage != TurnStage::Restarting {
         return downgrade_by_others(active, turn);
     }
@@ -24,7 +24,7 @@ pub(super) fn release_fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault
              `upgrade --to {running}`, or back with `upgrade --rollback`"
     );
 
-    Some(Fault { why, alarm: None })
+    Some(HaltReason { why, alarm: None })
 }
 
 /// The person runs the command again, which gives each failed node one chance.
@@ -60,7 +60,7 @@ pub(super) fn retry(active: ActiveRoll<'_>, turn: &mut Turn) {
 }
 
 /// Finds a finished node that somebody has taken back to an earlier release. They may have a reason.
-fn downgrade_by_others(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
+fn downgrade_by_others(active: ActiveRoll<'_>, turn: &Turn) -> Option<HaltReason> {
     let target = active.job.target()?;
     let running = roll::release(active.view, turn.host)?;
 
@@ -74,5 +74,5 @@ fn downgrade_by_others(active: ActiveRoll<'_>, turn: &Turn) -> Option<Fault> {
         "it had {target}, and somebody has taken it back to {running}. Find out why before this \
          command installs {target} there again"
     );
-    Some(Fault { why, alarm: None })
+    Some(HaltReason { why, alarm: None })
 }

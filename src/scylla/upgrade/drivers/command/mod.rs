@@ -19,7 +19,7 @@ use crate::{
         upgrade::{
             checks::{inspections, progress},
             context::Context,
-            reason::{command::CommandObstacle, wait::Wait},
+            reason::{command::CommandReason, wait::Wait},
             steps::{auth::RepairAuth, list::Steps, step::Decision, topology::Rest},
             wording::terminal,
         },
@@ -99,7 +99,7 @@ fn choose(context: Context<'_>) -> Result<Choice, Wait> {
     // The person has approved this repair in an earlier run.
     if let Some(repair) = RepairAuth::owed(context) {
         if !context.request.is_upgrade {
-            return Err(Wait::refused(CommandObstacle::OwedRepair));
+            return Err(Wait::refused(CommandReason::OwedRepair));
         }
         if !context.request.is_dry_run {
             return Ok(Choice::Step(Decision::of(context, &repair)));

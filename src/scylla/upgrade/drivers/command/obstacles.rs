@@ -14,7 +14,7 @@ use crate::{
         upgrade::{
             checks::effect,
             context::{Context, migration::ON_GOSSIP},
-            reason::{Obstacle, Reason, command::CommandObstacle, wait::Wait},
+            reason::{CheckReason, Reason, command::CommandReason, wait::Wait},
             steps::{
                 list::Steps,
                 step::{Consent, Step},
@@ -38,7 +38,7 @@ pub(crate) fn of_last_task(context: Context<'_>) -> Result<(), Wait> {
     }
 
     match context.run.failure.clone() {
-        Some((task, error)) => Err(Wait::refused(CommandObstacle::FailedTask { task, error })),
+        Some((task, error)) => Err(Wait::refused(CommandReason::FailedTask { task, error })),
         None => Ok(()),
     }
 }
@@ -49,7 +49,7 @@ pub(crate) fn no_answer(context: Context<'_>) -> Wait {
         Part::Known { .. } => None,
     });
 
-    Wait::held(CommandObstacle::NoAnswer(example))
+    Wait::held(CommandReason::NoAnswer(example))
 }
 
 /// Checks the preconditions of `upgrade`. Returns a notice if another command must run first.
@@ -70,7 +70,7 @@ pub(crate) fn check(
     }
 
     if let Some(newest) = mixed_patches(context) {
-        return Err(Wait::refused(CommandObstacle::MixedPatches { newest }));
+        return Err(Wait::refused(CommandReason::MixedPatches { newest }));
     }
 
     let is_under_way =
@@ -90,7 +90,7 @@ pub(crate) fn check(
     Ok(None)
 }
 
-fn of_findings(context: Context<'_>, view: &View<'_>, has_work: bool) -> Vec<CommandObstacle> {
+fn of_findings(context: Context<'_>, view: &View<'_>, has_work: bool) -> Vec<CommandReason> {
     let has_install = context
         .request
         .target
@@ -112,14 +112,14 @@ fn of_findings(context: Context<'_>, view: &View<'_>, has_work: bool) -> Vec<Com
                 .iter()
                 .map(|(node, remedy)| (node.clone(), shell.remedy(node, remedy).join(" && ")))
                 .collect();
-            obstacles.push(CommandObstacle::Finding { finding: finding.into(), commands });
+            obstacles.push(CommandReason::Finding { finding: finding.into(), commands });
         }
     }
 
     obstacles
 }
 
-fn of_rest_api(view: &View<'_>) -> Option<CommandObstacle> {
+fn of_rest_api(view: &View<'_>) -> Option<CommandReason> {
     let closed = view.those(|member| member.failure.is_none() && member.mode.is_none());
     if closed.is_empty() {
         return None;
@@ -131,17 +131,17 @@ fn of_rest_api(view: &View<'_>) -> Option<CommandObstacle> {
         .nodes
         .iter()
         .find_map(|node| Some((node.name.clone(), node.api.complaint.clone()?)));
-    Some(CommandObstacle::ClosedApi { nodes, complaint })
+    Some(CommandReason::ClosedApi { nodes, complaint })
 }
 
 /// Says why this cluster must not get this release.
-fn of_jump(context: Context<'_>, target: Target) -> Option<CommandObstacle> {
+fn of_jump(context: Context<'_>, target: Target) -> Option<CommandReason> {
     let former: BTreeSet<_> = context.releases().filter(|release| !target.is(*release)).collect();
     for release in &former {
         match (target.needs_consent(*release), target.refusal(*release)) {
             (Some(_), _) if context.accepts(Risk::NewerRelease) => {}
-            (Some(why), _) => return Some(CommandObstacle::NewerRelease(why)),
-            (None, Some(why)) => return Some(CommandObstacle::NoUpgradePath(why)),
+            (Some(why), _) => return Some(CommandReason::NewerRelease(why)),
+            (None, Some(why)) => return Some(CommandReason::NoUpgradePath(why)),
             (None, None) => {}
         }
     }
@@ -151,7 +151,7 @@ fn of_jump(context: Context<'_>, target: Target) -> Option<CommandObstacle> {
     let oldest = others.next()?;
     let newest = others.next_back()?;
 
-    (oldest.series() != newest.series()).then_some(CommandObstacle::ThirdSeries { newest })
+    (oldest.series() != newest.series()).then_some(CommandReason::ThirdSeries { newest })
 }
 
 /// Returns the newest patch level, if the user has named only the series that all nodes run.
@@ -164,7 +164,7 @@ fn mixed_patches(context: Context<'_>) -> Option<Release> {
 }
 
 /// Shows the runs that lead to a release. Fails if there are none.
-fn detour(view: &View<'_>, target: Target, obstacle: CommandObstacle) -> Result<Notice, Wait> {
+fn detour(view: &View<'_>, target: Target, obstacle: CommandReason) -> Result<Notice, Wait> {
     let route = upgrade_path::of(view.facts(), target, false);
     let Some(first) = route.first() else {
         return Err(Wait::refused(obstacle));
@@ -223,7 +223,7 @@ pub(crate) fn with_later(
     let has_dead_node = view.members.iter().any(|member| member.state.is_dead());
     let has_no_rollback = matches!(
         wait.reasons[..],
-        [Reason::Refused(Obstacle::Command(CommandObstacle::NoRollback(_)))]
+        [Reason::Refused(CheckReason::Command(CommandReason::NoRollback(_)))]
     );
     if !context.request.is_dry_run || !wait.has_obstacle() || has_dead_node || has_no_rollback {
         return wait;
@@ -242,7 +242,7 @@ pub(crate) fn down_nodes(context: Context<'_>, wait: &Wait) -> Vec<Reason> {
         matches!(
             reason,
             Reason::StopCheck { .. }
-                | Reason::Held(Obstacle::Command(CommandObstacle::Finding { .. }))
+                | Reason::Held(CheckReason::Command(CommandReason::Finding { .. }))
         )
     });
     let Some(view) = context.view.filter(|_| is_about_nodes) else {
@@ -257,7 +257,7 @@ pub(crate) fn down_nodes(context: Context<'_>, wait: &Wait) -> Vec<Reason> {
             matches!(service, Some(Service::Ended(_))) || member.mode == Some(Mode::Drained);
 
         if has_failed || is_stopped {
-            let obstacle = CommandObstacle::DownNode { node: member.node.clone(), has_failed };
+            let obstacle = CommandReason::DownNode { node: member.node.clone(), has_failed };
             reasons.push(Reason::Held(obstacle.into()));
         }
     }
@@ -275,5 +275,5 @@ pub(crate) fn after_loss(context: Context<'_>) -> Option<Reason> {
     }
 
     let remedy = releases::replacement(context.view?)?;
-    Some(Reason::Held(CommandObstacle::LostMachine(remedy).into()))
+    Some(Reason::Held(CommandReason::LostMachine(remedy).into()))
 }

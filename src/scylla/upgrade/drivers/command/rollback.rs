@@ -11,7 +11,7 @@ use crate::{
             context::Context,
             drivers::jobs,
             reason::{
-                command::{CommandObstacle, NoRollback},
+                command::{CommandReason, NoRollback},
                 wait::Wait,
             },
             roll,
@@ -172,7 +172,7 @@ pub(crate) fn check(context: Context<'_>, view: &View<'_>) -> Result<(), Wait> {
     };
 
     match refusal {
-        Some(refusal) => Err(Wait::refused(CommandObstacle::NoRollback(refusal))),
+        Some(refusal) => Err(Wait::refused(CommandReason::NoRollback(refusal))),
         None => Ok(()),
     }
 }

@@ -13,7 +13,7 @@ use crate::{
                 progress,
             },
             context::{ActiveRoll, Context},
-            reason::{Pending, command::CommandObstacle, wait::Wait},
+            reason::{PendingReason, command::CommandReason, wait::Wait},
             roll::{self, options::RollOptions, summary},
             steps::{list::Steps, step::Consent},
         },
@@ -108,13 +108,15 @@ fn await_return(active: ActiveRoll<'_>) -> Result<(), Wait> {
         if context.approval.continues(context, job) {
             return Ok(());
         }
-        return Err(Wait::refused(CommandObstacle::PendingStop));
+        return Err(Wait::refused(CommandReason::PendingStop));
     }
 
     let needs = needs(active);
     let wait = match blind_spot(active, &needs) {
         Some(obstacle) => Wait::held(obstacle),
-        None => Wait::on(Pending::Return { nodes: context.returning.to_vec(), is_refused: false }),
+        None => {
+            Wait::on(PendingReason::Return { nodes: context.returning.to_vec(), is_refused: false })
+        }
     };
 
     let last_stop = roll.in_stage(TurnStage::Restarting).filter_map(|turn| turn.requested_at).max();
@@ -155,12 +157,12 @@ fn needs(active: ActiveRoll<'_>) -> Needs {
 }
 
 /// Finds a node without whose answer the wait could not end.
-fn blind_spot(active: ActiveRoll<'_>, needs: &Needs) -> Option<CommandObstacle> {
+fn blind_spot(active: ActiveRoll<'_>, needs: &Needs) -> Option<CommandReason> {
     for turn in active.roll.in_stage(TurnStage::Restarting) {
         if turn.back_at.is_none()
             && let Some(error) = effect::hidden_by(active, turn.host).cloned()
         {
-            return Some(CommandObstacle::HiddenReturn { node: turn.node.clone(), error });
+            return Some(CommandReason::HiddenReturn { node: turn.node.clone(), error });
         }
     }
 
@@ -168,7 +170,7 @@ fn blind_spot(active: ActiveRoll<'_>, needs: &Needs) -> Option<CommandObstacle> 
         && let Some(turn) = active.roll.turns.iter().find(|turn| !active.serves(turn.host))
     {
         let advice = active.view.advice_for_silent(turn.host);
-        return Some(CommandObstacle::UncountedClients { node: turn.node.clone(), advice });
+        return Some(CommandReason::UncountedClients { node: turn.node.clone(), advice });
     }
 
     None

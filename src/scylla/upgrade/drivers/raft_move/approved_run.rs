@@ -17,7 +17,7 @@ use crate::{
                 approval::{ApprovalPolicy, Subject},
             },
             drivers::{jobs, object},
-            reason::{pod::SetupFault, wait::Wait},
+            reason::{pod::SetupReason, wait::Wait},
             roll::{Batch, Effect},
         },
     },
@@ -108,7 +108,7 @@ fn correction_by_hand(context: Context<'_>) -> Wait {
 
     let nodes: Vec<_> = with_returned_gossip_key(context.input).cloned().collect();
     let file = nodes.iter().find_map(|node| context.inventory().inspection(node)?.file());
-    let fault = SetupFault::ReturnedGossipKey {
+    let fault = SetupReason::ReturnedGossipKey {
         key: context.gossip_key(),
         file: file.map(|file| file.place.clone()),
         nodes: nodes.iter().map(ToString::to_string).collect(),

@@ -16,12 +16,12 @@ use crate::{
         input::{Draft, PlanInput},
         observation::answers,
         readiness::{judge, verdict::Verdict},
-        release::caveats,
+        release::warnings,
         request::{Goal, Risk},
         upgrade::{
             checks::{preconditions, progress},
             context::Context,
-            reason::{Obstacle, wait::Wait},
+            reason::{CheckReason, wait::Wait},
             steps::{
                 auth::RepairAuth,
                 comparison::CompareMetadata,
@@ -71,7 +71,7 @@ fn changed_roles(input: &PlanInput<'_>) -> Option<Blocker> {
         return None;
     }
 
-    let wait = Wait::refused(Obstacle::ChangedMetadata(difference.clone()));
+    let wait = Wait::refused(CheckReason::ChangedMetadata(difference.clone()));
     status::word(input, wait).blockers.pop()
 }
 
@@ -200,7 +200,7 @@ fn whole_outlook(context: Context<'_>, steps: &Steps<'_>) -> Vec<String> {
     }
 
     if let Some(release) = context.releases().min() {
-        for defect in caveats::defects_of_move(release, context.may_use_cdc()) {
+        for defect in warnings::defects_of_move(release, context.may_use_cdc()) {
             lines.push(format!("known defect of the move: {defect}"));
         }
     }

@@ -16,7 +16,7 @@ use crate::{
             checks::{inspections::READ_AFTER, progress, readiness},
             context::Context,
             drivers::object,
-            reason::{Pending, pod::CommitFault, wait::Wait},
+            reason::{PendingReason, pod::CommitReason, wait::Wait},
             restarter::pods,
             steps::{verify::Verify, views::AwaitViews},
             wording::status,
@@ -42,7 +42,7 @@ pub(crate) fn decide(
         .started_at
         .is_some_and(|at| context.now().duration_since(at).abs() < SYNC_TAKES);
     if is_recent && job.undoes.is_none() {
-        return Err(Wait::on(Pending::RestOfCommit));
+        return Err(Wait::on(PendingReason::RestOfCommit));
     }
     if let Some(fault) = review::fault(context, view, drift, history) {
         return Err(Wait::refused(fault));
@@ -109,7 +109,7 @@ fn before_move(context: Context<'_>, drift: &Drift) -> Option<Wait> {
 
     // A move brings no image, and cures no failed pod.
     if drift.image != ImageChange::Same || context.run.turns().any(|turn| turn.is_suspect) {
-        return Some(Wait::refused(CommitFault::EndsGossip(context.gossip_key())));
+        return Some(Wait::refused(CommitReason::EndsGossip(context.gossip_key())));
     }
 
     Some(Wait::default().lasting(SignedDuration::ZERO))
@@ -138,7 +138,7 @@ fn next(context: Context<'_>, goal: Goal, drift: &Drift, history: &mut RolloutHi
         Some(step) => object::take(context, step),
         None if drift.outdated.is_empty() && unready.is_empty() => finish(context, drift, history),
         None => {
-            let wait = Wait::on_all(unready.into_iter().map(Pending::Readiness));
+            let wait = Wait::on_all(unready.into_iter().map(PendingReason::Readiness));
             object::wait(context, Phase::Rolling, wait)
         }
     };

@@ -10,7 +10,7 @@ use crate::{
         upgrade::{
             checks::inspections,
             context::Context,
-            reason::{Pending, pod::SetupFault, wait::Wait},
+            reason::{PendingReason, pod::SetupReason, wait::Wait},
             restarter::scylla_operator,
             roll::{self, Batch},
         },
@@ -98,11 +98,11 @@ pub(crate) fn read(context: Context<'_>, history: &mut RolloutHistory) -> Result
 
     let mut layouts = context.inventory().layouts().into_iter().flat_map(|all| all.pods.values());
     if let Some(reason) = layouts.find_map(|layout| layout.next.as_ref().err()) {
-        return Err(Wait::on(SetupFault::UnknownServer(reason.clone())));
+        return Err(Wait::on(SetupReason::UnknownServer(reason.clone())));
     }
     if sets.iter().any(|set| !set.settled) || inventory.instances().count() < context.cluster_size()
     {
-        return Err(Wait::on(Pending::StatefulSets));
+        return Err(Wait::on(PendingReason::StatefulSets));
     }
     if inventory.is_managed() {
         return Ok(of_scylla_operator(context));

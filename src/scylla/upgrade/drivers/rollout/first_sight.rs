@@ -8,7 +8,7 @@ use crate::{
         upgrade::{
             checks::inspections::READ_AFTER,
             context::Context,
-            reason::{Pending, wait::Wait},
+            reason::{PendingReason, wait::Wait},
         },
     },
     stored::journal::RolloutHistory,
@@ -41,7 +41,9 @@ pub(crate) fn compare(
         let inspection = context.inventory().inspection(name);
         let values = inspection.and_then(|inspection| inspection.in_effect.as_ref());
         let (Some(values), Some(file)) = (values, context.file_of_rack(name.rack)) else {
-            return Err(Wait::on(Pending::SystemConfig).lasting(READ_AFTER).needing(due.clone()));
+            return Err(Wait::on(PendingReason::SystemConfig)
+                .lasting(READ_AFTER)
+                .needing(due.clone()));
         };
 
         let differences = values.differences(file, answers::running_release(context.input, name));

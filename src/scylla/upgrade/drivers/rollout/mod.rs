@@ -31,7 +31,7 @@ use crate::{
         upgrade::{
             checks::readiness,
             context::Context,
-            reason::{Pending, wait::Wait},
+            reason::{PendingReason, wait::Wait},
             steps::auth::RepairAuth,
         },
     },
@@ -193,7 +193,7 @@ fn idle(context: Context<'_>, drift: &Drift) -> Draft {
     let (failed, others): (Vec<_>, Vec<_>) = unready.into_iter().partition(|pod| pod.has_failed);
     let has_majority = context.verdict.quorum.is_none_or(Quorum::is_majority);
     let position = if has_majority { 0 } else { wait.reasons.len() };
-    let reason = |pod| Pending::Readiness(pod).into();
+    let reason = |pod| PendingReason::Readiness(pod).into();
     wait.reasons.splice(position..position, failed.into_iter().map(reason));
     wait.reasons.extend(others.into_iter().map(reason));
 

@@ -4,7 +4,7 @@ use super::drift::{Drift, ImageChange};
 use crate::{
     scylla::{
         coverage::Platform,
-        release::caveats,
+        release::warnings,
         upgrade::{checks::space, context::Context, wording::status},
     },
     stored::journal::{Job, RolloutHistory, RunState},
@@ -87,7 +87,7 @@ pub(crate) fn of_change(
         for tag in space::replaced_tags(context, job) {
             lines.push(format!("that snapshot replaces group0-{tag}, which each pod then deletes"));
         }
-        lines.extend(caveats::of_jump(oldest, target.release()).map(ToString::to_string));
+        lines.extend(warnings::of_jump(oldest, target.release()).map(ToString::to_string));
         lines.push(match drift.reported {
             Some(_) => {
                 "the next pod waits for approval, because no commit names that release".into()

@@ -13,7 +13,7 @@ use crate::{
         upgrade::{
             context::Context,
             reason::pod::{Account, OwnerChange},
-            wording::commit_fault,
+            wording::commit_reason,
         },
     },
 };
@@ -38,7 +38,7 @@ pub(crate) fn change(context: Context<'_>, drift: &Drift) -> Option<OwnerChange>
 
 /// Words that refusal for a pod in a recovery, which has no consent to it.
 pub(crate) fn other_owner(layout: &Layout, running: Release, next: Release) -> Option<String> {
-    Some(commit_fault::of_owner(&of_pod(layout, running, next)?, None))
+    Some(commit_reason::of_owner(&of_pod(layout, running, next)?, None))
 }
 
 fn of_pod(layout: &Layout, running: Release, next_release: Release) -> Option<OwnerChange> {

@@ -13,8 +13,8 @@ use crate::{
         upgrade::{
             context::Context,
             reason::{
-                Pending,
-                pod::{CommitFault, SetupFault, Spread, Undo},
+                PendingReason,
+                pod::{CommitReason, SetupReason, Spread, Undo},
                 wait::Wait,
             },
             roll,
@@ -28,11 +28,11 @@ pub(crate) fn setup(context: Context<'_>, drift: &Drift) -> Result<(), Wait> {
     if drift.is_managed {
         let has_gate =
             context.inventory().each_instance().any(|instance| instance.is_admitted.is_some());
-        return if has_gate { Ok(()) } else { Err(Wait::on(SetupFault::NoReadinessGate)) };
+        return if has_gate { Ok(()) } else { Err(Wait::on(SetupReason::NoReadinessGate)) };
     }
 
     if let Some(set) = context.input.known_sets().find(|set| !set.on_delete) {
-        return Err(Wait::on(SetupFault::NotOnDelete {
+        return Err(Wait::on(SetupReason::NotOnDelete {
             namespace: context.inventory().namespace().into(),
             set: set.name.clone(),
         }));
@@ -54,7 +54,7 @@ pub(crate) fn require_revision(context: Context<'_>) -> Result<(), Wait> {
         return Ok(());
     }
 
-    Err(Wait::on(Pending::Revision(wanted.clone())))
+    Err(Wait::on(PendingReason::Revision(wanted.clone())))
 }
 
 /// Whether the running release has a move to Raft left.
@@ -85,29 +85,29 @@ pub(crate) fn image_fault(
     context: Context<'_>,
     drift: &Drift,
     history: &RolloutHistory,
-) -> Option<CommitFault> {
+) -> Option<CommitReason> {
     let oldest = oldest_release(context, history)?;
     let target = match drift.image {
         ImageChange::Same => return None,
-        ImageChange::ToUnknown => return Some(CommitFault::UnknownRelease),
+        ImageChange::ToUnknown => return Some(CommitReason::UnknownRelease),
         ImageChange::To(target) => target,
     };
 
     let former_features = history.features.get(&target.to_string()).copied();
     if let Some(downgrade) = Downgrade::of(target, oldest, former_features, context.view?) {
         let has_consent = downgrade.is_open_to_consent() && context.accepts(Risk::EarlierPatch);
-        return (!has_consent).then_some(CommitFault::Downgrade { target, oldest, downgrade });
+        return (!has_consent).then_some(CommitReason::Downgrade { target, oldest, downgrade });
     }
     if let Some(why) = target.needs_consent(oldest) {
         if !context.accepts(Risk::NewerRelease) {
-            return Some(CommitFault::NewerRelease(why));
+            return Some(CommitReason::NewerRelease(why));
         }
-    } else if let Some(obstacle) = target.obstacle(oldest) {
-        let releases = obstacle.releases.unwrap_or_else(|| oldest.to_string());
-        return Some(CommitFault::NoUpgradePath { why: obstacle.text, releases });
+    } else if let Some(missing_path) = target.missing_path(oldest) {
+        let releases = missing_path.releases.unwrap_or_else(|| oldest.to_string());
+        return Some(CommitReason::NoUpgradePath { why: missing_path.text, releases });
     }
     if target.rollback_restores_tables(oldest) && !context.accepts(Risk::NoRollback) {
-        return Some(CommitFault::RollbackNeedsTables(target));
+        return Some(CommitReason::RollbackNeedsTables(target));
     }
 
     // The former release of a revert has started before.
@@ -118,7 +118,7 @@ pub(crate) fn image_fault(
     let mut starts = context.view?.starts().filter(|(_, start)| !target.is(start.release));
     let violation =
         starts.find_map(|(_, start)| start.with_release(Some(target)).violations().pop())?;
-    Some(CommitFault::RefusedStart(target, violation))
+    Some(CommitReason::RefusedStart(target, violation))
 }
 
 /// Says why the present change may reach no further pod.
@@ -127,15 +127,15 @@ pub(crate) fn fault(
     view: &View<'_>,
     drift: &Drift,
     history: &RolloutHistory,
-) -> Option<CommitFault> {
+) -> Option<CommitReason> {
     if let Some(fault) = image_fault(context, drift, history) {
         return Some(with_spread(context, drift, fault));
     }
     if context.input.request.is_cancelled {
-        return Some(CommitFault::Cancelled);
+        return Some(CommitReason::Cancelled);
     }
     if let Some(member) = member_without_pod(context, view) {
-        return Some(CommitFault::MemberWithoutPod(member.node.clone()));
+        return Some(CommitReason::MemberWithoutPod(member.node.clone()));
     }
 
     // scylla-operator has begun, and knows no revert.
@@ -144,10 +144,10 @@ pub(crate) fn fault(
     }
 
     if is_new_series(context, drift) && has_move_left(context) {
-        return Some(with_spread(context, drift, CommitFault::NeedsMoveFirst));
+        return Some(with_spread(context, drift, CommitReason::NeedsMoveFirst));
     }
     if reports::manifest_ends_gossip(context, drift) {
-        return Some(CommitFault::EndsGossip(context.gossip_key()));
+        return Some(CommitReason::EndsGossip(context.gossip_key()));
     }
     if let Some(fault) = stop_hook(context, view, drift) {
         return Some(fault);
@@ -155,7 +155,7 @@ pub(crate) fn fault(
 
     // The former user has had the files before.
     let is_revert = drift.wanted == history.former && drift.reported.is_none();
-    if is_revert { None } else { owner::change(context, drift).map(CommitFault::OtherOwner) }
+    if is_revert { None } else { owner::change(context, drift).map(CommitReason::OtherOwner) }
 }
 
 /// A member that does not answer may run in a pod whose node this object has never heard.
@@ -169,7 +169,7 @@ fn member_without_pod<'a>(context: Context<'_>, view: &'a View<'_>) -> Option<&'
 }
 
 /// Adds the pods that have a refused release already.
-fn with_spread(context: Context<'_>, drift: &Drift, fault: CommitFault) -> CommitFault {
+fn with_spread(context: Context<'_>, drift: &Drift, fault: CommitReason) -> CommitReason {
     let (ImageChange::To(target), Some(former)) = (drift.image, context.releases().min()) else {
         return fault;
     };
@@ -179,11 +179,11 @@ fn with_spread(context: Context<'_>, drift: &Drift, fault: CommitFault) -> Commi
 
     let pods = context.nodes(drift.current.clone()).into_iter().map(|pod| pod.name).collect();
     let undo = if drift.is_managed { Undo::Impossible } else { Undo::Commit };
-    CommitFault::AfterSpread(fault.into(), Spread { pods, former, undo })
+    CommitReason::AfterSpread(fault.into(), Spread { pods, former, undo })
 }
 
 /// Finds a hook that would decommission a serving node at its stop, or its successor at the next.
-fn stop_hook(context: Context<'_>, view: &View<'_>, drift: &Drift) -> Option<CommitFault> {
+fn stop_hook(context: Context<'_>, view: &View<'_>, drift: &Drift) -> Option<CommitReason> {
     let serving =
         drift.outdated.iter().copied().filter(|host| roll::process(view, *host).is_some());
     let pods = context.nodes(serving);
@@ -194,10 +194,10 @@ fn stop_hook(context: Context<'_>, view: &View<'_>, drift: &Drift) -> Option<Com
         .collect();
     if let Some((_, container)) = hooks.first() {
         let pods = hooks.iter().map(|(pod, _)| pod.clone()).collect();
-        return Some(CommitFault::StopHook { container: (*container).into(), pods });
+        return Some(CommitReason::StopHook { container: (*container).into(), pods });
     }
 
     let container =
         layouts().find_map(|(_, layout)| layout.next.as_ref().ok()?.decommissioning_container())?;
-    Some(CommitFault::NewStopHook(container.into()))
+    Some(CommitReason::NewStopHook(container.into()))
 }

@@ -13,7 +13,7 @@ use crate::{
         request::{Changes, Goal, Risk},
         upgrade::{
             context::Context,
-            reason::{Pending, wait::Wait},
+            reason::{PendingReason, wait::Wait},
             roll::Batch,
         },
     },
@@ -150,7 +150,7 @@ pub(crate) fn begin(
 ) -> Result<(), Wait> {
     for turn in touched(context) {
         if pending_eviction(context, turn).is_some_and(|age| age < RESERVED_FOR) {
-            return Err(Wait::on(Pending::LateEviction(turn.node.clone())));
+            return Err(Wait::on(PendingReason::LateEviction(turn.node.clone())));
         }
     }
 

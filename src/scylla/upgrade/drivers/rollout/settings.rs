@@ -13,11 +13,8 @@ use crate::{
         upgrade::{
             checks::inspections::READ_AFTER,
             context::Context,
-            reason::{Pending, pod::CommitFault, wait::Wait},
-            roll::{
-                self,
-                hazards::{Change, Hazard},
-            },
+            reason::{PendingReason, pod::CommitReason, setting::SettingReason, wait::Wait},
+            roll::{self, hazards::Change},
         },
     },
     stored::journal::{Compared, RolloutHistory, TurnStage, Work},
@@ -40,7 +37,7 @@ pub(crate) fn review(
 
     let mut findings = context.verdict.findings.iter();
     if let Some(finding) = findings.find(|finding| finding.code.group() == Code::BadConfiguration) {
-        return Err(Wait::refused(CommitFault::BadConfiguration(finding.clone())));
+        return Err(Wait::refused(CommitReason::BadConfiguration(finding.clone())));
     }
 
     let samples = samples(context, view, drift);
@@ -48,7 +45,7 @@ pub(crate) fn review(
     for pod in &samples {
         let server = context.inventory().inspection(pod).and_then(|it| it.in_effect.as_ref());
         let Some(server) = server else {
-            return Err(Wait::on(Pending::SystemConfig)
+            return Err(Wait::on(PendingReason::SystemConfig)
                 .lasting(READ_AFTER)
                 .needing(samples.clone()));
         };
@@ -87,7 +84,7 @@ fn fault(
     history: &RolloutHistory,
     pod: &PodName,
     server: &InEffect,
-) -> Option<CommitFault> {
+) -> Option<CommitReason> {
     if context.accepts(Risk::RiskySetting) {
         return None;
     }
@@ -96,11 +93,11 @@ fn fault(
     if let Some(file) = context.inventory().inspection(pod)?.file()
         && let Some(hazard) = of_file(context, drift, history, file, server)
     {
-        return Some(CommitFault::Hazard { hazard, file: Some(file.place.clone()) });
+        return Some(CommitReason::Setting { setting: hazard, file: Some(file.place.clone()) });
     }
 
     let hazard = of_arguments(context, context.inventory().layout(pod)?, server)?;
-    Some(CommitFault::Hazard { hazard, file: None })
+    Some(CommitReason::Setting { setting: hazard, file: None })
 }
 
 fn of_file(
@@ -109,7 +106,7 @@ fn of_file(
     history: &RolloutHistory,
     file: &Configuration,
     server: &InEffect,
-) -> Option<Hazard> {
+) -> Option<SettingReason> {
     let mut changed = drift.changed_keys(file, history);
     let mut before = file.keys.clone();
 
@@ -143,7 +140,7 @@ fn of_file(
 }
 
 /// Judges the options that the new template adds or changes.
-fn of_arguments(context: Context<'_>, layout: &Layout, server: &InEffect) -> Option<Hazard> {
+fn of_arguments(context: Context<'_>, layout: &Layout, server: &InEffect) -> Option<SettingReason> {
     let present = &layout.present.as_ref().ok()?.arguments;
     let next = &layout.next.as_ref().ok()?.arguments;
 

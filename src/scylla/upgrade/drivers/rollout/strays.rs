@@ -8,7 +8,7 @@ use crate::{
         checks::readiness,
         context::Context,
         reason::{
-            pod::{PodObstacle, UnreadyPod},
+            pod::{PodReason, UnreadyPod},
             wait::Wait,
         },
     },
@@ -27,7 +27,7 @@ pub(crate) fn check(context: Context<'_>, drift: &Drift) -> Result<(), Wait> {
     }
 
     let ends_rollback = ends_rollback(context, &stray.name);
-    Err(Wait::refused(PodObstacle::Stray { pod: stray.clone(), ends_rollback }))
+    Err(Wait::refused(PodReason::Stray { pod: stray.clone(), ends_rollback }))
 }
 
 /// Whether this pod would get a newer release, which no other pod is known to lack. Without an

@@ -1,47 +1,47 @@
-//! Words an obstacle with its remedy.
+//! Words the reason of a check, with its remedy.
 
-use super::{audience::Audience, command_obstacle, commit_fault, machine_fault, pod_obstacle};
+use super::{audience::Audience, command_reason, commit_reason, pod_reason, server_reason};
 use crate::{
     scylla::{
         request::Risk,
-        upgrade::reason::{NodeFailure, Obstacle},
+        upgrade::reason::{CheckReason, NodeFailure},
     },
     text::outline::Entry,
 };
 
-pub(crate) fn entries(obstacle: &Obstacle, audience: Audience<'_>) -> Vec<Entry> {
-    let text = match obstacle {
-        Obstacle::RunningRepair(repair) => format!(
+pub(crate) fn entries(reason: &CheckReason, audience: Audience<'_>) -> Vec<Entry> {
+    let text = match reason {
+        CheckReason::RunningRepair(repair) => format!(
             "{repair} {}, or {}.",
             audience.await_repair(),
             audience.accept(Risk::EndedRepair)
         ),
-        Obstacle::UnreadableMetrics(error) => format!("{error}. {}", audience.open_metrics()),
-        Obstacle::ClientErrors(harm) => format!(
+        CheckReason::UnreadableMetrics(error) => format!("{error}. {}", audience.open_metrics()),
+        CheckReason::ClientErrors(harm) => format!(
             "No node stops, because {harm}. Roll back, or {}.",
             audience.accept(Risk::ClientErrors)
         ),
-        Obstacle::Unwatched => format!(
+        CheckReason::Unwatched => format!(
             "no client has tested the change. Start the clients, or {}",
             audience.accept(Risk::Unwatched)
         ),
-        Obstacle::BrokenCheck(error) => format!("No node has the change yet, but {error}"),
-        Obstacle::ChangedMetadata(comparison) => {
+        CheckReason::BrokenCheck(error) => format!("No node has the change yet, but {error}"),
+        CheckReason::ChangedMetadata(comparison) => {
             let remedy = format!(
                 "Restore what you need in cqlsh. To go on with a difference, {}.",
                 audience.accept(Risk::ChangedRoles)
             );
             return comparison.text().into_iter().chain([remedy]).map(Entry::Item).collect();
         }
-        Obstacle::UnreadableAfterRestart(node) => {
+        CheckReason::UnreadableAfterRestart(node) => {
             format!("{node} has had its restart, and cannot be read now. Bring it back.")
         }
-        Obstacle::Machines { faults, cluster_size } => {
-            return machine_fault::entries(faults, *cluster_size);
+        CheckReason::Servers { reasons, cluster_size } => {
+            return server_reason::entries(reasons, *cluster_size);
         }
-        Obstacle::Command(obstacle) => return command_obstacle::entries(obstacle),
-        Obstacle::Pod(obstacle) => pod_obstacle::of_pod(obstacle, audience),
-        Obstacle::Commit(fault) => commit_fault::text(fault, audience),
+        CheckReason::Command(reason) => return command_reason::entries(reason),
+        CheckReason::Pod(reason) => pod_reason::of_pod(reason, audience),
+        CheckReason::Commit(reason) => commit_reason::text(reason, audience),
     };
 
     vec![Entry::Item(text)]

@@ -1,10 +1,10 @@
-//! Words the obstacles that only `roll` and `upgrade` have.
+//! Words the reasons that only `roll` and `upgrade` have.
 
 use super::audience::Audience;
 use crate::{
     scylla::{
         request::{Origin, Risk},
-        upgrade::reason::command::{CommandObstacle, NoRollback},
+        upgrade::reason::command::{CommandReason, NoRollback},
     },
     stored::journal::MaintenanceTask,
     text::{first_line, listed, outline::Entry},
@@ -30,9 +30,9 @@ const TOO_LATE: &str = "It is too late for a rollback: every node has started wi
                         starts. Repair a failed node, and finish the upgrade. Only a backup leads \
                         back.";
 
-pub(crate) fn entries(obstacle: &CommandObstacle) -> Vec<Entry> {
-    let mut entries = vec![Entry::Item(text(obstacle))];
-    if let CommandObstacle::Finding { commands, .. } = obstacle {
+pub(crate) fn entries(reason: &CommandReason) -> Vec<Entry> {
+    let mut entries = vec![Entry::Item(text(reason))];
+    if let CommandReason::Finding { commands, .. } = reason {
         for (node, command) in commands {
             entries.push(Entry::Command(format!("{command}  # on {node}")));
         }
@@ -41,80 +41,80 @@ pub(crate) fn entries(obstacle: &CommandObstacle) -> Vec<Entry> {
     entries
 }
 
-fn text(obstacle: &CommandObstacle) -> String {
-    match obstacle {
-        CommandObstacle::FailedTask { task: MaintenanceTask::CompareViews, error } => format!(
+fn text(reason: &CommandReason) -> String {
+    match reason {
+        CommandReason::FailedTask { task: MaintenanceTask::CompareViews, error } => format!(
             "The release is installed, but the check of built views has failed: {error}. \
              `nodetool viewbuildstatus` shows their state. Run this command again, or end the \
              upgrade without this check by --accept {}.",
             Risk::ChangedRoles.name()
         ),
-        CommandObstacle::FailedTask { task: MaintenanceTask::SaveSchema { file }, error } => {
+        CommandReason::FailedTask { task: MaintenanceTask::SaveSchema { file }, error } => {
             format!(
                 "The schema cannot be saved in {file}: {error}. Remove the cause, and run this command \
              again. To go on without that copy and without snapshots, {}.",
                 Audience::Terminal.accept(Risk::NoSnapshot)
             )
         }
-        CommandObstacle::FailedTask { error, .. } => error.clone(),
-        CommandObstacle::NoAnswer(None) => format!("No node can be read. {WITHOUT_NODES}"),
-        CommandObstacle::NoAnswer(Some((node, error))) => {
+        CommandReason::FailedTask { error, .. } => error.clone(),
+        CommandReason::NoAnswer(None) => format!("No node can be read. {WITHOUT_NODES}"),
+        CommandReason::NoAnswer(Some((node, error))) => {
             format!("No node can be read: {node}: {error}. {WITHOUT_NODES}")
         }
-        CommandObstacle::OwedRepair => {
+        CommandReason::OwedRepair => {
             "An interrupted `upgrade` has not repaired system_auth yet. Run it again.".into()
         }
-        CommandObstacle::PendingStop => PENDING_STOP.into(),
-        CommandObstacle::Finding { finding, .. } => finding.described(),
-        CommandObstacle::ClosedApi { nodes, complaint } => {
+        CommandReason::PendingStop => PENDING_STOP.into(),
+        CommandReason::Finding { finding, .. } => finding.described(),
+        CommandReason::ClosedApi { nodes, complaint } => {
             let remedy = match complaint {
                 Some((node, complaint)) => format!("{node}: {complaint}."),
                 None => "Make --ssh work there, and check --api-port.".into(),
             };
             format!("The REST API of {} cannot be reached. {remedy}", listed(nodes))
         }
-        CommandObstacle::NoUpgradePath(why) => why.clone(),
-        CommandObstacle::NewerRelease(why) => {
+        CommandReason::NoUpgradePath(why) => why.clone(),
+        CommandReason::NewerRelease(why) => {
             Audience::Terminal.overrule(why, Risk::NewerRelease) + "."
         }
-        CommandObstacle::ThirdSeries { newest } => format!(
+        CommandReason::ThirdSeries { newest } => format!(
             "The nodes run different releases. First finish that upgrade, with --to {newest}."
         ),
-        CommandObstacle::MixedPatches { newest } => format!(
+        CommandReason::MixedPatches { newest } => format!(
             "The nodes run different patch levels of that series. To give all the newest, give --to \
              {newest}."
         ),
-        CommandObstacle::DownNode { node, has_failed: true } => format!(
+        CommandReason::DownNode { node, has_failed: true } => format!(
             "The server of {node} has failed. If a setting is the cure, `roll --set` gives it to that \
              node first. If a patch level is the cure, `upgrade` installs it there first with --accept \
              {}, because no snapshot can be taken.",
             Risk::NoRollback.name()
         ),
-        CommandObstacle::DownNode { node, has_failed: false } => format!(
+        CommandReason::DownNode { node, has_failed: false } => format!(
             "{node} is stopped or drained, perhaps on purpose. If nobody needs that, `roll {node}` \
              restarts it."
         ),
-        CommandObstacle::LostMachine(remedy) => format!("{remedy} Then run this command again."),
-        CommandObstacle::HiddenReturn { node, error } => {
+        CommandReason::LostMachine(remedy) => format!("{remedy} Then run this command again."),
+        CommandReason::HiddenReturn { node, error } => {
             format!("The return of {node} cannot be seen from here: {error}.")
         }
-        CommandObstacle::UncountedClients { node, advice } => {
+        CommandReason::UncountedClients { node, advice } => {
             format!("{node} cannot be read, so the errors of clients cannot be judged. {advice}")
         }
-        CommandObstacle::BusyServer(node) => format!(
+        CommandReason::BusyServer(node) => format!(
             "The server of {node} stops or starts, or a command of a roll still runs there."
         ),
-        CommandObstacle::IgnoredStop { node, requests } => format!(
+        CommandReason::IgnoredStop { node, requests } => format!(
             "{node} still serves after {requests} requests to restart it. Check ssh and its \
              service manager."
         ),
-        CommandObstacle::FailedOutsideDataCenter(node) => {
+        CommandReason::FailedOutsideDataCenter(node) => {
             format!("{node} has failed, so it must go first. It is outside of --data-center.")
         }
-        CommandObstacle::MistypedKey { key } => format!(
+        CommandReason::MistypedKey { key } => format!(
             "Neither system.config nor any scylla.yaml has {key}. Check the spelling of --unset."
         ),
-        CommandObstacle::EarlierHalt { node, began_at, error, risk } => {
+        CommandReason::EarlierHalt { node, began_at, error, risk } => {
             let cause = match error {
                 Some(error) => format!(": {}", first_line(error)),
                 None => String::new(),
@@ -131,12 +131,12 @@ fn text(obstacle: &CommandObstacle) -> String {
                  continues that roll, and `roll --rollback` undoes it."
             )
         }
-        CommandObstacle::EarlierCrash { node, crash } => format!(
+        CommandReason::EarlierCrash { node, crash } => format!(
             "{node} has this change already, and {}. To spread the change all the same, add \
              --accept crash.",
             first_line(crash)
         ),
-        CommandObstacle::NoRollback(refusal) => of_rollback(refusal),
+        CommandReason::NoRollback(refusal) => of_rollback(refusal),
     }
 }
 

@@ -1,14 +1,17 @@
-//! Words the faults of machines, each once for all nodes that have it.
+//! Words the reasons of servers, each once for all nodes that have it.
 
-use super::{audience::Audience, hazard, machine_plan};
+use super::{audience::Audience, machine_plan, setting_reason};
 use crate::{
     scylla::{
         release::version_upgrade,
         request::{Risk, Target},
         stop_check::room::gigabytes,
         upgrade::{
-            reason::machine::{MachineFault, PackageRemedy, SigningKey},
-            roll::{hazards::Hazard, summary::STORE},
+            reason::{
+                server::{PackageRemedy, ServerReason, SigningKey},
+                setting::SettingReason,
+            },
+            roll::summary::STORE,
         },
     },
     text::{first_line, listed, outline::Entry, shell_word},
@@ -19,10 +22,10 @@ const PACKAGES_WITH_HOOKS: &str = "apt and dnf need the built-in form, because -
                                    run on this computer. Give your own --install, or leave out \
                                    --restart and --stop";
 
-pub(crate) fn entries(faults: &[(String, MachineFault)], cluster_size: usize) -> Vec<Entry> {
+pub(crate) fn entries(reasons: &[(String, ServerReason)], cluster_size: usize) -> Vec<Entry> {
     let mut paragraphs = BTreeMap::<_, Vec<_>>::new();
-    for (node, fault) in faults {
-        paragraphs.entry((text(fault), commands(fault))).or_default().push(node);
+    for (node, reason) in reasons {
+        paragraphs.entry((text(reason), commands(reason))).or_default().push(node);
     }
 
     let mut entries = Vec::new();
@@ -35,12 +38,12 @@ pub(crate) fn entries(faults: &[(String, MachineFault)], cluster_size: usize) ->
     entries
 }
 
-fn text(fault: &MachineFault) -> String {
+fn text(reason: &ServerReason) -> String {
     let audience = Audience::Terminal;
 
-    match fault {
-        MachineFault::Unreachable(error) | MachineFault::UneditableFile(error) => error.clone(),
-        MachineFault::Silent { error, is_seen_down } => {
+    match reason {
+        ServerReason::Unreachable(error) | ServerReason::UneditableFile(error) => error.clone(),
+        ServerReason::Silent { error, is_seen_down } => {
             let advice = if *is_seen_down {
                 "If the machine is permanently lost, `recover --lost` replaces it"
             } else {
@@ -49,16 +52,16 @@ fn text(fault: &MachineFault) -> String {
             let error = error.trim_end().trim_end_matches('.');
             format!("{error}. Its node does not answer either. {advice}")
         }
-        MachineFault::CannotConfigure => {
+        ServerReason::CannotConfigure => {
             "its scylla.yaml must change. Add --ssh, or give --configure".into()
         }
-        MachineFault::PackagesWithHooks => PACKAGES_WITH_HOOKS.into(),
-        MachineFault::WrongService(error) => format!(
+        ServerReason::PackagesWithHooks => PACKAGES_WITH_HOOKS.into(),
+        ServerReason::WrongService(error) => format!(
             "the node answers, but its machine reports this: {}. Name its systemd unit with \
              --unit, or check your --restart and --is-running",
             first_line(error)
         ),
-        MachineFault::ReturnedGossipKey(key) => {
+        ServerReason::ReturnedGossipKey(key) => {
             let option = match key.value() {
                 Some(value) => format!("--set {}={value}", key.name()),
                 None => format!("--unset {}", key.name()),
@@ -69,42 +72,42 @@ fn text(fault: &MachineFault) -> String {
                 key.setting()
             )
         }
-        MachineFault::RollbackNeedsFile => {
+        ServerReason::RollbackNeedsFile => {
             "a rollback must read scylla.yaml, to spare later edits. Add --show-config".into()
         }
-        MachineFault::UnreadableFile(error) => {
+        ServerReason::UnreadableFile(error) => {
             format!("{error}. If the file is elsewhere, name it with --config-file")
         }
-        MachineFault::InvalidYaml { path, line } => {
+        ServerReason::InvalidYaml { path, line } => {
             let cause = format!(
                 "{path} is no valid YAML at line {line}, so the node would not start. Correct it"
             );
             audience.overrule(&cause, Risk::UnparsedFile)
         }
-        MachineFault::Hazards(hazards) => {
+        ServerReason::Settings(hazards) => {
             hazards.iter().map(of_hazard).collect::<Vec<_>>().join(". Also, ")
         }
-        MachineFault::RefusedStart(violation) => {
+        ServerReason::RefusedStart(violation) => {
             let remedy = violation.remedy.trim_end_matches('.');
             let cause = format!("the node would not start again: {}. {remedy}", violation.cause);
             audience.overrule(&cause, Risk::RiskySetting)
         }
-        MachineFault::NoReinstall { former } => format!(
+        ServerReason::NoReinstall { former } => format!(
             "no command installs {former} again. Add --install apt, --install dnf, or --install \
              with your own command, which gets $RELEASE"
         ),
-        MachineFault::OtherRelease { running, installed } => format!(
+        ServerReason::OtherRelease { running, installed } => format!(
             "the node runs {running}, but {installed} is installed, so a restart would change its \
              release. Install {running} again. Only the last step of `upgrade --to` may change a \
              release"
         ),
-        MachineFault::OtherPackages { target, installed } => format!(
+        ServerReason::OtherPackages { target, installed } => format!(
             "the node runs {target}, but {installed} is installed now, so it may not start again. \
              Lift the pin, or suspend the tool, that has done this. Then install {target} there \
              again. If that report is wrong, {}",
             audience.accept(Risk::OtherPackages)
         ),
-        MachineFault::LittleSpace { free, needed, fits_system } => {
+        ServerReason::LittleSpace { free, needed, fits_system } => {
             let smaller = if *fits_system { ", or add --snapshot system" } else { "" };
             let cause = format!(
                 "its disk has {} of free space, and the snapshot can come to take {}. Free some \
@@ -114,7 +117,7 @@ fn text(fault: &MachineFault) -> String {
             );
             audience.overrule(&cause, Risk::LittleSpace)
         }
-        MachineFault::FilledBySnapshot { free, tag } => {
+        ServerReason::FilledBySnapshot { free, tag } => {
             let cause = format!(
                 "its disk has only {} of free space left since its snapshot, and a full disk stops \
                  the node. Free some space. `nodetool clearsnapshot -t group0-{tag}` there deletes \
@@ -123,23 +126,23 @@ fn text(fault: &MachineFault) -> String {
             );
             audience.overrule(&cause, Risk::LittleSpace)
         }
-        MachineFault::OldProcessor { target, missing_flags } => format!(
+        ServerReason::OldProcessor { target, missing_flags } => format!(
             "{target} needs x86-64-v3, and the processor lacks {missing_flags}. Give the machine \
              a newer type of processor, or replace it"
         ),
-        MachineFault::UnequalPatches { own, least } => {
+        ServerReason::UnequalPatches { own, least } => {
             format!("it would get {own}, but others {least}. Name the patch level in --to")
         }
-        MachineFault::CannotInstall { remedy: PackageRemedy::Trust(key), .. } => of_key(key),
-        MachineFault::CannotInstall { error, remedy } => {
+        ServerReason::CannotInstall { remedy: PackageRemedy::Trust(key), .. } => of_key(key),
+        ServerReason::CannotInstall { error, remedy } => {
             format!("{error}. {}", of_packages(remedy))
         }
-        MachineFault::RollbackNeedsTables(target) => format!(
+        ServerReason::RollbackNeedsTables(target) => format!(
             "ScyllaDB's guide restores the system tables in a rollback from {target}, and \
              --rollback restores only packages. To do that part by hand if you need it, {}",
             audience.accept(Risk::NoRollback)
         ),
-        MachineFault::NoFormerPackages { former, remedy } => format!(
+        ServerReason::NoFormerPackages { former, remedy } => format!(
             "the packages of {former} cannot be had for a rollback. To go on without them, {}. \
              Otherwise: {}",
             audience.accept(Risk::NoRollback),
@@ -148,13 +151,13 @@ fn text(fault: &MachineFault) -> String {
     }
 }
 
-fn of_hazard(hazard: &Hazard) -> String {
-    let mut text = hazard::cause(hazard);
-    if let Some(remedy) = hazard::remedy_in_command(hazard) {
+fn of_hazard(reason: &SettingReason) -> String {
+    let mut text = setting_reason::cause(reason);
+    if let Some(remedy) = setting_reason::remedy_in_command(reason) {
         text = format!("{text}. {remedy}");
     }
 
-    match hazard.risk() {
+    match reason.risk() {
         Some(risk) => Audience::Terminal.overrule(&text, risk),
         None => text,
     }
@@ -203,9 +206,9 @@ fn of_key(key: &SigningKey) -> String {
 }
 
 /// Returns the commands that cure the fault on its machine.
-fn commands(fault: &MachineFault) -> Vec<String> {
-    let (MachineFault::CannotInstall { remedy, .. }
-    | MachineFault::NoFormerPackages { remedy, .. }) = fault
+fn commands(reason: &ServerReason) -> Vec<String> {
+    let (ServerReason::CannotInstall { remedy, .. }
+    | ServerReason::NoFormerPackages { remedy, .. }) = reason
     else {
         return Vec::new();
     };

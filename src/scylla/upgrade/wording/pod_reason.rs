@@ -1,28 +1,28 @@
-//! Words the obstacles that only pods have.
+//! Words the reasons that only pods have.
 
 use super::audience::Audience;
 use crate::{
     plan::{
         blocker::Blocker,
-        finding::{Code, Finding, Outcome},
+        finding::{Code, FindingSummary, Outcome},
     },
     scylla::{
-        cluster::impediments::NAME_CONTAINER,
+        cluster::layout_reasons::NAME_CONTAINER,
         facts::gossip_key::GossipKey,
         request::Risk,
         stop_check::room::gigabytes,
-        upgrade::reason::pod::{PodObstacle, SetupFault, UnreadyPod},
+        upgrade::reason::pod::{PodReason, SetupReason, UnreadyPod},
     },
     stored::journal::AuthVeto,
     text::shell_word,
 };
 
-pub(crate) fn of_pod(obstacle: &PodObstacle, audience: Audience<'_>) -> String {
-    match obstacle {
-        PodObstacle::HostWithoutPod => "its host answers in no pod".into(),
-        PodObstacle::Unreadable(pod) => format!("{pod} cannot be read"),
-        PodObstacle::InTransit(pod) => format!("the pod {pod} stops or starts"),
-        PodObstacle::LittleSpace { pod, free, needed, is_estimate } => {
+pub(crate) fn of_pod(reason: &PodReason, audience: Audience<'_>) -> String {
+    match reason {
+        PodReason::HostWithoutPod => "its host answers in no pod".into(),
+        PodReason::Unreadable(pod) => format!("{pod} cannot be read"),
+        PodReason::InTransit(pod) => format!("the pod {pod} stops or starts"),
+        PodReason::LittleSpace { pod, free, needed, is_estimate } => {
             let source = if *is_estimate { ", by the capacity of its PVC" } else { "" };
             let cause = format!(
                 "{pod} has {} of free space{source}, and its snapshot can come to take {}. Enlarge \
@@ -33,20 +33,20 @@ pub(crate) fn of_pod(obstacle: &PodObstacle, audience: Audience<'_>) -> String {
             );
             audience.overrule(&cause, Risk::LittleSpace)
         }
-        PodObstacle::UnknownSpace { pod, why } => {
+        PodReason::UnknownSpace { pod, why } => {
             let cause = format!(
                 "the free space of {pod} is unknown: {why}. Its snapshot can grow to the size of \
                  its data, so compare `nodetool status` with `df` in each pod"
             );
             audience.overrule(&cause, Risk::LittleSpace)
         }
-        PodObstacle::UnreadyPredecessor { pod, next } => format!(
+        PodReason::UnreadyPredecessor { pod, next } => format!(
             "with OrderedReady, Kubernetes would not recreate {next} while {} is not Ready: {}",
             pod.name,
             of_unready(pod)
         ),
-        PodObstacle::Unready(pod) => format!("{} is not Ready: {}", pod.name, of_unready(pod)),
-        PodObstacle::Deadlock { pod, down } => format!(
+        PodReason::Unready(pod) => format!("{} is not Ready: {}", pod.name, of_unready(pod)),
+        PodReason::Deadlock { pod, down } => format!(
             "{down} is down, and with OrderedReady it returns only once {name} is Ready: {why}. \
              Remove that cause. If the change is the cure, delete {name}, although clients may then \
              lack a quorum until it is back: `{command}`",
@@ -54,7 +54,7 @@ pub(crate) fn of_pod(obstacle: &PodObstacle, audience: Audience<'_>) -> String {
             why = pod.why,
             command = deletion(pod)
         ),
-        PodObstacle::Stray { pod, ends_rollback } => {
+        PodReason::Stray { pod, ends_rollback } => {
             let cost = if *ends_rollback {
                 ". Its new image may end the rollback of a release"
             } else {
@@ -112,15 +112,15 @@ fn deletion(pod: &UnreadyPod) -> String {
     format!("kubectl delete -n {} pod/{}", shell_word(&pod.namespace), pod.name)
 }
 
-pub(crate) fn of_setup(fault: SetupFault) -> Blocker {
-    match fault {
-        SetupFault::NoReadinessGate => {
+pub(crate) fn of_setup(reason: SetupReason) -> Blocker {
+    match reason {
+        SetupReason::NoReadinessGate => {
             let why = "nothing holds a rollout of scylla-operator. Add readinessGates: \
                        [{conditionType: group0.dev/rollout}] to the ScyllaCluster, which restarts \
                        its pods";
             Blocker::RolloutUnguarded { why: why.into() }
         }
-        SetupFault::HeldBack { held, missing } => {
+        SetupReason::HeldBack { held, missing } => {
             let why = format!(
                 "{missing} is missing, and Kubernetes does not create it while the hold keeps {held} \
                  unready. So the cluster lacks a node for as long as the hold lasts. End the hold: \
@@ -129,7 +129,7 @@ pub(crate) fn of_setup(fault: SetupFault) -> Blocker {
             );
             Blocker::StopNeedsChange { why }
         }
-        SetupFault::NotOnDelete { namespace, set } => {
+        SetupReason::NotOnDelete { namespace, set } => {
             let patch = r#"{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}"#;
             let why = format!(
                 "Kubernetes rolls every change out by itself. Set the updateStrategy OnDelete in \
@@ -137,10 +137,10 @@ pub(crate) fn of_setup(fault: SetupFault) -> Blocker {
             );
             Blocker::RolloutUnguarded { why }
         }
-        SetupFault::UnknownServer(reason) => {
+        SetupReason::UnknownServer(reason) => {
             Blocker::RolloutUnguarded { why: format!("{reason}. {NAME_CONTAINER}") }
         }
-        SetupFault::FixedSettings(cause, key) => {
+        SetupReason::FixedSettings(cause, key) => {
             let why = format!(
                 "{cause}. Mount one, or with spec.rollout, give the server the argument {}. No pod \
                  gets that without your approval",
@@ -148,7 +148,7 @@ pub(crate) fn of_setup(fault: SetupFault) -> Blocker {
             );
             Blocker::StopNeedsChange { why }
         }
-        SetupFault::GossipArgument(key) => {
+        SetupReason::GossipArgument(key) => {
             let why = format!(
                 "an argument of the server gives it {}, and wins over scylla.yaml. Change it to {} \
                  in the pod template. With spec.rollout, no pod gets that without your approval",
@@ -157,12 +157,12 @@ pub(crate) fn of_setup(fault: SetupFault) -> Blocker {
             );
             Blocker::StopNeedsChange { why }
         }
-        SetupFault::FormerPlan => {
+        SetupReason::FormerPlan => {
             let why = "the run was approved under a former release, whose plan did not move the \
                        schema. Remove spec.approvedRunID, and approve the plan again";
             Blocker::StopNeedsChange { why: why.into() }
         }
-        SetupFault::ChangingAddresses(address) => {
+        SetupReason::ChangingAddresses(address) => {
             let why = format!(
                 "{address}, which changes with an eviction. The schema's move to Raft would then \
                  hang. First let each node broadcast the ClusterIP of its own Service: `kubectl \
@@ -170,7 +170,7 @@ pub(crate) fn of_setup(fault: SetupFault) -> Blocker {
             );
             Blocker::StopNeedsChange { why }
         }
-        SetupFault::TooFewAuthReplicas { veto, statement } => {
+        SetupReason::TooFewAuthReplicas { veto, statement } => {
             let cause = match &veto {
                 AuthVeto::FormerPlan => {
                     "it was approved under a former release, whose plan did not change system_auth"
@@ -185,7 +185,7 @@ pub(crate) fn of_setup(fault: SetupFault) -> Blocker {
             );
             Blocker::StopNeedsChange { why }
         }
-        SetupFault::ReturnedGossipKey { key, file, nodes } => {
+        SetupReason::ReturnedGossipKey { key, file, nodes } => {
             let message = format!(
                 "The node runs without {}, but {} has that key, so its next start would fail. \
                  First {}, and do the same in Git or any tool that writes it. No restart is \
@@ -195,7 +195,7 @@ pub(crate) fn of_setup(fault: SetupFault) -> Blocker {
                 key.change("that file")
             );
             let finding =
-                Finding { code: Code::GossipForced, outcome: Outcome::Todo, nodes, message };
+                FindingSummary { code: Code::GossipForced, outcome: Outcome::Todo, nodes, message };
             Blocker::ClusterNotReady { finding }
         }
     }

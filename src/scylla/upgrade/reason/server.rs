@@ -1,15 +1,15 @@
-//! The faults that an inspection finds on a machine.
+//! The reasons that the inspection of a server finds.
 
+use super::setting::SettingReason;
 use crate::scylla::{
     cluster::start::Violation, facts::gossip_key::GossipKey, release::Release, request::Target,
-    upgrade::roll::hazards::Hazard,
 };
 
-/// Why the node of one machine must not stop.
+/// Why the node of one server must not stop.
 #[derive(Clone, Debug)]
-pub(crate) enum MachineFault {
+pub(crate) enum ServerReason {
     Unreachable(String),
-    /// The machine cannot be reached, and its node does not answer either.
+    /// The server cannot be reached, and its node does not answer either.
     Silent {
         error: String,
         is_seen_down: bool,
@@ -26,7 +26,7 @@ pub(crate) enum MachineFault {
         line: u64,
     },
     UneditableFile(String),
-    Hazards(Vec<Hazard>),
+    Settings(Vec<SettingReason>),
     RefusedStart(Violation),
     NoReinstall {
         former: String,

@@ -1,27 +1,27 @@
 //! Words why a new template or `scylla.yaml` is refused.
 
-use super::{audience::Audience, hazard};
+use super::{audience::Audience, setting_reason};
 use crate::{
     scylla::{
-        cluster::impediments::REMOVE_HOOK,
+        cluster::layout_reasons::REMOVE_HOOK,
         request::Risk,
-        upgrade::{
-            reason::pod::{Account, CommitFault, OwnerChange, Spread, Undo},
-            roll::hazards::Hazard,
+        upgrade::reason::{
+            pod::{Account, CommitReason, OwnerChange, Spread, Undo},
+            setting::SettingReason,
         },
     },
     text::{listed, meant, shell_word},
 };
 use serde_json::json;
 
-pub(crate) fn text(fault: &CommitFault, audience: Audience<'_>) -> String {
+pub(crate) fn text(reason: &CommitReason, audience: Audience<'_>) -> String {
     const UNKNOWN_RELEASE: &str = "the new images do not all name one release. Give each \
                                    StatefulSet the same tag, such as 2026.2.5, or its pod \
                                    template the annotation group0.dev/release";
 
-    match fault {
-        CommitFault::UnknownRelease => UNKNOWN_RELEASE.into(),
-        CommitFault::Downgrade { target, oldest, downgrade } => {
+    match reason {
+        CommitReason::UnknownRelease => UNKNOWN_RELEASE.into(),
+        CommitReason::Downgrade { target, oldest, downgrade } => {
             let cause = downgrade.cause(*target, *oldest);
             if downgrade.is_open_to_consent() {
                 audience.overrule(&cause, Risk::EarlierPatch)
@@ -29,58 +29,58 @@ pub(crate) fn text(fault: &CommitFault, audience: Audience<'_>) -> String {
                 format!("{cause}. Commit {oldest} again. Only a backup leads back")
             }
         }
-        CommitFault::NoUpgradePath { why, releases } => format!("{why} Commit {releases}"),
-        CommitFault::NewerRelease(why) => audience.overrule(why, Risk::NewerRelease),
-        CommitFault::RollbackNeedsTables(target) => {
+        CommitReason::NoUpgradePath { why, releases } => format!("{why} Commit {releases}"),
+        CommitReason::NewerRelease(why) => audience.overrule(why, Risk::NewerRelease),
+        CommitReason::RollbackNeedsTables(target) => {
             let cause = format!(
                 "ScyllaDB's guide restores the system tables in a rollback from {target}, and a \
                  revert does not"
             );
             audience.overrule(&cause, Risk::NoRollback)
         }
-        CommitFault::RefusedStart(target, violation) => {
+        CommitReason::RefusedStart(target, violation) => {
             let remedy = violation.remedy.trim_end_matches('.');
             let cause =
                 format!("a pod would not start with {target}: {}. {remedy}", violation.cause);
             audience.overrule(&cause, Risk::RiskySetting)
         }
-        CommitFault::Cancelled => {
+        CommitReason::Cancelled => {
             "spec.cancel is set. Unset it. To roll back, revert the commit".into()
         }
-        CommitFault::MemberWithoutPod(node) => format!(
+        CommitReason::MemberWithoutPod(node) => format!(
             "the member {node} runs in none of the pods. If you have lowered replicas, raise it \
              again, and decommission that node first. If it belongs to a new rack, add that to \
              spec.clusterRef.statefulSets. A rollout needs all data centres in one Group0Upgrade"
         ),
-        CommitFault::NeedsMoveFirst => format!(
+        CommitReason::NeedsMoveFirst => format!(
             "{MOVE_FIRST} Revert the image, approve the move, and then commit the image again"
         ),
-        CommitFault::EndsGossip(key) => format!(
+        CommitReason::EndsGossip(key) => format!(
             "it would also end {}, which cannot be undone. Keep that setting for now",
             key.setting()
         ),
-        CommitFault::StopHook { container, pods } => format!(
+        CommitReason::StopHook { container, pods } => format!(
             "in {}, a stop hook of the container {container} decommissions the node, which then \
              never starts again. {REMOVE_HOOK}",
             listed(pods)
         ),
-        CommitFault::NewStopHook(container) => format!(
+        CommitReason::NewStopHook(container) => format!(
             "the new template gives the container {container} a stop hook that decommissions the \
              node, which then never starts again. Let the hook run `nodetool drain` instead"
         ),
-        CommitFault::OtherOwner(change) => of_owner(change, Some(audience)),
-        CommitFault::BadConfiguration(finding) => finding.message.clone(),
-        CommitFault::Hazard { hazard, file } => of_hazard(hazard, file.as_deref(), audience),
-        CommitFault::AfterSpread(fault, spread) => after_spread(fault, spread, audience),
+        CommitReason::OtherOwner(change) => of_owner(change, Some(audience)),
+        CommitReason::BadConfiguration(finding) => finding.message.clone(),
+        CommitReason::Setting { setting, file } => of_setting(setting, file.as_deref(), audience),
+        CommitReason::AfterSpread(reason, spread) => after_spread(reason, spread, audience),
     }
 }
 
 const MOVE_FIRST: &str =
     "the new release needs a move to Raft first, and that needs restarts on the present one.";
 
-fn of_hazard(hazard: &Hazard, file: Option<&str>, audience: Audience<'_>) -> String {
-    let hint = match hazard {
-        Hazard::UnknownKey { key, known } => meant(key, known.iter().cloned()),
+fn of_setting(reason: &SettingReason, file: Option<&str>, audience: Audience<'_>) -> String {
+    let hint = match reason {
+        SettingReason::UnknownKey { key, known } => meant(key, known.iter().cloned()),
         _ => String::new(),
     };
     let place = match file {
@@ -90,7 +90,7 @@ fn of_hazard(hazard: &Hazard, file: Option<&str>, audience: Audience<'_>) -> Str
 
     format!(
         "{}.{hint} Correct {place}, or {}",
-        hazard::cause(hazard),
+        setting_reason::cause(reason),
         audience.accept(Risk::RiskySetting)
     )
 }
@@ -135,15 +135,15 @@ pub(crate) fn of_owner(change: &OwnerChange, audience: Option<Audience<'_>>) -> 
 }
 
 /// The usual remedy of a refused release would downgrade the pods that have it already.
-fn after_spread(fault: &CommitFault, spread: &Spread, audience: Audience<'_>) -> String {
+fn after_spread(reason: &CommitReason, spread: &Spread, audience: Audience<'_>) -> String {
     let Spread { pods, former, undo } = spread;
     let verb = if pods.len() == 1 { "has" } else { "have" };
     let state = format!("{} {verb} the new release already", listed(pods));
 
-    let cause = match fault {
-        CommitFault::NoUpgradePath { why, .. } => why,
-        CommitFault::NeedsMoveFirst => MOVE_FIRST,
-        _ => return format!("{state}, but {}", text(fault, audience)),
+    let cause = match reason {
+        CommitReason::NoUpgradePath { why, .. } => why,
+        CommitReason::NeedsMoveFirst => MOVE_FIRST,
+        _ => return format!("{state}, but {}", text(reason, audience)),
     };
     let remedy = match undo {
         Undo::Commit => format!("To roll that back, commit the tag {former}"),

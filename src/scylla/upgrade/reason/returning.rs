@@ -16,16 +16,16 @@ use crate::{
 use k8s_openapi::jiff::SignedDuration;
 use std::fmt;
 
-/// A node that restarts, or is on trial.
+/// A node that restarts, or bakes.
 #[derive(Clone, Debug)]
 pub(crate) struct Returning {
     pub node: String,
-    pub lack: Lack,
+    pub lack: ReturnReason,
 }
 
 /// The next thing that a node needs before it is done.
 #[derive(Clone, Debug)]
-pub(crate) enum Lack {
+pub(crate) enum ReturnReason {
     /// An answer by CQL. The failure is there if it says more than a closed port.
     Cql(Option<ReadFailure>),
     Stop,
@@ -42,9 +42,9 @@ pub(crate) enum Lack {
     Inspection,
 }
 
-impl Lack {
+impl ReturnReason {
     /// Returns `None` if the node is back in its cluster.
-    pub(super) fn of(turn: &Turn, view: &View<'_>) -> Option<Self> {
+    pub fn of(turn: &Turn, view: &View<'_>) -> Option<Self> {
         let Some(member) = view.member(turn.host) else {
             return Some(Self::Cql(None));
         };
@@ -94,7 +94,7 @@ fn has_caught_up(vitals: &Vitals, view: &View<'_>) -> bool {
 }
 
 /// The journal keeps this text for a node that does not return.
-impl fmt::Display for Lack {
+impl fmt::Display for ReturnReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Cql(None) => f.write_str("it does not serve CQL"),

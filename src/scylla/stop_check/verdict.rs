@@ -1,4 +1,4 @@
-//! The terms of a question to the gate, and of its answer.
+//! The answer of the pre-stop check: its reasons against a stop, and its warnings.
 
 use crate::plan::{finding::Code, quorum::Quorum};
 use serde::Serialize;
@@ -34,7 +34,7 @@ impl Consistency {
 
 /// The class of a reason against a stop or a removal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub(crate) enum Ground {
+pub(crate) enum StopCode {
     /// Facts are missing.
     Unknown,
     Voters,
@@ -48,8 +48,8 @@ pub(crate) enum Ground {
 
 /// A reason against a stop or a removal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Objection {
-    pub code: Ground,
+pub(crate) struct StopReason {
+    pub code: StopCode,
     /// The cause and the remedies, for the user of a command.
     pub message: String,
     #[serde(skip)]
@@ -58,18 +58,18 @@ pub(crate) struct Objection {
     pub remedies: Vec<StopRemedy>,
 }
 
-/// A way past an objection that depends on how the gate was asked.
+/// A remedy whose words depend on how the check was asked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StopRemedy {
     /// The cause ends by itself.
     Wait,
     /// Demand a lower consistency level, or ignore a keyspace. This ends the last sentence of the cause.
     LowerNeeds,
-    /// Vouch that the stop cures this finding.
+    /// Vouch that the stop fixes this finding.
     Allow(Code),
 }
 
-/// The place where a person reads an objection.
+/// The place where a person reads a reason.
 #[derive(Clone, Copy)]
 enum Audience {
     Command,
@@ -114,7 +114,7 @@ fn worded(cause: &str, remedies: &[StopRemedy], audience: Audience) -> String {
     text
 }
 
-impl Objection {
+impl StopReason {
     /// Returns the message for a reader whose program waits already.
     pub fn while_waiting(&self) -> String {
         worded(&self.cause, &self.remedies, Audience::WaitingCommand)
@@ -131,9 +131,9 @@ impl Objection {
     }
 }
 
-/// The class of something that a yes does not cover.
+/// The class of a warning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub(crate) enum Gap {
+pub(crate) enum WarningCode {
     Keyspaces,
     Logins,
     Disks,
@@ -153,44 +153,44 @@ pub(crate) enum Gap {
     Configuration,
 }
 
-/// Something that was left out, or could not be read.
+/// Something that a yes does not cover, because it was left out or could not be read.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Caveat {
-    pub code: Gap,
+pub(crate) struct Warning {
+    pub code: WarningCode,
     pub message: String,
 }
 
-/// Without objections it is a yes.
+/// Without reasons it is a yes.
 #[derive(Debug, Default)]
-pub(crate) struct Ruling {
-    pub objections: Vec<Objection>,
+pub(crate) struct Verdict {
+    pub reasons: Vec<StopReason>,
     /// What a yes promises, in sentences.
     pub covers: Vec<String>,
-    pub caveats: Vec<Caveat>,
+    pub warnings: Vec<Warning>,
 }
 
-impl Ruling {
-    pub fn object(&mut self, code: Ground, message: impl Into<String>) {
-        self.object_with(code, message.into(), Vec::new());
+impl Verdict {
+    pub fn refuse(&mut self, code: StopCode, message: impl Into<String>) {
+        self.refuse_with(code, message.into(), Vec::new());
     }
 
-    pub(super) fn object_with(&mut self, code: Ground, cause: String, remedies: Vec<StopRemedy>) {
+    pub(super) fn refuse_with(&mut self, code: StopCode, cause: String, remedies: Vec<StopRemedy>) {
         let message = worded(&cause, &remedies, Audience::Command);
-        self.objections.push(Objection { code, message, cause, remedies });
+        self.reasons.push(StopReason { code, message, cause, remedies });
     }
 
-    pub(super) fn except(&mut self, code: Gap, message: impl Into<String>) {
-        self.caveats.push(Caveat { code, message: message.into() });
+    pub(super) fn warn(&mut self, code: WarningCode, message: impl Into<String>) {
+        self.warnings.push(Warning { code, message: message.into() });
     }
 }
 
 #[test]
 fn a_status_names_the_command_that_takes_an_option() {
-    let mut ruling = Ruling::default();
+    let mut verdict = Verdict::default();
     let remedies = vec![StopRemedy::Allow(crate::plan::finding::Code::GossipForced)];
-    ruling.object_with(Ground::Unhealthy, String::new(), remedies);
+    verdict.refuse_with(StopCode::Unhealthy, String::new(), remedies);
 
-    let objection = &ruling.objections[0];
-    assert!(objection.message.contains("add --allow GossipForced"));
-    assert!(objection.in_status().contains("ok-to-stop POD --allow GossipForced"));
+    let reason = &verdict.reasons[0];
+    assert!(reason.message.contains("add --allow GossipForced"));
+    assert!(reason.in_status().contains("ok-to-stop POD --allow GossipForced"));
 }

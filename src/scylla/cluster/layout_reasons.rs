@@ -1,4 +1,4 @@
-//! Finds the obstacles to a recovery in pods that apply whichever nodes are lost.
+//! Finds the reasons against a recovery in the layout of pods. They apply whichever nodes are lost.
 //!
 //! The recovery refuses for these reasons. `health` and the condition `RecoveryPossible` name the
 //! same ones while the cluster is whole.
@@ -16,7 +16,7 @@ use crate::{
 use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Impediment {
+pub(crate) enum LayoutReason {
     /// The text says why the server's container is not found.
     UnknownServer(String),
     /// A restart of a survivor would decommission it, in this container.
@@ -34,45 +34,45 @@ pub(crate) fn needs_leader<'a>(mut nodes: impl Iterator<Item = &'a Facts>) -> bo
     nodes.all(|facts| facts.has(Behavior::RecoveryLeader) && facts.topology == Migration::Raft)
 }
 
-/// Returns each impediment with the pods that have it.
+/// Returns each reason with the pods that have it.
 pub(crate) fn of(
     pods: &BTreeMap<String, PodFacts>,
     needs_leader: bool,
-) -> BTreeMap<Impediment, Vec<String>> {
-    let mut impediments = BTreeMap::<_, Vec<_>>::new();
+) -> BTreeMap<LayoutReason, Vec<String>> {
+    let mut reasons = BTreeMap::<_, Vec<_>>::new();
     for (name, pod) in pods {
-        for impediment in of_pod(pod, needs_leader) {
-            impediments.entry(impediment).or_default().push(name.clone());
+        for reason in of_pod(pod, needs_leader) {
+            reasons.entry(reason).or_default().push(name.clone());
         }
     }
 
-    impediments
+    reasons
 }
 
-fn of_pod(pod: &PodFacts, needs_leader: bool) -> Vec<Impediment> {
-    let mut impediments =
-        Vec::from_iter(pod.replacement_remedy.clone().map(Impediment::ReplacedNodes));
+fn of_pod(pod: &PodFacts, needs_leader: bool) -> Vec<LayoutReason> {
+    let mut reasons =
+        Vec::from_iter(pod.replacement_remedy.clone().map(LayoutReason::ReplacedNodes));
     if needs_leader {
-        impediments.extend(pod.refused_write.clone().map(Impediment::RefusedWrite));
+        reasons.extend(pod.refused_write.clone().map(LayoutReason::RefusedWrite));
     }
 
     // Facts that a former release has saved have no layout.
-    let Some(layout) = &pod.layout else { return impediments };
+    let Some(layout) = &pod.layout else { return reasons };
 
     if let Err(reason) = &layout.next {
-        impediments.push(Impediment::UnknownServer(reason.clone()));
+        reasons.push(LayoutReason::UnknownServer(reason.clone()));
     }
     if let Some(container) = layout.decommissioning_container() {
-        impediments.push(Impediment::StopHook(container.into()));
+        reasons.push(LayoutReason::StopHook(container.into()));
     }
     if needs_leader && layout.file.is_fixed() {
-        impediments.push(Impediment::FixedFile);
+        reasons.push(LayoutReason::FixedFile);
     }
 
-    impediments
+    reasons
 }
 
-impl Impediment {
+impl LayoutReason {
     pub fn cause(&self) -> String {
         match self {
             Self::UnknownServer(reason) => format!("A recovery cannot restart the pods: {reason}."),

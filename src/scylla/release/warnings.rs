@@ -4,7 +4,7 @@
 use super::Release;
 use std::{fmt, ops::Range};
 
-pub(crate) struct Caveat {
+pub(crate) struct ReleaseWarning {
     concern: Concern,
     text: &'static str,
     /// A commit or a file of ScyllaDB's repository.
@@ -32,13 +32,13 @@ const OLD_HINTS: &str = "The new release may not read the hints of the former on
                          file blocks later hints. So `upgrade` and spec.rollout first let \
                          each node deliver its hints";
 
-static ALL: [Caveat; 9] = [
-    Caveat {
+static ALL: [ReleaseWarning; 9] = [
+    ReleaseWarning {
         concern: Concern::Cdc(&[at(6, 0, 0)..at(7, 0, 0)]),
         text: "If you use CDC, a node can miss the new CDC generation",
         source: "commit 4f5550d7f2",
     },
-    Caveat {
+    ReleaseWarning {
         concern: Concern::Move(&[
             at(6, 2, 0)..at(7, 0, 0),
             at(2025, 1, 0)..at(2025, 1, 6),
@@ -47,7 +47,7 @@ static ALL: [Caveat; 9] = [
         text: "A query for roles that times out halts group 0 on its node",
         source: "commit afe786843f",
     },
-    Caveat {
+    ReleaseWarning {
         concern: Concern::Move(&[
             at(2025, 1, 6)..at(2025, 1, 11),
             at(2025, 2, 2)..at(2025, 3, 7),
@@ -56,33 +56,33 @@ static ALL: [Caveat; 9] = [
         text: "Service levels stop applying until the nodes restart",
         source: "commit ffae4a9698",
     },
-    Caveat {
+    ReleaseWarning {
         concern: Concern::Hints(at(5, 4, 0)..at(6, 0, 0), at(6, 0, 0)),
         text: OLD_HINTS,
         source: "db/commitlog/commitlog.cc of 6.0",
     },
-    Caveat {
+    ReleaseWarning {
         concern: Concern::Hints(at(6, 1, 0)..at(6, 2, 0), at(6, 2, 0)),
         text: OLD_HINTS,
         source: "db/commitlog/commitlog.cc of 6.2",
     },
-    Caveat {
+    ReleaseWarning {
         concern: Concern::Hints(at(2024, 1, 0)..at(2024, 2, 0), at(2024, 2, 0)),
         text: OLD_HINTS,
         source: "db/commitlog/commitlog.cc of 6.0",
     },
-    Caveat {
+    ReleaseWarning {
         concern: Concern::Hints(at(2024, 2, 0)..at(2024, 3, 0), at(2025, 1, 0)),
         text: OLD_HINTS,
         source: "db/commitlog/commitlog.cc of 6.2",
     },
-    Caveat {
+    ReleaseWarning {
         concern: Concern::Jump(at(6, 2, 0)..at(7, 0, 0), at(2025, 1, 0)),
         text: "The licence changes: 6.2 is the last release under the AGPL. Read the new licence \
                before you install",
         source: "LICENSE-ScyllaDB-Source-Available.md",
     },
-    Caveat {
+    ReleaseWarning {
         concern: Concern::BrokenJump(at(2026, 1, 0)..at(2026, 1, 5), at(2026, 3, 0)),
         text: "2026.3 cannot load tables from before 6.0 until a start on 2026.1.5 or later has \
                given them a version",
@@ -90,13 +90,13 @@ static ALL: [Caveat; 9] = [
     },
 ];
 
-impl fmt::Display for Caveat {
+impl fmt::Display for ReleaseWarning {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}.", self.text)
     }
 }
 
-impl Caveat {
+impl ReleaseWarning {
     pub fn source(&self) -> String {
         format!("Source: {} in ScyllaDB's repository.", self.source)
     }
@@ -108,11 +108,11 @@ impl Caveat {
 }
 
 /// Returns the defects of the move on this release, each with the next release that lacks it.
-fn move_defects(on: Release) -> impl Iterator<Item = (&'static Caveat, Release)> {
-    ALL.iter().filter_map(move |caveat| {
-        let (Concern::Move(ranges) | Concern::Cdc(ranges)) = caveat.concern else { return None };
+fn move_defects(on: Release) -> impl Iterator<Item = (&'static ReleaseWarning, Release)> {
+    ALL.iter().filter_map(move |warning| {
+        let (Concern::Move(ranges) | Concern::Cdc(ranges)) = warning.concern else { return None };
         let range = ranges.iter().find(|range| range.contains(&on))?;
-        Some((caveat, range.end))
+        Some((warning, range.end))
     })
 }
 
@@ -127,13 +127,13 @@ pub(crate) fn patch_before_move(on: Release) -> Option<Release> {
     (fixed != on && fixed.series() == on.series()).then_some(fixed)
 }
 
-pub(crate) fn defects_of_move(on: Release, may_use_cdc: bool) -> Vec<&'static Caveat> {
+pub(crate) fn defects_of_move(on: Release, may_use_cdc: bool) -> Vec<&'static ReleaseWarning> {
     let defects = move_defects(on).map(|(defect, _)| defect);
     defects.filter(|defect| may_use_cdc || !matches!(defect.concern, Concern::Cdc(_))).collect()
 }
 
 /// Warns of these defects of the move on this release, and says how to avoid them.
-pub(crate) fn warning(on: Release, defects: &[&Caveat]) -> Option<String> {
+pub(crate) fn warning(on: Release, defects: &[&ReleaseWarning]) -> Option<String> {
     if defects.is_empty() {
         return None;
     }
@@ -152,8 +152,8 @@ pub(crate) fn warning(on: Release, defects: &[&Caveat]) -> Option<String> {
     Some(format!("The move is known to be faulty on this release. {} {fix}.", defects.join(" ")))
 }
 
-pub(crate) fn of_jump(from: Release, to: Release) -> impl Iterator<Item = &'static Caveat> {
-    ALL.iter().filter(move |caveat| match &caveat.concern {
+pub(crate) fn of_jump(from: Release, to: Release) -> impl Iterator<Item = &'static ReleaseWarning> {
+    ALL.iter().filter(move |warning| match &warning.concern {
         Concern::Jump(former, first) | Concern::Hints(former, first) => {
             former.contains(&from) && to >= *first
         }
@@ -162,10 +162,13 @@ pub(crate) fn of_jump(from: Release, to: Release) -> impl Iterator<Item = &'stat
 }
 
 /// Returns why this version upgrade would fail, and the patch level that must come first.
-pub(crate) fn needed_patch(from: Release, to: Release) -> Option<(&'static Caveat, Release)> {
-    ALL.iter().find_map(|caveat| match &caveat.concern {
+pub(crate) fn needed_patch(
+    from: Release,
+    to: Release,
+) -> Option<(&'static ReleaseWarning, Release)> {
+    ALL.iter().find_map(|warning| match &warning.concern {
         Concern::BrokenJump(former, first) if former.contains(&from) && to >= *first => {
-            Some((caveat, former.end))
+            Some((warning, former.end))
         }
         _ => None,
     })
@@ -173,6 +176,6 @@ pub(crate) fn needed_patch(from: Release, to: Release) -> Option<(&'static Cavea
 
 /// Whether one of these releases may not read the hints of the other.
 pub(crate) fn changes_hints(one: Release, other: Release) -> bool {
-    let mut caveats = of_jump(one.min(other), one.max(other));
-    caveats.any(|caveat| matches!(caveat.concern, Concern::Hints(..)))
+    let mut warnings = of_jump(one.min(other), one.max(other));
+    warnings.any(|warning| matches!(warning.concern, Concern::Hints(..)))
 }
