@@ -88,7 +88,7 @@ def test_the_replace_hook_never_runs_without_the_rack_of_the_lost_node(outage):
     with outage.server.changing():
         for node in lost:
             node.rack = "r1"
-    expect_whole_cluster(outage, outage.run(retry))
+    assert outage.run(retry, kill_at=lambda action: action.kind == "replace").code == KILLED
 
 
 def test_after_an_unforeseen_loss_of_a_last_replica_the_repair_waits_for_the_load(outage):
