@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 /// The layers, from the bottom. Two folders of the same layer do not know each other.
 const LAYERS: [&[&str]; 12] = [
-    &["error", "text", "unique"],
+    &["error", "signals", "text", "unique"],
     &["stored"],
     &["crd"],
     &["observation"],

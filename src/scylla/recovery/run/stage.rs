@@ -1,4 +1,4 @@
-//! The kind of work that a reconcile does for a recovery. `ARCHITECTURE.md` has this table.
+//! The kind of work that a reconcile does for a recovery. `docs/contributing/stages.md` has this table.
 
 use crate::{
     scylla::recovery::Situation,
@@ -65,7 +65,7 @@ mod tests {
 
     #[test]
     fn the_architecture_has_every_stage() {
-        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/ARCHITECTURE.md"))
+        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/contributing/stages.md"))
             .unwrap();
 
         for (phase, name) in [

@@ -3,7 +3,7 @@
 use super::RecoveryState;
 use k8s_openapi::jiff::Timestamp;
 
-/// How far an approved recovery is. `ARCHITECTURE.md` draws the phases.
+/// How far an approved recovery is. `docs/contributing/stages.md` draws the phases.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RecoveryPhase {
     /// A person can still stop it, and a change of the lost hosts ends its approval.
@@ -66,7 +66,7 @@ mod tests {
 
     #[test]
     fn the_architecture_has_every_transition() {
-        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/ARCHITECTURE.md"))
+        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/contributing/stages.md"))
             .unwrap();
         let name =
             |phase: RecoveryPhase| format!("{phase:?}").split('(').next().unwrap().to_owned();

@@ -1,6 +1,6 @@
 //! Checks that a node in `synchronize` never changes the schema for its clients. The rule also
 //! covers changes that were in progress when the node entered `synchronize`. This is invariant S1
-//! in `ARCHITECTURE.md`.
+//! in `node/README.md`.
 
 use super::{Invariant, Turn, Verdict};
 use crate::events::Events;

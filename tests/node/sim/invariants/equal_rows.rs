@@ -1,6 +1,6 @@
 //! Checks that the schemas of all nodes are equal row by row, timestamps included. The check runs
 //! at the end of a run, when all nodes have completed the upgrade and no change is in progress.
-//! This is invariant S7 in `ARCHITECTURE.md`. Old tombstones may differ, because the nodes purge
+//! This is invariant S7 in `node/README.md`. Old tombstones may differ, because the nodes purge
 //! them at different times.
 
 use super::{Invariant, Verdict};

@@ -1,4 +1,4 @@
-//! Checks that no node completes the upgrade too early (invariant S2 in `ARCHITECTURE.md`). When
+//! Checks that no node completes the upgrade too early (invariant S2 in `node/README.md`). When
 //! the first node of a group completes the upgrade, two conditions must hold:
 //! * Every other member has reached `synchronize`.
 //! * The first node has the schema rows of all members.

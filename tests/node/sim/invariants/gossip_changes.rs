@@ -1,6 +1,6 @@
 //! Checks that after a node has completed the upgrade, no other node changes the schema through
 //! gossip. The only exceptions are nodes in recovery mode, and nodes that have deleted their group
-//! for a recovery. This is invariant S6 in `ARCHITECTURE.md`.
+//! for a recovery. This is invariant S6 in `node/README.md`.
 
 use super::{Invariant, Turn, Verdict};
 use crate::events::Events;

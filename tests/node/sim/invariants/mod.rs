@@ -165,7 +165,7 @@ pub type Verdict = Result<(), String>;
 
 /// One invariant.
 pub trait Invariant: Send {
-    /// A short name. It begins with the number in ARCHITECTURE.md, if the invariant has one.
+    /// A short name. It begins with the number in node/README.md, if the invariant has one.
     fn name(&self) -> &'static str;
     /// Checks a transaction that has become durable.
     fn on_turn(&mut self, _turn: &Turn, _events: &mut Events) -> Verdict {

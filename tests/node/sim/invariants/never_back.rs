@@ -1,6 +1,6 @@
 //! Checks that the stored Raft state of a node never goes backwards, not even after a restart. This
 //! state consists of the group, the term, the vote in this term, and the committed and applied
-//! indexes. This is invariant S4 in `ARCHITECTURE.md`.
+//! indexes. This is invariant S4 in `node/README.md`.
 
 use super::{Invariant, Member, Turn, Verdict};
 use crate::{events::Events, process::Pid};

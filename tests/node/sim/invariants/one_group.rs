@@ -1,7 +1,7 @@
 //! Checks that each group 0 has its own incarnation. The incarnation is a number that grows with
 //! each recovery, so that nodes can distinguish a group from former groups. Two groups must never
 //! have the same incarnation, and the incarnation of a group must never change. This is invariant
-//! S3 in `ARCHITECTURE.md`.
+//! S3 in `node/README.md`.
 
 use super::{Invariant, Turn, Verdict};
 use crate::events::Events;

@@ -306,7 +306,7 @@ fn a_host_that_never_joined_can_be_removed() {
 /// A person puts a new host into recovery while it is joining group 0. The host must keep its
 /// stored Raft log and vote. After the recovery, it must complete its join.
 ///
-/// Covers invariant S4 of `ARCHITECTURE.md`.
+/// Covers invariant S4 of `node/README.md`.
 #[test]
 fn a_joining_host_completes_its_join_after_a_recovery() {
     let base = three_and_a_fourth();

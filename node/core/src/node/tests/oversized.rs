@@ -57,7 +57,7 @@ fn a_change_too_large_for_group_0_is_refused_before_the_upgrade() {
 /// of group 0. If it did, the large row would be lost, and the schemas would differ. The node must
 /// still submit its other rows to group 0.
 ///
-/// Covers invariants S5 and S7 of `ARCHITECTURE.md`.
+/// Covers invariants S5 and S7 of `node/README.md`.
 #[test]
 fn a_row_too_large_for_group_0_stops_the_upgrade_with_the_reason() {
     for others in [&["a", "b", "z"][..], &[]] {

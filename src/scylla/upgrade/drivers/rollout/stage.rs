@@ -1,4 +1,4 @@
-//! The stages of a rollout, and the table of their transitions. `ARCHITECTURE.md` draws it.
+//! The stages of a rollout, and the table of their transitions. `docs/contributing/stages.md` draws it.
 
 use crate::{scylla::state::State, stored::journal::Work};
 
@@ -76,7 +76,7 @@ mod tests {
 
     #[test]
     fn the_architecture_has_every_transition() {
-        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/ARCHITECTURE.md"))
+        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/contributing/stages.md"))
             .unwrap();
 
         for stage in [
