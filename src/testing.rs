@@ -67,7 +67,9 @@ pub mod reconcile {
 
 /// ScyllaDB.
 pub mod scylla {
-    pub use crate::scylla::{NodeView, Observation, ScyllaNode, facts, inventory, readiness};
+    pub use crate::scylla::{
+        NodeView, Observation, ScyllaNode, facts, instance, inventory, readiness,
+    };
 
     /// The requests to a node.
     pub mod procedure {
@@ -82,5 +84,5 @@ pub mod scylla {
 
 /// The stored formats.
 pub mod stored {
-    pub use crate::stored::journal;
+    pub use crate::stored::{journal, names, traffic};
 }

@@ -9,8 +9,7 @@ use super::{
 };
 use crate::{
     error::Error,
-    observation::Service,
-    scylla::recovery::snapshot,
+    scylla::{instance::Service, recovery::snapshot},
     servers::{
         host::{Connections, hooks::Hooks, inspections},
         journal::{RunJournal, recovery::RecoveryJournal, storage::LiveStorage},

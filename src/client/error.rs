@@ -39,7 +39,7 @@ pub(crate) fn host_alive(answer: &str) -> Option<String> {
     Some(crate::text::shortened(line.trim(), 300))
 }
 
-impl From<Error> for crate::plan::act::Failure {
+impl From<Error> for crate::stored::journal::Failure {
     /// Says whether a request that changes something may have taken effect.
     fn from(error: Error) -> Self {
         match error {

@@ -1,6 +1,5 @@
 //! `spec.eviction`.
 
-use crate::scylla::request::Consistency;
 use kube::KubeSchema;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -12,7 +11,7 @@ pub struct EvictionSpec {
     /// The consistency levels that must keep working. If empty, QUORUM and LOCAL_QUORUM.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 4))]
-    pub consistency: Vec<ConsistencyLevel>,
+    pub consistency: Vec<Consistency>,
     /// Keyspaces that may become unavailable, such as one with a single replica.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(min = 1, max = 192)))]
@@ -20,23 +19,34 @@ pub struct EvictionSpec {
 }
 
 /// A consistency level of CQL.
-#[derive(JsonSchema, Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(
+    JsonSchema, Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord,
+)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 #[expect(missing_docs, reason = "these are the names of CQL")]
-pub enum ConsistencyLevel {
+pub enum Consistency {
     Quorum,
     LocalQuorum,
     One,
     LocalOne,
 }
 
-impl EvictionSpec {
-    pub(crate) fn levels(&self) -> impl Iterator<Item = Consistency> {
-        self.consistency.iter().map(|it| match it {
-            ConsistencyLevel::Quorum => Consistency::Quorum,
-            ConsistencyLevel::LocalQuorum => Consistency::LocalQuorum,
-            ConsistencyLevel::One => Consistency::One,
-            ConsistencyLevel::LocalOne => Consistency::LocalOne,
-        })
+impl Consistency {
+    pub(crate) const ALL: [Self; 4] = [Self::Quorum, Self::LocalQuorum, Self::One, Self::LocalOne];
+
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::Quorum => "QUORUM",
+            Self::LocalQuorum => "LOCAL_QUORUM",
+            Self::One => "ONE",
+            Self::LocalOne => "LOCAL_ONE",
+        }
+    }
+
+    /// The levels that count unless the user names others.
+    pub(crate) const USUAL: [Self; 2] = [Self::Quorum, Self::LocalQuorum];
+
+    pub(crate) const fn is_local(self) -> bool {
+        matches!(self, Self::LocalQuorum | Self::LocalOne)
     }
 }

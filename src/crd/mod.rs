@@ -21,7 +21,7 @@ mod status;
 mod status_parts;
 
 pub use admission::{Admission, ProtectedSet};
-pub use eviction::{ConsistencyLevel, EvictionSpec};
+pub use eviction::{Consistency, EvictionSpec};
 pub(crate) use generate::definition;
 pub use generate::{FILE_NAME, yaml};
 pub use members::{MemberStatus, MemberVolume};

@@ -13,7 +13,7 @@ use crate::{
     error::Error,
     group0_node::{NodeView, ObservedNode},
     observation::{KubernetesNode, Part, Pod, PodName, PodState},
-    plan::act::Failure,
+    stored::journal::Failure,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::Serialize;

@@ -12,9 +12,9 @@ use crate::{
     error::Error,
     group0_node::Observation,
     observation::{Environment, Object, Part, PodName},
-    plan::act::{Event, Failure, Order, Stored},
+    plan::act::{Event, Order, Stored},
     reconcile::{act::Platform, database::Observed, status::journal},
-    stored::journal::Action,
+    stored::journal::{Action, Failure},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{collections::BTreeMap, fs, path::PathBuf, time::Duration};

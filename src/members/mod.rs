@@ -8,58 +8,18 @@ pub(crate) mod admission;
 pub(crate) mod faults;
 
 use crate::{
-    crd::{Dialect, Group0UpgradeStatus, MAX_NODES, MemberStatus, MemberVolume, ProtectedSet},
-    observation::{HostId, NodeFacts, NodeView, Observation, Part, PodName, PodState},
+    crd::{Dialect, MAX_NODES, MemberStatus},
+    observation::{HostId, Neighbour, NodeFacts, NodeView, Observation, Part, Places, PodState},
     plan::report::ClusterReport,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    net::IpAddr,
-};
+use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// The limit of `status.members`.
 const MEMBERS_MAX: usize = 2 * MAX_NODES;
 /// The limit of a member's volumes in that list.
 pub(crate) const VOLUMES_MAX: usize = 4;
-
-/// All that Kubernetes shows about the places of the members.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Places {
-    pub dialect: Dialect,
-    /// The name of the `Group0Upgrade`.
-    pub object: String,
-    /// The hosts of `status.members`.
-    pub last_members: BTreeSet<HostId>,
-    /// These and the former members, with the present reclaim policy of each volume that exists.
-    pub remembered: BTreeMap<HostId, MemberStatus>,
-    /// Those of them whose claim may still be bound to their volume.
-    pub claimed: BTreeSet<HostId>,
-    /// The volumes to which the claims of each pod are bound, as far as they can be read.
-    pub volumes: BTreeMap<PodName, Vec<MemberVolume>>,
-    /// When the youngest claim of each pod was created.
-    pub claimed_at: BTreeMap<PodName, Timestamp>,
-    /// The members of which a volume was deleted together with its data.
-    pub wiped: BTreeSet<HostId>,
-    /// The pods that may run a node, in StatefulSets that no `Group0Upgrade` has.
-    pub neighbours: BTreeMap<String, Neighbour>,
-    /// The StatefulSets of the cluster, without their removable ordinals.
-    pub sets: Vec<ProtectedSet>,
-    /// The pods whose server has never started, and cannot start now.
-    pub stuck: BTreeSet<PodName>,
-    /// The volumes whose pod is neither wanted nor present, each with the name of that pod.
-    pub spare_volumes: BTreeMap<String, String>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Neighbour {
-    pub set: String,
-    /// Those of the pod, and of the Service of its name.
-    pub addresses: Vec<IpAddr>,
-    /// Whether its StatefulSet has the governing Service of a listed one.
-    pub shares_service: bool,
-}
 
 /// The members at one moment.
 pub(crate) struct Census<'a, N> {
@@ -174,41 +134,6 @@ impl<'a, N: NodeFacts> Census<'a, N> {
 
     fn all_pods_answer(&self) -> bool {
         self.observed.nodes.values().all(|view| view.node.known().is_some())
-    }
-}
-
-impl Places {
-    /// Adds the hosts that this status remembers. The functions say what has become of their volumes.
-    pub fn recall(
-        &mut self,
-        status: &Group0UpgradeStatus,
-        refreshed: impl Fn(&MemberStatus) -> MemberStatus,
-        is_claimed: impl Fn(&MemberVolume) -> bool,
-        is_wiped: impl Fn(&MemberVolume) -> bool,
-    ) {
-        let host_of = |member: &MemberStatus| member.host_id.parse().ok().map(HostId);
-        self.last_members = status.members.iter().filter_map(host_of).collect();
-
-        for member in status.members.iter().chain(&status.former_members) {
-            let Some(host) = host_of(member) else { continue };
-            let member = refreshed(member);
-
-            if member.volumes.iter().any(&is_claimed) {
-                self.claimed.insert(host);
-            }
-            if member.volumes.iter().any(&is_wiped) {
-                self.wiped.insert(host);
-            }
-            self.remembered.insert(host, member);
-        }
-    }
-
-    /// Returns the record of a member that does not answer.
-    fn silent(&self, host: HostId) -> MemberStatus {
-        match self.remembered.get(&host) {
-            Some(member) => MemberStatus { answers: false, ..member.clone() },
-            None => MemberStatus { host_id: host.to_string(), ..MemberStatus::default() },
-        }
     }
 }
 

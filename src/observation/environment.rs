@@ -1,7 +1,6 @@
 //! The facts around a cluster that only Kubernetes shows.
 
-use super::Shared;
-use crate::members::Places;
+use super::{Places, Shared};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The objects around the pods. It is empty for local processes.

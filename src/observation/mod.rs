@@ -5,93 +5,28 @@
 //! reason. The planner treats an unknown part as unsafe. The facts of a node, `N`, are those of its
 //! dialect.
 
-pub(crate) mod command_settings;
 mod environment;
 mod facts;
-mod inspection;
-mod instance;
-mod layout;
-mod packages;
+mod places;
 mod pod;
 mod set;
-mod space;
-mod storage;
-mod traffic;
 mod writer;
 
+pub use crate::stored::names::PodName;
 pub use environment::Environment;
 pub(crate) use facts::NodeFacts;
 pub use group0_types::{
     Evidence, GroupId, HostId, Incarnation, Micros, PlanState, Position, Procedure, StoredPlan,
     UpgradeState, UpgradeStep, Wait, WaitKind,
 };
-pub use inspection::{Configuration, InEffect, Inspection, Service, StartFailure};
-pub use instance::{Fence, Image, Instance, Pvc, Seeding, Traces};
-pub(crate) use layout::{
-    Arguments, FileSource, Layout, Layouts, Reading, SeedRole, Server, StopHook, Updater, User,
-    Webhook,
-};
-pub use packages::Packages;
+pub(crate) use places::{Neighbour, Places};
 pub use pod::{KubernetesNode, Pod, PodState};
 pub use set::{Owner, Set};
-pub use space::Space;
-pub(crate) use storage::{Backing, Mount, PvcState, Storage};
-pub use traffic::Traffic;
 pub use writer::Shared;
 pub(crate) use writer::{FLUX_SWITCH, Writer};
 
 use k8s_openapi::jiff::SignedDuration;
-use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, fmt};
-
-/// The name of a pod: StatefulSet and ordinal. Stored as `RACK/NAME`.
-#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[serde(into = "String", try_from = "String")]
-pub struct PodName {
-    /// The position of its StatefulSet in `spec.clusterRef.statefulSets`: the rack.
-    pub rack: usize,
-    /// Its ordinal in the StatefulSet.
-    pub ordinal: u32,
-    /// Its whole name.
-    pub name: String,
-}
-
-impl PodName {
-    /// The pod with this ordinal in this StatefulSet.
-    pub fn new(rack: usize, stateful_set: &str, ordinal: u32) -> Self {
-        Self { rack, ordinal, name: format!("{stateful_set}-{ordinal}") }
-    }
-
-    /// The name of a machine that stands in for a pod. Its ordinal is the number at its end, or 0.
-    pub(crate) fn of_machine(name: &str) -> Self {
-        let ordinal = name.rsplit_once('-').and_then(|(_, ordinal)| ordinal.parse().ok());
-        Self { rack: 0, ordinal: ordinal.unwrap_or_default(), name: name.into() }
-    }
-}
-
-impl From<PodName> for String {
-    fn from(pod: PodName) -> Self {
-        format!("{}/{}", pod.rack, pod.name)
-    }
-}
-
-impl TryFrom<String> for PodName {
-    type Error = String;
-
-    fn try_from(text: String) -> Result<Self, String> {
-        let parse = || {
-            let (rack, name) = text.split_once('/')?;
-            Some(Self { rack: rack.parse().ok()?, ..Self::of_machine(name) })
-        };
-        parse().ok_or_else(|| format!("'{text}' is no pod: RACK/NAME is expected"))
-    }
-}
-
-impl fmt::Display for PodName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.name)
-    }
-}
+use std::collections::BTreeMap;
 
 /// A part of an observation. Each part is a past version with an age of its own.
 #[derive(Clone, Debug, PartialEq)]

@@ -6,13 +6,13 @@
 
 use super::{
     finding::{FindingSummary, RefusalCode},
-    runbook::{Deployment, Runbook},
     step_failure::StepFailure,
 };
 use crate::{
     crd::{FLAG, HOLD},
     observation::{HostId, PodName, UpgradeState},
     stored::journal::{Action, ReplanEvent, ReplanReason},
+    text::runbook::{Deployment, Runbook},
 };
 use k8s_openapi::jiff::Timestamp;
 use std::fmt;

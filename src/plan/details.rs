@@ -4,7 +4,7 @@
 use crate::{
     crd::Protection,
     observation::PodName,
-    scylla::request::{Origin, Scope, Target},
+    stored::request::{Origin, Scope, Target},
     text::outline::{Entry, Section},
 };
 use std::collections::{BTreeMap, BTreeSet};

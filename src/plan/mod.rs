@@ -12,7 +12,6 @@ pub mod quorum;
 pub(crate) mod racks;
 pub(crate) mod record;
 pub(crate) mod report;
-pub(crate) mod runbook;
 pub mod step_failure;
 pub(crate) mod timing;
 pub(crate) mod window;

@@ -5,6 +5,10 @@ use crate::crd::{Dialect, Group0UpgradeSpec};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::time::Duration;
 
+/// How long a granted eviction counts as a stop.
+/// The API server ends a request within a minute. The rest allows for the clocks of two replicas.
+pub(crate) const RESERVED_FOR: SignedDuration = SignedDuration::from_secs(90);
+
 /// Returns how old a node's last status may be before the node no longer counts as answering. The
 /// limit is the polling interval plus the timeout of one status request.
 pub(crate) fn answer_max(spec: &Group0UpgradeSpec) -> SignedDuration {

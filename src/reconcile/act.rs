@@ -7,8 +7,8 @@
 use super::database::Observed;
 use crate::{
     crd::Group0UpgradeStatus,
-    plan::act::{Event, Failure, Order, Stored},
-    stored::journal::Action,
+    plan::act::{Event, Order, Stored},
+    stored::journal::{Action, Failure},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 

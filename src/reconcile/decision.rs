@@ -6,9 +6,9 @@ use crate::{
     crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
     plan::{
         Plan,
-        act::{Event, Failure, Order},
+        act::{Event, Order},
     },
-    stored::journal::Journal,
+    stored::journal::{Failure, Journal},
 };
 use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::Time,

@@ -10,10 +10,7 @@ use super::{
     database::Observed,
     decision::{self, Start},
 };
-use crate::{
-    crd::Group0UpgradeStatus,
-    plan::{Plan, act::Failure},
-};
+use crate::{crd::Group0UpgradeStatus, plan::Plan, stored::journal::Failure};
 use k8s_openapi::jiff::Timestamp;
 use std::hash::{Hash, Hasher};
 

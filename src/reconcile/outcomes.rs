@@ -1,9 +1,9 @@
 //! Records in the journal what has become of a plan's actions.
 
 use crate::{
-    plan::{Plan, act::Failure},
+    plan::Plan,
     stored::journal::{
-        Action, Contradiction, FailedAction, Intent, Journal, MaintenanceTask, Turn,
+        Action, Contradiction, FailedAction, Failure, Intent, Journal, MaintenanceTask, Turn,
     },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};

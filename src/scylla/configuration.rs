@@ -2,18 +2,18 @@
 
 use super::{
     facts::gossip_key::{GOSSIP_KEY, GossipKey},
+    instance::{Configuration, InEffect},
     release::{
         Release,
         ignored_keys::{is_ignored, real_name},
     },
-    request::Settings,
     settings::{
         edited_bytes, has_same_digits,
         values::{self, keys, parsed, unquoted},
         written,
     },
 };
-use crate::observation::{Configuration, InEffect};
+use crate::stored::request::Settings;
 use sha2::{Digest as _, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 

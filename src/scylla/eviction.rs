@@ -8,22 +8,22 @@ use super::{
     },
     facts::states::Work,
     findings::{self, STUCK_AFTER},
-    request::Goal,
     stop_check::verdict::StopReason,
     upgrade::roll::{self, options::RollOptions},
 };
 use crate::{
     crd::Group0Upgrade,
-    stored::journal::{Action, Journal, TurnStage},
+    plan::timing::RESERVED_FOR,
+    stored::{
+        journal::{Action, Journal, TurnStage},
+        request::Goal,
+    },
     text::listed,
 };
-use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
-
-/// The API server ends a request within a minute. The rest allows for the clocks of two replicas.
-pub(crate) const RESERVED_FOR: SignedDuration = SignedDuration::from_secs(90);
 
 /// A yes, which is stored before it is sent. The disruption budget may still refuse that eviction.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -244,7 +244,7 @@ impl Eviction<'_> {
         let levels = if wanted.consistency.is_empty() {
             usual.levels.clone()
         } else {
-            wanted.levels().collect()
+            wanted.consistency.clone()
         };
         RollOptions { levels, ignored: wanted.ignore_keyspaces, ..usual }
     }

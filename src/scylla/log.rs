@@ -1,6 +1,7 @@
 //! Finds in the log of a server why it has ended.
 
-use crate::{observation::StartFailure, text::shortened};
+use super::instance::StartFailure;
+use crate::text::shortened;
 
 /// The first line of a server's log, and the signs of its end.
 pub(crate) const START: &str = "Scylla version";

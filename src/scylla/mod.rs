@@ -18,6 +18,7 @@ pub mod facts;
 pub(crate) mod findings;
 pub(crate) mod health;
 pub(crate) mod input;
+pub mod instance;
 pub mod inventory;
 pub(crate) mod log;
 pub(crate) mod node;

@@ -5,13 +5,14 @@ use super::{
     cluster::layout_reasons::{NAME_CONTAINER, REMOVE_HOOK},
     facts::cluster::ClusterFacts,
     findings::{finding::Finding, storage},
+    instance::{FileSource, Layout, Server, Updater, User, Webhook},
     procedure::pods::without_rollout,
-    release::{Release, version_upgrade::Target},
+    release::Release,
 };
 use crate::{
     crd::Protection,
-    observation::{FileSource, Layout, Server, Updater, User, Webhook},
     plan::finding::{Code, Severity},
+    stored::request::Target,
     text::{listed, shell_word},
 };
 

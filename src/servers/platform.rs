@@ -10,9 +10,9 @@ use crate::{
     client::route::Route,
     error::Error,
     observation::{HostId, PodName},
-    plan::{act::Failure, details::Needs},
+    plan::details::Needs,
     scylla::inventory::Servers,
-    stored::journal::Action,
+    stored::journal::{Action, Failure},
 };
 use k8s_openapi::jiff::Timestamp;
 use std::time::Duration;

@@ -2,10 +2,10 @@
 
 use super::platform::ServerPlatform;
 use crate::{
-    plan::{Plan, act::Failure},
+    plan::Plan,
     reconcile::{act, audit, outcomes::Attempt},
     scylla::{self, inventory::Inventory},
-    stored::journal::Journal,
+    stored::journal::{Failure, Journal},
     unique,
 };
 

@@ -2,6 +2,7 @@
 
 pub mod manual;
 pub(crate) mod outline;
+pub(crate) mod runbook;
 pub(crate) mod short_plan;
 pub(crate) mod yaml;
 

@@ -9,8 +9,8 @@ use crate::{
         terminal::{self, Output, WIDTH},
     },
     error::Error,
-    observation::command_settings::Shell,
     scylla::{
+        instance::command_settings::Shell,
         procedure::commands::Commands,
         recovery::{
             RecoveryPlan, Situation, forecast,

@@ -6,11 +6,9 @@ use crate::{
         terminal::{self, table, wrapped},
     },
     crd::Protection,
-    observation::command_settings::Shell,
     plan::{
         finding::{FindingSummary, Outcome},
         quorum::Quorum,
-        runbook::{Deployment, Runbook},
     },
     scylla::{
         cluster::upgrade_path::{self, Leg, USUAL_END},
@@ -19,11 +17,15 @@ use crate::{
             node::{Facts, Migration},
             quorum::Gossip,
         },
+        instance::command_settings::Shell,
         procedure::{commands::has_open_api, target::Target},
         readiness::verdict::{Next, Verdict},
         release::{Release, Rule},
     },
-    text::printable,
+    text::{
+        printable,
+        runbook::{Deployment, Runbook},
+    },
 };
 use serde::Serialize;
 use std::fmt::Write as _;

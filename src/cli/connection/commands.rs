@@ -7,8 +7,10 @@ use super::{
 };
 use crate::{
     crd::ScyllaAccess,
-    observation::command_settings::{CommandSettings, CqlOptions, Role},
-    scylla::procedure::commands::{Commands, has_open_api},
+    scylla::{
+        instance::command_settings::{CommandSettings, CqlOptions, Role},
+        procedure::commands::{Commands, has_open_api},
+    },
     text::shell_word,
 };
 use std::path::PathBuf;

@@ -29,7 +29,7 @@ use crate::{
         },
         webhook,
     },
-    observation::{HostId, Traces, Webhook, command_settings::Shell},
+    observation::HostId,
     scylla::{
         container,
         facts::{
@@ -37,6 +37,7 @@ use crate::{
             identity::{add_remote, keep_strangers_out, traced},
             pod::PodFacts,
         },
+        instance::{Traces, Webhook, command_settings::Shell},
         recovery::refusal::{self, RecoveryReason, RestartedPod},
     },
     text::shell_word,

@@ -4,8 +4,10 @@ use crate::{
     crd::Group0Upgrade,
     error::api_error_text,
     kubernetes::api::{presence, upgrades},
-    observation::{Layout, Updater},
-    scylla::facts::pod::PodFacts,
+    scylla::{
+        facts::pod::PodFacts,
+        instance::{Layout, Updater},
+    },
 };
 use kube::{Client, ResourceExt as _};
 use std::collections::{BTreeMap, BTreeSet};

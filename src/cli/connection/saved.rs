@@ -5,7 +5,6 @@ use super::{files::unreadable, pods::Found};
 use crate::{
     client::scylla::stillness::Stillness,
     error::Error,
-    observation::command_settings::Shell,
     scylla::{
         cluster::view::View,
         facts::{
@@ -13,6 +12,7 @@ use crate::{
             details::Details,
             placement::{Placement, keyspace_of},
         },
+        instance::command_settings::Shell,
         recovery::refusal::RecoveryReason,
     },
     servers::journal::copies::Copies,

@@ -25,7 +25,6 @@ use crate::{
     },
     error::Error,
     kubernetes::api::kubeconfig::Choice,
-    observation::{Service, Webhook},
     plan::finding::RefusalCode,
     scylla::{
         facts::{
@@ -37,6 +36,7 @@ use crate::{
             rehearsal,
         },
         findings::STUCK_AFTER,
+        instance::{Service, Webhook},
         procedure::commands::Commands,
         recovery::refusal::RecoveryReason,
     },

@@ -15,16 +15,16 @@ use crate::{
         blocker::Blocker,
         details::{Advice, Notice},
     },
-    scylla::{
-        request::{Request, Risk, Scope},
-        upgrade::roll::summary,
-    },
+    scylla::{request::Request, upgrade::roll::summary},
     servers::{
         journal::{RunJournal, store::Storage},
         platform::ServerPlatform,
         progress::{End, Event, Events},
     },
-    stored::journal::{Action, Journal, Maintenance, Roll, Turn, TurnStage},
+    stored::{
+        journal::{Action, Journal, Maintenance, Roll, Turn, TurnStage},
+        request::{Risk, Scope},
+    },
     text::{
         outline::{Entry, Section},
         short_plan,

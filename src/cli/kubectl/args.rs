@@ -12,7 +12,6 @@ use crate::{
         terminal::{Output, WIDTH},
     },
     crd::Dialect,
-    scylla::request,
 };
 use clap::{
     Args, Parser, Subcommand, ValueEnum,
@@ -183,7 +182,7 @@ pub struct RecoverArguments {
     /// Let the survivors rejoin with this release, whose image you have committed. ScyllaDB does not
     /// document this way, so it needs --accept undocumented.
     #[arg(long, value_name = "RELEASE")]
-    pub(super) to: Option<request::Target>,
+    pub(super) to: Option<crate::stored::request::Target>,
     /// A Secret with the keys username and password of a superuser.
     #[arg(long, value_name = "NAME")]
     pub(super) credentials_secret: Option<String>,

@@ -3,9 +3,11 @@
 use super::{recover::RecoverArguments, roll::RollArguments, upgrade::UpgradeArguments};
 use crate::{
     cli::{connection::args::CheckArguments, words},
-    scylla::request::{Origin, Target},
     servers::host::hooks::Hooks,
-    stored::open_run::{OpenRun, RunCommand},
+    stored::{
+        open_run::{OpenRun, RunCommand},
+        request::{Origin, Target},
+    },
     text::shell_word,
 };
 use clap::{Args as _, Command};

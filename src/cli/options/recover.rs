@@ -2,7 +2,7 @@
 
 use super::{on_servers, values::command};
 use crate::{
-    cli::connection::args::CheckArguments, scylla::request::Target, servers::host::hooks::Hooks,
+    cli::connection::args::CheckArguments, servers::host::hooks::Hooks, stored::request::Target,
 };
 use clap::{
     Args,

@@ -9,8 +9,9 @@ use crate::{
     cli::connection::args::{CheckArguments, seconds},
     error::Error,
     plan::finding::Code,
-    scylla::request::{BeforeLast, Changes, Origin, Request, Risk, Settings},
+    scylla::request::{BeforeLast, Request},
     servers::host::hooks::Hooks,
+    stored::request::{Changes, Origin, Risk, Settings},
 };
 use clap::{Arg, Args};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};

@@ -1,7 +1,7 @@
 //! The options of the pre-stop check.
 
 use super::values::time;
-use crate::scylla::stop_check::verdict::Consistency;
+use crate::crd::Consistency;
 use clap::{
     Args,
     builder::{PossibleValuesParser, TypedValueParser},

@@ -7,7 +7,8 @@ use super::{
 use crate::{
     cli::connection::args::CheckArguments,
     error::Error,
-    scylla::request::{Changes, Origin, Request, Target},
+    scylla::request::Request,
+    stored::request::{Changes, Origin, Target},
 };
 use clap::{Arg, Args, Command};
 

@@ -4,7 +4,7 @@ use crate::{
     cli::connection::args::seconds,
     error::Error,
     plan::finding::Code,
-    scylla::request::{Risk, is_setting_key},
+    stored::request::{Risk, is_setting_key},
     text::{meant, printable},
 };
 use clap::builder::{PossibleValuesParser, TypedValueParser};

@@ -13,17 +13,14 @@ use crate::{
     },
     error::Error,
     observation::HostId,
-    scylla::{
-        recovery::{
-            RecoveryPlan, Situation,
-            leader::{
-                choices::{Files, afterwards},
-                give_up,
-            },
-            refusal::RecoveryReason,
-            remaining,
+    scylla::recovery::{
+        RecoveryPlan, Situation,
+        leader::{
+            choices::{Files, afterwards},
+            give_up,
         },
-        release::version_upgrade::Target,
+        refusal::RecoveryReason,
+        remaining,
     },
     servers::{
         actions::{install::Installer, preflight},
@@ -31,7 +28,7 @@ use crate::{
         journal::recovery::RecoveryJournal,
         progress::{End, Event, Events},
     },
-    stored::journal::RecoveryOutcome,
+    stored::{journal::RecoveryOutcome, request::Target},
     text::{
         listed,
         outline::{Entry, Section},

@@ -7,10 +7,10 @@ use crate::{
         terminal::{self, WIDTH},
     },
     error::Error,
-    observation::command_settings::Shell,
     plan::finding::RefusalCode,
     scylla::{
         facts::cluster::ClusterFacts,
+        instance::command_settings::Shell,
         procedure::commands::Commands,
         recovery::{Situation, refusal::RecoveryReason, snapshot},
         supervisor::{KUBELET, SERVICE_MANAGER},

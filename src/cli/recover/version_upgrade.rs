@@ -6,11 +6,9 @@ use crate::{
         values::script,
     },
     error::Error,
-    scylla::{
-        recovery::{Situation, version_upgrade},
-        request::{Changes, Target},
-    },
+    scylla::recovery::{Situation, version_upgrade},
     servers::{actions::install::Installer, journal::recovery::RecoveryJournal},
+    stored::request::{Changes, Target},
 };
 
 pub(super) fn installer(arguments: &RecoverArguments) -> Result<Installer, Error> {

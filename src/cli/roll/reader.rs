@@ -7,7 +7,8 @@ use crate::{
     },
     client::route::Route,
     error::Error,
-    observation::{PodName, command_settings::CommandSettings},
+    observation::PodName,
+    scylla::instance::command_settings::CommandSettings,
     servers::{
         journal::roll::Members,
         readers::sampled::sample::{self, Sample, Sampler},

@@ -25,7 +25,7 @@ use super::{
 use crate::{
     error::Error,
     observation::{Part, PodName},
-    plan::{act::Failure, details::Needs},
+    plan::details::Needs,
     scylla::{
         facts::cluster::{Activity, Samples},
         inventory::{Server, Servers},
@@ -42,7 +42,7 @@ use crate::{
         platform::{RunError, ServerPlatform},
         progress::{End, Events},
     },
-    stored::journal::Action,
+    stored::journal::{Action, Failure},
 };
 use clap::Parser;
 use k8s_openapi::jiff::Timestamp;
@@ -63,7 +63,7 @@ pub trait World {
     /// Returns each server, with the answer of its node.
     fn look(&mut self) -> BTreeMap<PodName, Server>;
     /// Inspects one server.
-    fn inspect(&self, node: &PodName) -> crate::observation::Inspection;
+    fn inspect(&self, node: &PodName) -> crate::scylla::instance::Inspection;
     /// Carries an action out.
     async fn apply(&mut self, action: &Action) -> Result<(), Failure>;
     /// Replaces the file of the journal.

@@ -2,12 +2,13 @@
 
 use crate::{
     crd::Group0Upgrade,
-    observation::{Inspection, PodName, PodState},
+    observation::{PodName, PodState},
     plan::Plan,
     reconcile::database::Observed,
     scylla::{
         eviction::{Eviction, Grant, ReplacementPod, Stops},
         input::PlanInput,
+        instance::Inspection,
         inventory::Inventory,
         observation::answers,
         request::PlanRequest,

@@ -2,13 +2,16 @@
 
 use crate::{
     crd::{Admission, Group0Upgrade, MemberVolume, ProtectedSet},
-    members::{Neighbour, Places},
-    observation::{
-        Arguments, Backing, FileSource, Instance, Layout, Layouts, Mount, Observation, PodName,
-        PvcState, SeedRole, Server, StopHook, Storage, Updater, User,
-    },
+    observation::{Neighbour, Observation, Places, PodName},
     reconcile::database::Observed,
-    scylla::{findings::storage::USUAL_FOLDER, inventory::Pods},
+    scylla::{
+        findings::storage::USUAL_FOLDER,
+        instance::{
+            Arguments, Backing, FileSource, Instance, Layout, Layouts, Mount, PvcState, SeedRole,
+            Server, StopHook, Storage, Updater, User,
+        },
+        inventory::Pods,
+    },
 };
 use k8s_openapi::jiff::Timestamp;
 use std::{collections::BTreeMap, net::IpAddr};

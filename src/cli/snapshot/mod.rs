@@ -17,10 +17,10 @@ use crate::{
         },
     },
     error::Error,
-    observation::Configuration,
     scylla::{
         facts::answer::{Node, ReadFailure},
         findings::storage::USUAL_FOLDER,
+        instance::Configuration,
     },
     servers::host::{hooks::Hooks, inspections},
     stored::journal::SnapshotLoad,

@@ -14,7 +14,6 @@ use crate::{
         eviction::Grant,
         facts::{cluster::ClusterFacts, details::Details, placement::Placement},
         recovery::refusal::RecoveryReason,
-        request::Intent,
     },
     servers::journal::record::Record,
     stored::{
@@ -23,6 +22,7 @@ use crate::{
             TurnStage,
         },
         open_run::OpenRun,
+        request::Intent,
     },
 };
 use serde::de::DeserializeOwned;

@@ -2,8 +2,8 @@
 
 use crate::{
     observation::HostId,
-    plan::act::{Failure, Order},
-    stored::journal::{Action, RecoveryStep},
+    plan::act::Order,
+    stored::journal::{Action, Failure, RecoveryStep},
 };
 use group0_api::{
     tls::Client,

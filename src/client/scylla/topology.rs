@@ -4,8 +4,8 @@
 use super::ask::{Access, Session};
 use crate::{
     client::{error::Error, rest, route::Route},
-    plan::act::Failure,
     scylla::facts::{node::Facts, states::Standing},
+    stored::journal::Failure,
 };
 use serde::de::IgnoredAny;
 use std::time::Duration;

@@ -8,8 +8,8 @@ use crate::{
         layout::scylla_yaml, network::Network, reader::Reader, scylla_operator, stateful_set,
     },
     observation::{Part, Set},
-    plan::act::Failure,
     scylla::consent::Consent,
+    stored::journal::Failure,
 };
 use kube::Client;
 use std::{

@@ -15,7 +15,6 @@ use crate::{
             server_container::server_of,
         },
     },
-    plan::act::Failure,
     scylla::{
         procedure::{
             pods::{NAME_LABEL, REPLACING_LABEL},
@@ -23,6 +22,7 @@ use crate::{
         },
         settings::{FIXED_SEEDS, edited, has_fixed_seeds, has_seeds, peer_ports, with_seed},
     },
+    stored::journal::Failure,
 };
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Service};
 use kube::{

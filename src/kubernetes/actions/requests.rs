@@ -10,7 +10,7 @@ use crate::{
         api::errors::{eviction_error, failure},
         observe::{pod::GATE, stateful_set::OWNED_BY},
     },
-    plan::act::Failure,
+    stored::journal::Failure,
 };
 use k8s_openapi::{
     api::{

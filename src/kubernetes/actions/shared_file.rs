@@ -14,8 +14,8 @@ use crate::{
             scylla_operator,
         },
     },
-    observation::FileSource,
-    plan::act::Failure,
+    scylla::instance::FileSource,
+    stored::journal::Failure,
 };
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::ConfigMap};
 use kube::{

@@ -1,6 +1,6 @@
 //! Converts the errors of the API server. They may quote the name and the path of our webhook.
 
-use crate::{error::api_error_text, plan::act::Failure};
+use crate::{error::api_error_text, stored::journal::Failure};
 use kube::Error;
 
 /// The name of the webhook in the chart.

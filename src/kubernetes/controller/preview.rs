@@ -5,9 +5,9 @@ use super::{embedded, platform::KubernetesPlatform};
 use crate::{
     crd::{Group0Upgrade, Group0UpgradeStatus},
     kubernetes::api::server::ApiServer,
-    plan::act::{Event, Failure, Order, Stored},
+    plan::act::{Event, Order, Stored},
     reconcile::{act::Platform, database::Observed, operator::Operator},
-    stored::journal::Action,
+    stored::journal::{Action, Failure},
     unique,
 };
 use k8s_openapi::jiff::Timestamp;

@@ -6,14 +6,12 @@ use super::{lease::Leadership, platform::KubernetesPlatform};
 use crate::{
     crd::{Group0Upgrade, Phase},
     kubernetes::{api::presence, metrics::Metrics},
-    plan::{
-        Plan, RECONCILE_EVERY,
-        act::{Event, Failure},
-    },
+    plan::{Plan, RECONCILE_EVERY, act::Event},
     reconcile::{
         act::Platform as _,
         operator::{Operator, Reconciled},
     },
+    stored::journal::Failure,
     unique,
 };
 use kube::runtime::reflector::ObjectRef;

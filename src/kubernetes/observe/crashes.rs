@@ -7,8 +7,13 @@ use super::{
 };
 use crate::{
     crd::{ClusterRef, Group0Upgrade},
-    observation::{Fence, PodState, StartFailure},
-    scylla::{NodeView, inventory::Pods, log},
+    observation::PodState,
+    scylla::{
+        NodeView,
+        instance::{Fence, StartFailure},
+        inventory::Pods,
+        log,
+    },
     stored::journal::{DatabaseTask, TurnStage},
 };
 use futures::future::join_all;

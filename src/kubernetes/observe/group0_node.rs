@@ -11,7 +11,7 @@ use crate::{
     group0_node::{NodeView, ObservedNode},
     kubernetes::api::certificate::Certificate,
     observation::{Environment, PodName},
-    plan::act::Failure,
+    stored::journal::Failure,
 };
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;

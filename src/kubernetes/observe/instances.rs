@@ -14,15 +14,17 @@ use super::{
 use crate::{
     crd::{ClusterRef, Group0Upgrade},
     kubernetes::api::presence::is_attended,
-    observation::{
-        FileSource, Inspection, Instance, Layout, Layouts, PodName, Pvc, SeedRole, Seeding,
-        command_settings::CommandSettings,
-    },
+    observation::PodName,
     scylla::{
         container::CONTAINER,
+        instance::{
+            FileSource, Inspection, Instance, Layout, Layouts, SeedRole, Seeding,
+            command_settings::CommandSettings,
+        },
         inventory::Pods,
         procedure::{commands::Commands, pods::NAME_LABEL},
     },
+    stored::names::Pvc,
     text::shell_word,
 };
 use futures::future::join_all;

@@ -4,7 +4,7 @@ use super::{
     pod::{OUT_OF_SERVICE, address, has_taint, node_name},
     reader::Reader,
 };
-use crate::observation::Fence;
+use crate::scylla::instance::Fence;
 use k8s_openapi::api::core::v1::{Node, Pod};
 use kube::ResourceExt as _;
 

@@ -8,9 +8,15 @@ use crate::{
         route::Route,
         scylla::{ask::Access, read::copying::METRICS_PORT, sessions::Sessions},
     },
-    observation::{InEffect, Part, PodName, Space, Traffic},
+    observation::{Part, PodName},
     plan::details::Needs,
-    scylla::{ScyllaNode, facts::node::Migration, inventory::Pods},
+    scylla::{
+        ScyllaNode,
+        facts::node::Migration,
+        instance::{InEffect, Space},
+        inventory::Pods,
+    },
+    stored::traffic::Traffic,
 };
 use futures::future::join_all;
 use std::{

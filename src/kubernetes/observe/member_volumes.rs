@@ -9,7 +9,8 @@ use super::{
 };
 use crate::{
     crd::{Group0Upgrade, MemberStatus, MemberVolume},
-    members::{Neighbour, Places, VOLUMES_MAX},
+    members::VOLUMES_MAX,
+    observation::{Neighbour, Places},
 };
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::PersistentVolume};
 use kube::ResourceExt as _;

@@ -3,8 +3,8 @@
 use super::{pod::address, scylla_operator};
 use crate::{
     error::api_error_text,
-    observation::{HostId, Traces},
-    scylla::{facts::node::Facts, procedure::pods::policy_of},
+    observation::HostId,
+    scylla::{facts::node::Facts, instance::Traces, procedure::pods::policy_of},
 };
 use k8s_openapi::api::{
     apps::v1::StatefulSet,

@@ -9,8 +9,7 @@ use super::{
 };
 use crate::{
     crd::{ClusterRef, Group0Upgrade, ProtectedSet},
-    members::Places,
-    observation::{Part, PodName, PodState},
+    observation::{Part, Places, PodName, PodState},
 };
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::ResourceExt as _;

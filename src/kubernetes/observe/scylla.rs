@@ -24,7 +24,7 @@ use crate::{
     crd::{ClusterRef, Group0Upgrade, MAX_NODES, Phase, ScyllaAccess},
     kubernetes::api::credentials::Stored,
     observation::{HostId, Part, PodName},
-    plan::{act::Failure, details::Needs},
+    plan::details::Needs,
     scylla::{
         NodeView, ScyllaNode,
         facts::{
@@ -33,9 +33,11 @@ use crate::{
             rows::HOSTS_MAX,
         },
         inventory::{Copied, Pods, RemoteNode},
+    },
+    stored::{
+        journal::{Action, Failure, MaintenanceTask, Preparation, SnapshotLoad},
         request::Risk,
     },
-    stored::journal::{Action, MaintenanceTask, Preparation, SnapshotLoad},
 };
 use kube::{Api, Client};
 use std::{

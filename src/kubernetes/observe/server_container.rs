@@ -3,8 +3,7 @@
 use super::template;
 use crate::{
     crd::{ClusterRef, Dialect},
-    observation::Reading,
-    scylla::container,
+    scylla::{container, instance::Reading},
 };
 use k8s_openapi::api::{
     apps::v1::StatefulSet,

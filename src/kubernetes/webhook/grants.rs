@@ -2,9 +2,8 @@
 //! written on the version by which it was judged, so of two at once, one is judged again.
 
 use crate::{
-    error::api_error_text,
-    kubernetes::api::objects::acquired,
-    scylla::eviction::{Grant, RESERVED_FOR},
+    error::api_error_text, kubernetes::api::objects::acquired, plan::timing::RESERVED_FOR,
+    scylla::eviction::Grant,
 };
 use k8s_openapi::api::coordination::v1::Lease;
 use kube::{Api, Client, ResourceExt as _, api::PostParams};

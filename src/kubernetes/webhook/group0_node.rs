@@ -10,7 +10,8 @@ use crate::{
         api::{certificate::Certificate, objects::namespace_of},
         observe::{pod, server_container::container_of},
     },
-    scylla::eviction::{Grant, RESERVED_FOR},
+    plan::timing::RESERVED_FOR,
+    scylla::eviction::Grant,
 };
 use futures::future::join_all;
 use k8s_openapi::{api::core::v1::Pod, jiff::Timestamp};

@@ -4,7 +4,7 @@
 use crate::{
     error::api_error_text,
     kubernetes::api::errors::{WEBHOOK_NAME, eviction_error},
-    observation::Webhook,
+    scylla::instance::Webhook,
 };
 use k8s_openapi::api::{
     admissionregistration::v1::ValidatingWebhookConfiguration, core::v1::Pod, policy::v1::Eviction,

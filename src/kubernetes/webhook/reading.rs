@@ -22,7 +22,7 @@ use crate::{
             stateful_set::ordinal,
         },
     },
-    observation::{HostId, Layout},
+    observation::HostId,
     scylla::{
         cluster::view::View,
         facts::{
@@ -34,6 +34,7 @@ use crate::{
             pod::PodFacts,
         },
         findings::{self, STUCK_AFTER, finding::Finding},
+        instance::Layout,
     },
 };
 use futures::future::join_all;

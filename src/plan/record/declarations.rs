@@ -2,9 +2,9 @@
 
 use super::Nodes;
 use crate::{
-    crd::Recovery,
+    crd::{ConfirmedDead, Recovery},
     observation::{HostId, NodeFacts},
-    stored::journal::{Declaration, DeclarationState, Journal, RecoveryPhase},
+    stored::journal::{Declaration, DeclarationState, Journal, RecoveryPhase, approval_hash},
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;
@@ -13,6 +13,8 @@ use std::collections::BTreeSet;
 const PEERS_NOTICE_WITHIN: SignedDuration = SignedDuration::from_mins(1);
 /// The limit of ended declarations whose entries have got another reason since.
 const REPLACED_MAX: usize = 100;
+/// A reason has up to 1,024 characters, so the journal keeps only this many digits of its hash.
+const DIGEST_CHARS: usize = 16;
 
 /// Only an object keeps declarations. On servers, each run of `recover` declares its hosts anew.
 pub(super) fn record(nodes: &Nodes<'_, impl NodeFacts>, spec: &Recovery, journal: &mut Journal) {
@@ -78,4 +80,34 @@ fn given_up(journal: &Journal) -> BTreeSet<HostId> {
     }
 
     hosts
+}
+
+impl Declaration {
+    /// Returns `None` for a malformed host id.
+    pub(crate) fn new(entry: &ConfirmedDead, state: DeclarationState) -> Option<Self> {
+        let mut reason_digest = approval_hash(&entry.reason);
+        reason_digest.truncate(DIGEST_CHARS);
+
+        Some(Self { host: HostId(entry.host_id.parse().ok()?), reason_digest, state })
+    }
+}
+
+impl Journal {
+    /// Whether the host of this entry has been alive since the entry was written.
+    pub(crate) fn has_outlived(&self, entry: &ConfirmedDead) -> bool {
+        Declaration::new(entry, DeclarationState::Ended)
+            .is_some_and(|ended| self.declarations.contains(&ended))
+    }
+
+    /// Returns the hosts that a person has declared permanently lost, and that have not returned since.
+    pub(crate) fn declared_lost(&self, spec: &Recovery) -> impl Iterator<Item = HostId> {
+        let holding = spec.confirm_dead.iter().filter(|entry| !self.has_outlived(entry));
+        holding.filter_map(|entry| entry.host_id.parse().ok().map(HostId))
+    }
+
+    /// Whether the spec names this host as lost, although it has returned since.
+    pub(crate) fn has_returned(&self, spec: &Recovery, host: HostId) -> bool {
+        spec.declared_dead().any(|named| named == host)
+            && self.declared_lost(spec).all(|lost| lost != host)
+    }
 }

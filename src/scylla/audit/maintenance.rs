@@ -9,9 +9,12 @@ use crate::{
         facts::{gossip_key::GossipKey, node::Migration},
         inventory::Inventory,
         release::{Release, Rule},
-        request::{Goal, PlanRequest, Request, Risk},
+        request::{PlanRequest, Request},
     },
-    stored::journal::{Action, Job, Journal, MaintenanceTask as Task, TurnStage},
+    stored::{
+        journal::{Action, Job, Journal, MaintenanceTask as Task, TurnStage},
+        request::{Goal, Risk},
+    },
 };
 
 /// Returns the rule that the plan breaks.

@@ -9,12 +9,8 @@ pub(super) mod roll;
 mod rollout;
 mod topology;
 
-use super::{inventory::Inventory, request::PlanRequest};
-use crate::{
-    observation::{Configuration, PodName},
-    plan::Plan,
-    stored::journal::Journal,
-};
+use super::{instance::Configuration, inventory::Inventory, request::PlanRequest};
+use crate::{observation::PodName, plan::Plan, stored::journal::Journal};
 use k8s_openapi::jiff::SignedDuration;
 
 /// Returns the rules that the plan breaks.

@@ -2,7 +2,8 @@
 //! of the members.
 
 use crate::{
-    scylla::{cluster::view::View, stop_check::verdict::Consistency},
+    crd::Consistency,
+    scylla::cluster::view::View,
     stored::journal::{Roll, TurnStage},
 };
 use std::collections::BTreeSet;

@@ -3,12 +3,11 @@
 use crate::{
     observation::PodName,
     plan::Plan,
-    scylla::{
-        inventory::Inventory,
-        release::Release,
-        request::{PlanRequest, Risk, Target},
+    scylla::{inventory::Inventory, release::Release, request::PlanRequest},
+    stored::{
+        journal::{Action, Journal, MaintenanceTask as Task, Preparation, RunState, TurnStage},
+        request::{Risk, Target},
     },
-    stored::journal::{Action, Journal, MaintenanceTask as Task, Preparation, RunState, TurnStage},
 };
 
 /// Only a rollout names a snapshot by its time, so that of a recovery never passes.

@@ -7,9 +7,9 @@ use super::{
     share::{real, to_millionths},
     sum::Sum,
 };
-use crate::{
-    observation::Traffic,
-    stored::journal::canary::{BakeTime, Canary, Harm, Tally, Verdict},
+use crate::stored::{
+    journal::canary::{BakeTime, Canary, Harm, Tally, Verdict},
+    traffic::Traffic,
 };
 use k8s_openapi::jiff::SignedDuration;
 

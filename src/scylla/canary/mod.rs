@@ -17,9 +17,9 @@ mod tests;
 mod traffic;
 mod verdict;
 
-use crate::{
-    observation::Traffic,
-    stored::journal::canary::{BakeTime, Canary, Tally, Verdict},
+use crate::stored::{
+    journal::canary::{BakeTime, Canary, Tally, Verdict},
+    traffic::Traffic,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use sample::Sample;

@@ -1,9 +1,9 @@
 //! The counts of one bake time beside the baseline, and the result of one comparison.
 
 use super::{share::real, sum::Sum};
-use crate::{
-    observation::Traffic,
-    stored::journal::canary::{Canary, Group, Harm, Tally},
+use crate::stored::{
+    journal::canary::{Canary, Group, Harm, Tally},
+    traffic::Traffic,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;

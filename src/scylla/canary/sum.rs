@@ -1,7 +1,7 @@
 //! Adds up the requests and the errors of several nodes.
 
 use super::share::{Share, real};
-use crate::observation::Traffic;
+use crate::stored::traffic::Traffic;
 use std::collections::BTreeMap;
 
 /// The coordinator alone decides on these errors. A changed replica causes all others on untouched

@@ -4,9 +4,9 @@ use super::{
     Count, Pace, Role,
     share::{of_millionths, real, whole},
 };
-use crate::{
-    observation::Traffic,
-    stored::journal::canary::{Canary, Verdict},
+use crate::stored::{
+    journal::canary::{Canary, Verdict},
+    traffic::Traffic,
 };
 use group0_testkit::dice::Dice;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};

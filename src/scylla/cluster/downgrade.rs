@@ -4,10 +4,7 @@
 //! disables a feature, so the number of its features shows whether it has gained one.
 
 use super::view::View;
-use crate::{
-    scylla::release::{Release, version_upgrade::Target},
-    text::counted,
-};
+use crate::{scylla::release::Release, stored::request::Target, text::counted};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Downgrade {

@@ -3,15 +3,13 @@
 //! The recovery refuses for these reasons. `health` and the condition `RecoveryPossible` name the
 //! same ones while the cluster is whole.
 
-use crate::{
-    observation::FileSource,
-    scylla::{
-        facts::{
-            node::{Facts, Migration},
-            pod::PodFacts,
-        },
-        release::Behavior,
+use crate::scylla::{
+    facts::{
+        node::{Facts, Migration},
+        pod::PodFacts,
     },
+    instance::FileSource,
+    release::Behavior,
 };
 use std::collections::BTreeMap;
 

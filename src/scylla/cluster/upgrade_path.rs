@@ -1,12 +1,15 @@
 //! The runs of `upgrade` that lead from a cluster's release to the wanted one.
 
-use crate::scylla::{
-    facts::node::{Facts, Migration},
-    release::{
-        Behavior, Release,
-        version_upgrade::{Target, operators, signing_key, successors},
-        warnings,
+use crate::{
+    scylla::{
+        facts::node::{Facts, Migration},
+        release::{
+            Behavior, Release,
+            version_upgrade::{operators, signing_key, successors},
+            warnings,
+        },
     },
+    stored::request::Target,
 };
 use serde::{Serialize, Serializer};
 use std::fmt;

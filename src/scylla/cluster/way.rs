@@ -5,9 +5,12 @@
 //! release with other features only with a majority.
 
 use super::view::View;
-use crate::scylla::{
-    facts::node::{Facts, Migration},
-    release::{Behavior, Release, version_upgrade::Target},
+use crate::{
+    scylla::{
+        facts::node::{Facts, Migration},
+        release::{Behavior, Release},
+    },
+    stored::request::Target,
 };
 use std::{collections::BTreeSet, fmt};
 use uuid::Uuid;

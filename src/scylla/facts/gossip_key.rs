@@ -3,12 +3,15 @@
 
 use super::node::Facts;
 use crate::{
-    observation::{Configuration, PodName},
+    observation::PodName,
     scylla::{
+        instance::Configuration,
         release::{Behavior, Release},
+    },
+    stored::{
+        journal::Action,
         request::{Goal, Settings},
     },
-    stored::journal::Action,
 };
 
 /// The key of `scylla.yaml` that keeps the topology on gossip.

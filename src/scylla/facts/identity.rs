@@ -5,7 +5,7 @@ use super::{
     answer::{Api, Node, ReadFailure},
     node::Facts,
 };
-use crate::observation::{HostId, Traces};
+use crate::{observation::HostId, scylla::instance::Traces};
 use std::{collections::BTreeSet, net::IpAddr};
 use uuid::Uuid;
 

@@ -3,9 +3,9 @@
 //! `--save` writes them, so [`KEYS`] must have no secret.
 
 use super::rows::kept;
-use crate::{
-    observation::{Arguments, Configuration, Layout},
-    scylla::settings::values::{self, Keys},
+use crate::scylla::{
+    instance::{Arguments, Configuration, Layout},
+    settings::values::{self, Keys},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -1,9 +1,9 @@
 //! The facts about a pod that its node cannot tell. `--save` writes them, so they have no secret of a file.
 
 use super::{gossip_key::GossipKey, options::FileOptions};
-use crate::{
-    observation::{Configuration, Image, Layout},
-    scylla::settings::{FIXED_SEEDS, has_fixed_seeds},
+use crate::scylla::{
+    instance::{Configuration, Image, Layout},
+    settings::{FIXED_SEEDS, has_fixed_seeds},
 };
 use serde::{Deserialize, Serialize};
 

@@ -15,8 +15,8 @@ use crate::{
             gossip_key::{GossipKey, disables_raft},
             pod::{NextFile, PodFacts},
         },
-        release::version_upgrade::Target,
     },
+    stored::request::Target,
     text::{counted, listed},
 };
 use std::collections::{BTreeMap, BTreeSet};

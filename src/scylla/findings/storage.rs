@@ -5,9 +5,11 @@ use super::{
     finding::{Finding, Fix},
 };
 use crate::{
-    observation::{Backing, Mount, PvcState, Server, Storage},
     plan::finding::Code,
-    scylla::facts::cluster::ClusterFacts,
+    scylla::{
+        facts::cluster::ClusterFacts,
+        instance::{Backing, Mount, PvcState, Server, Storage},
+    },
 };
 use std::{
     collections::BTreeMap,

@@ -12,14 +12,12 @@ pub(crate) use servers::Servers;
 
 use super::{
     facts::identity::{belongs, main_cluster},
+    instance::{Inspection, Instance, Layout, Layouts, command_settings::CommandSettings},
     node::ScyllaNode,
 };
 use crate::{
-    members::Places,
-    observation::{
-        HostId, Inspection, Instance, Layout, Layouts, Part, Pod, PodName, Traffic,
-        command_settings::CommandSettings,
-    },
+    observation::{HostId, Part, Places, Pod, PodName},
+    stored::traffic::Traffic,
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::{borrow::Cow, collections::BTreeSet};

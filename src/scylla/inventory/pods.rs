@@ -3,14 +3,14 @@
 use super::Copied;
 use crate::{
     crd::ClusterRef,
-    observation::{
-        HostId, Image, Instance, Layouts, Observation, Part, PodName, Writer,
-        command_settings::CommandSettings,
-    },
+    observation::{HostId, Observation, Part, PodName, Writer},
     scylla::{
-        container::CONTAINER, node::ScyllaNode, procedure::commands::Commands,
-        release::version_upgrade::Target,
+        container::CONTAINER,
+        instance::{Image, Instance, Layouts, command_settings::CommandSettings},
+        node::ScyllaNode,
+        procedure::commands::Commands,
     },
+    stored::request::Target,
 };
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -2,8 +2,12 @@
 
 use super::Copied;
 use crate::{
-    observation::{HostId, Inspection, Part, PodName, Traffic, command_settings::CommandSettings},
-    scylla::node::ScyllaNode,
+    observation::{HostId, Part, PodName},
+    scylla::{
+        instance::{Inspection, command_settings::CommandSettings},
+        node::ScyllaNode,
+    },
+    stored::traffic::Traffic,
 };
 use std::collections::BTreeMap;
 

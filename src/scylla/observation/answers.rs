@@ -1,7 +1,7 @@
 //! Turns the inventory into the facts that the rules judge.
 
 use crate::{
-    observation::{HostId, Inspection, Part, PodName, PodState},
+    observation::{HostId, Part, PodName, PodState},
     scylla::{
         cluster::{members::START_MAX, view::View},
         facts::{
@@ -13,6 +13,7 @@ use crate::{
             pod::PodFacts,
         },
         input::PlanInput,
+        instance::Inspection,
         inventory::RemoteNode,
         node::ScyllaNode,
         release::Release,

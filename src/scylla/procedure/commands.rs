@@ -11,11 +11,12 @@ use super::{
 };
 use crate::{
     crd::ClusterRef,
-    observation::{
-        HostId,
-        command_settings::{CommandSettings, CqlOptions, Role, Shell},
+    observation::HostId,
+    scylla::{
+        facts::answer::Node,
+        findings::finding::Remedy,
+        instance::command_settings::{CommandSettings, CqlOptions, Role, Shell},
     },
-    scylla::{facts::answer::Node, findings::finding::Remedy},
     stored::{journal::DatabaseTask, table_name::TableName},
     text::shell_word,
 };

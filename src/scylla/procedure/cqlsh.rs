@@ -3,7 +3,7 @@
 
 use super::target::{Target, without_port};
 use crate::{
-    observation::command_settings::{CqlOptions, Role},
+    scylla::instance::command_settings::{CqlOptions, Role},
     text::shell_word,
 };
 use std::{fmt::Write as _, path::Path};

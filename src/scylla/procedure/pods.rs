@@ -1,7 +1,7 @@
 //! The commands by which people isolate, restart and replace pods in a recovery.
 
 use super::writes::LEADER_KEY;
-use crate::observation::Pvc;
+use crate::stored::names::Pvc;
 use std::net::{IpAddr, SocketAddr};
 use uuid::Uuid;
 

@@ -1,7 +1,7 @@
 //! Where a printed command runs: on a node's machine, or in its pod.
 
 use super::pods;
-use crate::{observation::command_settings::Shell, text::shell_word};
+use crate::{scylla::instance::command_settings::Shell, text::shell_word};
 use std::net::Ipv6Addr;
 
 /// The port of the REST API that `nodetool` uses unless it is given another.

@@ -6,12 +6,14 @@ use super::{
 };
 use crate::{
     cli::{check::report::CheckReport, terminal::WIDTH},
-    observation::command_settings::Shell,
     plan::{
         finding::{Code, Outcome},
         quorum::Quorum,
     },
-    scylla::facts::{node::Facts, recorded::recorded},
+    scylla::{
+        facts::{node::Facts, recorded::recorded},
+        instance::command_settings::Shell,
+    },
 };
 use expect_test::expect;
 use serde_json::json;

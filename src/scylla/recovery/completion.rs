@@ -9,12 +9,11 @@ use super::{
     survivors::{self, Survivor},
 };
 use crate::{
-    observation::Pvc,
     scylla::facts::{
         answer::{Node, ReadFailure},
         node::Migration,
     },
-    stored::journal::Completion,
+    stored::{journal::Completion, names::Pvc},
     text::counted,
 };
 use std::collections::BTreeMap;

@@ -19,8 +19,8 @@ use crate::{
             states::Standing,
         },
         findings::{self, STUCK_AFTER, finding::Grade, table::policy},
-        release::version_upgrade::Target,
     },
+    stored::request::Target,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;

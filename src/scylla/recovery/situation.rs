@@ -6,7 +6,6 @@ use super::{
     survivors::{self, Details, RecoveryStage, Survivor},
 };
 use crate::{
-    observation::{Configuration, Pvc},
     scylla::{
         consent::Consent,
         facts::{
@@ -14,11 +13,11 @@ use crate::{
             cluster::ClusterFacts,
             node::{Facts, Migration},
         },
+        instance::Configuration,
         procedure::pods,
-        release::version_upgrade::Target,
         supervisor::Supervisor,
     },
-    stored::journal::RecoveryState,
+    stored::{journal::RecoveryState, names::Pvc, request::Target},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},

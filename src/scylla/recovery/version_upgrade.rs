@@ -11,9 +11,10 @@ use crate::{
     scylla::{
         cluster::way::{self, Way},
         facts::node::Facts,
-        release::{Behavior, Release, version_upgrade::Target},
+        release::{Behavior, Release},
         supervisor::Supervisor,
     },
+    stored::request::Target,
     text::{
         listed,
         outline::{Entry, Section},

@@ -3,7 +3,7 @@
 use super::{Behavior, Release, warnings};
 use std::{fmt, ops::Range, str::FromStr};
 
-pub(crate) use crate::scylla::request::Target;
+use crate::stored::request::Target;
 
 type Series = (u32, u32);
 

@@ -32,9 +32,9 @@ use crate::{
         finding::{Code, Severity},
         quorum::Quorum,
         report::{ClusterReport, NodeAnswer, NodeReport, Preparation, RecoveryReport, recovery_id},
-        runbook::Deployment,
     },
     stored::journal::{RecoveryOutcome, RecoveryState, Turn, TurnStage},
+    text::runbook::Deployment,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use std::collections::{BTreeMap, BTreeSet};

@@ -4,9 +4,10 @@
 
 use super::{
     StopCheck,
-    verdict::{Consistency, StopCode, Verdict},
+    verdict::{StopCode, Verdict},
 };
 use crate::{
+    crd::Consistency,
     plan::finding::Code,
     scylla::{
         cluster::{members::Member, view::View},

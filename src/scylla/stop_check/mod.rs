@@ -28,12 +28,13 @@ use super::{
     },
 };
 use crate::{
+    crd::Consistency,
     plan::finding::Code,
     text::{counted, listed},
 };
 use std::collections::BTreeSet;
 use uuid::Uuid;
-use verdict::{Consistency, StopCode, StopRemedy, Verdict, WarningCode};
+use verdict::{StopCode, StopRemedy, Verdict, WarningCode};
 
 /// A cluster, and the needs of its clients.
 pub(crate) struct StopCheck<'a> {

@@ -6,11 +6,11 @@ use super::{
     verdict::{StopCode, Verdict, WarningCode},
 };
 use crate::{
-    observation::{FileSource, Layout},
     plan::finding::Code,
     scylla::{
         cluster::{layout_reasons::REMOVE_HOOK, members::Member},
         facts::{gossip_key::disables_raft, node::Facts, pod::PodFacts},
+        instance::{FileSource, Layout},
     },
 };
 use std::collections::BTreeSet;

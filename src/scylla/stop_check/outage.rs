@@ -1,7 +1,7 @@
 //! Counts the replicas of each tablet or token range that are up during a stop.
 
-use super::verdict::Consistency;
 use crate::{
+    crd::Consistency,
     plan::quorum::Quorum,
     scylla::{
         cluster::members::Member,
@@ -134,7 +134,8 @@ impl<'a> Ranges<'a> {
         for (replicas, share) in &self.parts {
             let existing = replicas.iter().filter(|host| is_asked(host)).count();
             let up = replicas.iter().filter(|host| host.is_up && is_asked(host)).count();
-            if level.is_met(Quorum { up, voters: existing.max(configured) }) {
+            let quorum = Quorum { up, voters: existing.max(configured) };
+            if quorum.meets(level) {
                 continue;
             }
 

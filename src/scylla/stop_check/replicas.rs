@@ -4,9 +4,10 @@ use super::{
     StopCheck, instead_of_start,
     outage::{FailingShares, Outage},
     serves,
-    verdict::{Consistency, StopCode, StopRemedy, Verdict, WarningCode},
+    verdict::{StopCode, StopRemedy, Verdict, WarningCode},
 };
 use crate::{
+    crd::Consistency,
     scylla::{
         cluster::members::{Member, State, names},
         facts::{

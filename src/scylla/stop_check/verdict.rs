@@ -1,36 +1,7 @@
 //! The answer of the pre-stop check: its reasons against a stop, and its warnings.
 
-use crate::plan::{finding::Code, quorum::Quorum};
+use crate::plan::finding::Code;
 use serde::Serialize;
-
-pub(crate) use crate::scylla::request::Consistency;
-
-impl Consistency {
-    pub const ALL: [Self; 4] = [Self::Quorum, Self::LocalQuorum, Self::One, Self::LocalOne];
-
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Quorum => "QUORUM",
-            Self::LocalQuorum => "LOCAL_QUORUM",
-            Self::One => "ONE",
-            Self::LocalOne => "LOCAL_ONE",
-        }
-    }
-
-    /// The levels that count unless the user names others.
-    pub const USUAL: [Self; 2] = [Self::Quorum, Self::LocalQuorum];
-
-    pub(super) const fn is_local(self) -> bool {
-        matches!(self, Self::LocalQuorum | Self::LocalOne)
-    }
-
-    pub(super) const fn is_met(self, replicas: Quorum) -> bool {
-        match self {
-            Self::Quorum | Self::LocalQuorum => replicas.is_majority(),
-            Self::One | Self::LocalOne => replicas.up > 0,
-        }
-    }
-}
 
 /// The class of a reason against a stop or a removal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

@@ -10,9 +10,11 @@ mod servers;
 pub(crate) use pods::KUBELET;
 pub(crate) use servers::SERVICE_MANAGER;
 
-use super::{input::PlanInput, inventory::Inventory, request::Target};
+use super::{input::PlanInput, inventory::Inventory};
 use crate::{
-    observation::PodName, plan::blocker::Blocker, stored::journal::RecoveryState,
+    observation::PodName,
+    plan::blocker::Blocker,
+    stored::{journal::RecoveryState, request::Target},
     text::outline::Section,
 };
 use scylla_operator::SCYLLA_OPERATOR;

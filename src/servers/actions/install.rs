@@ -1,9 +1,11 @@
 //! Gives the survivors of a recovery a newer release, by the means of `upgrade`.
 
 use crate::{
-    plan::act::Failure,
-    scylla::request::{Changes, Target},
     servers::host::{Host, script::Script},
+    stored::{
+        journal::Failure,
+        request::{Changes, Target},
+    },
 };
 use std::time::Duration;
 

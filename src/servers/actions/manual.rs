@@ -2,13 +2,12 @@
 
 use super::Execution;
 use crate::{
-    plan::act::Failure,
     scylla::procedure::{pods::ignore_setting, writes::REPLACE_KEY},
     servers::{
         host::{Location, Replacement},
         input,
     },
-    stored::journal::DatabaseTask,
+    stored::journal::{DatabaseTask, Failure},
 };
 
 /// Whether the nodes show that a person has done this task.

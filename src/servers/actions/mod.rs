@@ -20,9 +20,8 @@ use super::{
 use crate::{
     client::scylla::write::job::Job,
     observation::PodName,
-    plan::act::Failure,
     scylla::facts::gossip_key::GossipKey,
-    stored::journal::{Action, DatabaseTask, MaintenanceTask},
+    stored::journal::{Action, DatabaseTask, Failure, MaintenanceTask},
 };
 use install::Installer;
 use std::{

@@ -6,18 +6,19 @@ use super::{
 };
 use crate::{
     client::{route::Route, scylla::ask::Access},
-    observation::{GroupId, Service},
+    observation::GroupId,
     scylla::{
         facts::{answer::Node, node::Facts},
+        instance::Service,
         procedure::writes::{IGNORE_KEY, LEADER_KEY},
         recovery::{RecoveryPlan, steps::StepKind, version_upgrade::lacks},
-        release::version_upgrade::Target,
     },
     servers::{
         host::{Host, hooks::Hooks, read_in_time},
         input,
         readers::polled::gossip,
     },
+    stored::request::Target,
     text::{
         listed,
         outline::{Entry, Section},

@@ -2,10 +2,11 @@
 
 use super::Execution;
 use crate::{
-    plan::act::Failure,
-    scylla::request::{Changes, Risk},
     servers::host::script::Script,
-    stored::journal::Preparation,
+    stored::{
+        journal::{Failure, Preparation},
+        request::{Changes, Risk},
+    },
 };
 use std::time::Duration;
 use tokio::time::timeout;

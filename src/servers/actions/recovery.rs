@@ -6,10 +6,9 @@ use super::{
 };
 use crate::{
     observation::HostId,
-    plan::act::Failure,
     scylla::procedure::commands,
     servers::readers::Reader,
-    stored::journal::{DatabaseTask, Write},
+    stored::journal::{DatabaseTask, Failure, Write},
 };
 
 impl Execution<'_> {

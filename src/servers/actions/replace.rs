@@ -3,10 +3,9 @@
 use super::Execution;
 use crate::{
     observation::HostId,
-    plan::act::Failure,
     scylla::{facts::node::Facts, release::Release},
     servers::host::{Location, Replacement},
-    stored::journal::Mark,
+    stored::journal::{Failure, Mark},
 };
 use uuid::Uuid;
 

@@ -2,11 +2,10 @@
 
 use super::Execution;
 use crate::{
-    observation::{PodName, Service},
-    plan::act::Failure,
-    scylla::recovery::version_upgrade::lacks,
+    observation::PodName,
+    scylla::{instance::Service, recovery::version_upgrade::lacks},
     servers::host::{restart::Restart, script::Script},
-    stored::journal::Install,
+    stored::journal::{Failure, Install},
 };
 use std::collections::BTreeMap;
 

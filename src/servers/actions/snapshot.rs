@@ -7,13 +7,12 @@ use super::{
 };
 use crate::{
     client::scylla::load::Transfer,
-    plan::act::Failure,
-    scylla::{
-        procedure::request::{NodeRequest, Request, snapshot_arguments},
+    scylla::procedure::request::{NodeRequest, Request, snapshot_arguments},
+    servers::host::Host,
+    stored::{
+        journal::{Failure, Preparation},
         request::Risk,
     },
-    servers::host::Host,
-    stored::journal::Preparation,
 };
 use std::sync::Arc;
 

@@ -7,8 +7,8 @@ use crate::{
         ssh::{error::last_line, shell::Output},
         wire,
     },
-    plan::act::Failure,
     scylla::{coverage::Capability, procedure::commands::UNIT, request::HostAccess},
+    stored::journal::Failure,
 };
 use clap::Args;
 use std::{

@@ -7,8 +7,8 @@ use super::{
 };
 use crate::{
     client::ssh::error::last_line,
-    observation::{Configuration, Inspection, Service},
-    plan::act::Failure,
+    scylla::instance::{Configuration, Inspection, Service},
+    stored::journal::Failure,
     text::shortened,
 };
 use std::sync::Arc;

@@ -3,8 +3,8 @@
 use super::{Host, SESSIONS_MAX, hooks::Hooks};
 use crate::{
     client::{route::Route, scylla::ask::Access},
-    observation::{Inspection, PodName},
-    scylla::inventory::Servers,
+    observation::PodName,
+    scylla::{instance::Inspection, inventory::Servers},
     stored::journal::Action,
 };
 use futures::{StreamExt as _, stream};

@@ -20,9 +20,8 @@ use crate::{
             shell::User,
         },
     },
-    observation::Packages,
-    plan::act::Failure,
-    scylla::request::Settings,
+    scylla::instance::Packages,
+    stored::{journal::Failure, request::Settings},
     text::shortened,
 };
 use hooks::{Hooks, lasting, shell};

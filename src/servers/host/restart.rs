@@ -6,10 +6,8 @@ use super::{
     lacking,
 };
 use crate::{
-    client::route::Route,
-    observation::{PodName, Service},
-    plan::act::Failure,
-    servers::progress::Events,
+    client::route::Route, observation::PodName, scylla::instance::Service,
+    servers::progress::Events, stored::journal::Failure,
 };
 use std::{collections::BTreeMap, time::Duration};
 use tokio::{

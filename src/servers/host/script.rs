@@ -2,10 +2,8 @@
 
 use crate::{
     client::ssh::shell::with_variables,
-    scylla::{
-        release::version_upgrade,
-        request::{Changes, Target},
-    },
+    scylla::release::version_upgrade,
+    stored::request::{Changes, Target},
 };
 
 const APT: &str = include_str!("../../../packaging/install/apt.sh");

@@ -12,13 +12,12 @@ use crate::{
         },
         wire,
     },
-    observation::{Configuration, Inspection, Service, StartFailure},
-    plan::act::Failure,
     scylla::{
+        instance::{Configuration, Inspection, Service, StartFailure},
         procedure::writes::{IGNORE_KEY, REPLACE_KEY},
-        request::Settings,
         settings::{as_text, seeds::without_lost},
     },
+    stored::{journal::Failure, request::Settings},
     text::counted,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};

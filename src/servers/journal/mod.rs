@@ -19,10 +19,10 @@ pub(crate) mod trust;
 use crate::{
     client::scylla::poll::focus::Work,
     crd::{Dialect, Recovery},
-    plan::{Plan, act::Failure, blocker::Blocker, timing::answer_max_of},
+    plan::{Plan, blocker::Blocker, timing::answer_max_of},
     reconcile::status,
     scylla::request::{PlanRequest, Request},
-    stored::journal::{Journal, Maintenance, RecoveryState, Roll},
+    stored::journal::{Failure, Journal, Maintenance, RecoveryState, Roll},
 };
 use recovery::RecoveryJournal;
 use roll::{Members, RollJournal};

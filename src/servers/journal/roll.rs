@@ -7,13 +7,11 @@ use super::{
 };
 use crate::{
     error::Error,
-    scylla::{
-        request::{Goal, Intent, Origin, Request, Target},
-        upgrade::roll::summary,
-    },
+    scylla::{request::Request, upgrade::roll::summary},
     stored::{
         journal::{Comparison, Job, Journal, Maintenance, Roll, Turn, TurnStage},
         open_run::{OpenRun, RunCommand},
+        request::{Goal, Intent, Origin, Target},
     },
     text::listed,
     unique,

@@ -9,7 +9,10 @@ use super::{
     trust::Trusted,
 };
 use crate::{
-    error::Error, plan::act::Failure, servers::progress::Events, stored::open_run::OpenRun, unique,
+    error::Error,
+    servers::progress::Events,
+    stored::{journal::Failure, open_run::OpenRun},
+    unique,
 };
 use k8s_openapi::jiff::Timestamp;
 use serde_json::{Value, json};

@@ -5,11 +5,11 @@
 //! leaves the user's computer.
 
 use crate::{
-    scylla::{
-        release::Release,
-        request::{Changes, Origin, Request, is_setting_key},
+    scylla::{release::Release, request::Request},
+    stored::{
+        journal::Job,
+        request::{Changes, Origin, is_setting_key},
     },
-    stored::journal::Job,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

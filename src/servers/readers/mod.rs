@@ -11,7 +11,8 @@ use super::{
     journal::{RunJournal, copies::Copies, storage::LiveStorage},
 };
 use crate::{
-    client::route::Route, observation::PodName, plan::act::Failure, scylla::inventory::Servers,
+    client::route::Route, observation::PodName, scylla::inventory::Servers,
+    stored::journal::Failure,
 };
 use k8s_openapi::jiff::Timestamp;
 use polled::PolledReader;

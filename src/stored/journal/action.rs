@@ -3,7 +3,7 @@
 //! precondition. The action fails if that value has changed since the action was planned.
 
 use super::{DatabaseTask, MaintenanceTask, Write};
-use crate::observation::{HostId, PodName};
+use crate::stored::names::{HostId, PodName};
 use group0_types::RecoveryStep;
 use k8s_openapi::jiff::SignedDuration;
 use serde::{Deserialize, Serialize};

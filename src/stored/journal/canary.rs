@@ -1,6 +1,6 @@
 //! The memory of the watch of clients. Shares are in millionths.
 
-use crate::observation::Traffic;
+use crate::stored::traffic::Traffic;
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};

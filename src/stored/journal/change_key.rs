@@ -4,7 +4,7 @@
 //! former release has begun would lose its count.
 
 use super::{action::Action, database::DatabaseTask, maintenance::MaintenanceTask};
-use crate::observation::PodName;
+use crate::stored::names::PodName;
 use std::collections::BTreeMap;
 
 /// A change that was reverted so often is not repeated, because that would only fight another writer.

@@ -1,6 +1,7 @@
 //! The record of whether the move to Raft has kept roles, grants, service levels and built views.
 
-use crate::{plan::act::Failure, text::shortened};
+use super::Failure;
+use crate::text::shortened;
 use serde::{Deserialize, Serialize};
 
 /// The state of that comparison. Its texts have names, but no values.

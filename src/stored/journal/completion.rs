@@ -1,6 +1,6 @@
 //! Records the work that makes a ScyllaDB cluster whole after a recovery with the state `recovery`.
 
-use crate::observation::Pvc;
+use crate::stored::names::Pvc;
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;

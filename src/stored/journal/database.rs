@@ -1,6 +1,9 @@
 //! Records how far the operator has carried out the recovery of a ScyllaDB cluster.
 
-use crate::observation::{GroupId, HostId, PodName, Pvc};
+use crate::{
+    stored::names::Pvc,
+    stored::names::{GroupId, HostId, PodName},
+};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;

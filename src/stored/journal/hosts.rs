@@ -6,7 +6,7 @@
 //! Records are kept per host, not per pod, because a pod name can be reused. The StatefulSet may
 //! start a new host under that name before the operator has dealt with the loss of the old host.
 
-use crate::observation::PodName;
+use crate::stored::names::PodName;
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;

@@ -1,7 +1,7 @@
 //! The purpose of one roll, and the state that a rollback restores.
 
 use super::Canary;
-use crate::scylla::request::{Changes, Goal, Origin, Settings, Target};
+use crate::stored::request::{Changes, Goal, Origin, Settings, Target};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};

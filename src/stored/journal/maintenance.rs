@@ -2,8 +2,8 @@
 
 use super::{ClientPresence, Job, Turn};
 use crate::{
-    observation::PodName,
-    scylla::request::{Scope, Settings},
+    stored::names::PodName,
+    stored::request::{Scope, Settings},
 };
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};

@@ -4,7 +4,7 @@
 //! Only this file knows those texts, and they never change.
 
 use super::DatabaseTask;
-use crate::observation::HostId;
+use crate::stored::names::HostId;
 use std::fmt;
 
 /// A task that is done, or something that a recovery has seen.

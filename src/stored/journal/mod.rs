@@ -12,6 +12,7 @@ mod comparison;
 mod completion;
 mod database;
 mod declaration;
+mod failure;
 mod hosts;
 mod job;
 mod maintenance;
@@ -34,6 +35,7 @@ pub use database::{
 };
 pub use declaration::Declaration;
 pub(crate) use declaration::DeclarationState;
+pub use failure::Failure;
 pub use group0_types::{RecoveryPlan, RecoveryStep};
 pub use hosts::{Loss, LossEvidence, UnresponsiveHost};
 pub(crate) use job::{Former, Job};
@@ -56,7 +58,7 @@ pub use rollout::{Rollout, RolloutDefault};
 pub(crate) use run_state::{AuthVeto, RunState};
 pub use stall::StallClass;
 
-use crate::observation::{GroupId, HostId, PodName};
+use crate::stored::names::{GroupId, HostId, PodName};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;

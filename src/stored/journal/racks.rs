@@ -2,7 +2,7 @@
 //! with the position of its StatefulSet in that list.
 
 use super::Journal;
-use crate::observation::PodName;
+use crate::stored::names::PodName;
 use serde_json::Value;
 
 impl Journal {

@@ -1,7 +1,7 @@
 //! Records a recovery: the choices that never change, and when each step was taken.
 
 use super::StallClass;
-use crate::observation::{HostId, PodName};
+use crate::stored::names::{HostId, PodName};
 use group0_types::RecoveryPlan;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,6 @@
 //! The record of a rolling restart of ScyllaDB nodes, on machines and in pods.
 
-use crate::{observation::PodName, scylla::request::Risk};
+use crate::{stored::names::PodName, stored::request::Risk};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;

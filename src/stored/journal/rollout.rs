@@ -4,7 +4,7 @@ use super::{
     Job,
     canary::{BakeTime, Tally},
 };
-use crate::{observation::PodName, scylla::request::Target};
+use crate::{stored::names::PodName, stored::request::Target};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;

@@ -8,8 +8,8 @@ use super::{
     canary::{ClientPresence, Tally},
 };
 use crate::{
-    observation::PodName,
-    scylla::request::{Goal, Scope},
+    stored::names::PodName,
+    stored::request::{Goal, Scope},
 };
 use k8s_openapi::jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -313,7 +313,7 @@ impl Journal {
         &mut self,
         node: &PodName,
         task: &MaintenanceTask,
-        outcome: &Result<(), crate::plan::act::Failure>,
+        outcome: &Result<(), super::Failure>,
     ) {
         if let Some(mut recovery) = self.active_recovery_state()
             && recovery.owns(task)

@@ -1,6 +1,6 @@
 //! The kinds of stalls, by the names that status, metrics and the manual use.
 
-use crate::plan::runbook::{Deployment, Runbook};
+use crate::text::runbook::{Deployment, Runbook};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 

@@ -4,11 +4,18 @@
 use crate::request::seen;
 use group0_operator::testing::{
     crd::{ConfirmedDead, Group0UpgradeSpec, Phase},
-    observation::{Fence, GroupId, HostId, Instance, Part, PodName, Pvc},
+    observation::{GroupId, HostId, Part, PodName},
     plan::{Plan, blocker::Blocker},
     reconcile::audit::audit,
-    scylla::{inventory::Pods, recovery::survivors::Details},
-    stored::journal::{Action, DatabaseRecovery, DatabaseTask, Journal, MaintenanceTask, Write},
+    scylla::{
+        instance::{Fence, Instance},
+        inventory::Pods,
+        recovery::survivors::Details,
+    },
+    stored::{
+        journal::{Action, DatabaseRecovery, DatabaseTask, Journal, MaintenanceTask, Write},
+        names::Pvc,
+    },
 };
 use group0_testkit::{
     observed::{known, plan, scylla_spec},

@@ -6,13 +6,13 @@ use group0_operator::testing::{
     crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
     group0_node::NodeView,
     observation::KubernetesNode,
-    plan::{Plan, act::Failure},
+    plan::Plan,
     reconcile::{
         audit::audit,
         decision::{self, Start},
         status,
     },
-    stored::journal::{Action, Intent, Journal},
+    stored::journal::{Action, Failure, Intent, Journal},
 };
 use group0_testkit::observed::plan;
 use k8s_openapi::{

@@ -5,7 +5,7 @@
 use group0_operator::testing::{
     crd::{Dialect, Group0Upgrade, Group0UpgradeSpec, Phase},
     observation::{HostId, KubernetesNode, Owner, Part, Pod, PodName, Set},
-    plan::{Plan, act::Failure},
+    plan::Plan,
     reconcile::{
         audit::audit,
         decision::{Start, decide, start},
@@ -18,7 +18,7 @@ use group0_operator::testing::{
         },
         inventory::Pods,
     },
-    stored::journal::{Action, Journal, RecoveryStep},
+    stored::journal::{Action, Failure, Journal, RecoveryStep},
 };
 use group0_testkit::observed::{
     known, new_pod, new_set, observation, plan, scylla_node, scylla_spec,
@@ -318,7 +318,7 @@ fn an_operator_stops_when_another_has_claimed_a_newer_epoch() {
 /// A rollout can take the only replica of a login away. No node then says that its peer merely restarts.
 #[test]
 fn a_pod_in_transit_gets_no_advice_on_ports_although_no_node_answers() {
-    use group0_operator::testing::observation::{Instance, PodState};
+    use group0_operator::testing::{observation::PodState, scylla::instance::Instance};
     let mut observed = seen("a-legacy-healthy", |_| ());
     for (name, view) in &mut observed.observed.nodes {
         view.node = Part::Unknown("port 9042 is closed".into());

@@ -4,8 +4,7 @@
 use group0_api::v1::Status;
 use group0_node::cql::client::CqlClient;
 use group0_operator::testing::{
-    client::group0_node::admin::Admin,
-    plan::act::{Failure, Order},
+    client::group0_node::admin::Admin, plan::act::Order, stored::journal::Failure,
 };
 use group0_testkit::cluster::{Cluster, Node, Start, WAIT_MAX};
 use std::{fs, net::SocketAddr};

@@ -12,14 +12,14 @@ use crate::roll_model::{
 };
 use group0_operator::testing::{
     crd::{Group0Upgrade, Group0UpgradeStatus},
-    plan::act::{Event, Failure, Order, Stored},
+    plan::act::{Event, Order, Stored},
     reconcile::{
         act::Platform,
         database::Observed,
         operator::{Operator, Reconciled},
         status,
     },
-    stored::journal::{Action, Journal},
+    stored::journal::{Action, Failure, Journal},
 };
 use k8s_openapi::jiff::Timestamp;
 use std::{

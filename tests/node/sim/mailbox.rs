@@ -15,9 +15,9 @@ use group0_operator::testing::{
     crd::{Group0Upgrade, Group0UpgradeStatus},
     group0_node::{NodeView, Observation, ObservedNode},
     observation::{Environment, Object, Part, PodName},
-    plan::act::{Event, Failure, Order, Stored},
+    plan::act::{Event, Order, Stored},
     reconcile::{act::Platform, database},
-    stored::journal::Action,
+    stored::journal::{Action, Failure},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{

@@ -18,8 +18,9 @@ use group0_operator::testing::{
     client::group0_node::status::observed_node,
     crd::Phase,
     observation::PodName,
-    plan::{Plan, act::Failure, blocker::Blocker},
+    plan::{Plan, blocker::Blocker},
     reconcile::operator::{Operator, Reconciled},
+    stored::journal::Failure,
 };
 use group0_testkit::dice::Dice;
 use std::{

@@ -12,14 +12,14 @@ use group0_operator::testing::{
     group0_node::{NodeView, Observation},
     local::validate,
     observation::{Environment, Object, Owner, Part, PodName, Set},
-    plan::act::{Event, Failure, Order, Stored},
+    plan::act::{Event, Order, Stored},
     reconcile::{
         act::Platform,
         database::Observed,
         operator::{Operator, Reconciled},
         status,
     },
-    stored::journal::{Action, Intent, Journal, plan_hash},
+    stored::journal::{Action, Failure, Intent, Journal, plan_hash},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::fs;

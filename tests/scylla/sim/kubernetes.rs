@@ -4,9 +4,9 @@ use crate::sim::recorder;
 use group0_operator::testing::{
     crd::{Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
     observation::{Owner, Part, Pod, PodName, Set},
-    plan::act::{Failure, Stored},
+    plan::act::Stored,
     scylla::{NodeView, Observation, ScyllaNode, inventory::Pods},
-    stored::journal::{Action, DatabaseRecovery, MaintenanceTask},
+    stored::journal::{Action, DatabaseRecovery, Failure, MaintenanceTask},
 };
 use group0_testkit::observed::{known, new_pod, new_set, observation, scylla_spec};
 use k8s_openapi::jiff::Timestamp;

@@ -1,6 +1,9 @@
 //! Makes the parts of an observation that several simulated platforms need.
 
-use group0_operator::testing::observation::{Image, InEffect, Inspection, StartFailure, Traffic};
+use group0_operator::testing::{
+    scylla::instance::{Image, InEffect, Inspection, StartFailure},
+    stored::traffic::Traffic,
+};
 use k8s_openapi::jiff::Timestamp;
 use std::collections::BTreeMap;
 

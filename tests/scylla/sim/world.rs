@@ -8,13 +8,13 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     crd::{ConfirmedDead, Group0UpgradeStatus},
-    plan::act::{Event, Failure, Order, Stored},
+    plan::act::{Event, Order, Stored},
     reconcile::{
         act::Platform,
         database::Observed,
         operator::{Operator, Reconciled},
     },
-    stored::journal::Action,
+    stored::journal::{Action, Failure},
 };
 use group0_testkit::dice::Dice;
 use k8s_openapi::jiff::Timestamp;

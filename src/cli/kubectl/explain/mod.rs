@@ -13,11 +13,13 @@ use crate::{
     plan::{
         blocker::{Blocker, BlockerKind, Ends},
         node_runbook,
-        runbook::Deployment,
     },
     reconcile::database::profile,
     stored::journal::{StallClass, Step},
-    text::manual::{SCYLLA_FINDINGS, is_for_scylla},
+    text::{
+        manual::{SCYLLA_FINDINGS, is_for_scylla},
+        runbook::Deployment,
+    },
 };
 use pages::{PAGES, page};
 use std::{collections::BTreeSet, fmt::Write as _};

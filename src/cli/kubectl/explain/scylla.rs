@@ -2,9 +2,9 @@
 //! whose steps would harm ScyllaDB.
 
 use super::pages::page;
-use crate::{
-    plan::runbook::{Deployment, Runbook},
-    text::manual::SCYLLA_FINDINGS,
+use crate::text::{
+    manual::SCYLLA_FINDINGS,
+    runbook::{Deployment, Runbook},
 };
 
 /// The reasons with a runbook that `group0-node` has, too.
@@ -53,10 +53,7 @@ pub fn page_about(name: &str, deployment: Deployment) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        plan::{blocker::Blocker, runbook::BY_REASON},
-        stored::journal::StallClass,
-    };
+    use crate::{plan::blocker::Blocker, stored::journal::StallClass, text::runbook::BY_REASON};
 
     #[test]
     fn each_reason_of_a_rollout_leads_to_its_runbook() {

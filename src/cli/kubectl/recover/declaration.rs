@@ -7,7 +7,7 @@ use crate::{
         options::recover::{NEWER_RELEASE, NO_SNAPSHOT},
     },
     error::Error,
-    scylla::release::version_upgrade::Target,
+    stored::request::Target,
 };
 use serde_json::{Value, json};
 

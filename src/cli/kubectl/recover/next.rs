@@ -5,7 +5,8 @@ use crate::{
     cli::kubectl::change::{is_declared, lacks_quorum, with_declared},
     crd::{DueCommand, Group0Upgrade, Group0UpgradeStatus, Phase, UnresponsiveHostStatus},
     plan::blocker::BlockerKind as Kind,
-    scylla::{consent::Consent, recovery::steps::StepKind, request::Target},
+    scylla::{consent::Consent, recovery::steps::StepKind},
+    stored::request::Target,
 };
 use serde_json::{Map, Value, json};
 

@@ -18,7 +18,6 @@ use crate::{
             write::repair::escaped,
         },
     },
-    plan::act::Failure,
     scylla::{
         facts::{
             details::{Details, questions},
@@ -27,7 +26,7 @@ use crate::{
         },
         release::Release,
     },
-    stored::table_name::TableName,
+    stored::{journal::Failure, table_name::TableName},
     text::{counted, cql_string, listed},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};

@@ -15,7 +15,10 @@ mod sstables;
 mod tombstones;
 
 use super::ask::Access;
-use crate::{client::route::Route, plan::act::Failure, stored::journal::SnapshotLoad};
+use crate::{
+    client::route::Route,
+    stored::journal::{Failure, SnapshotLoad},
+};
 use loader::Loader;
 use std::sync::Arc;
 

@@ -6,8 +6,8 @@ use crate::{
         route::Route,
         scylla::ask::{Access, Session},
     },
-    plan::act::Failure,
     scylla::facts::placement::{AUDIT, CDC_FIX, CDC_LOG, INTERNAL},
+    stored::journal::Failure,
     text::listed,
 };
 use cassandra_protocol::{consistency::Consistency, frame::message_error::ErrorType};

@@ -8,7 +8,7 @@ use crate::{
         route::Route,
         scylla::ask::{Access, Session},
     },
-    plan::act::Failure,
+    stored::journal::Failure,
     text::listed,
 };
 use std::{

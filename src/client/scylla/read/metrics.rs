@@ -3,7 +3,7 @@
 use super::copying::METRICS_PORT;
 use crate::{
     client::{error::Error, rest::Connection, route::Route, scylla::ask::Access},
-    observation::Traffic,
+    stored::traffic::Traffic,
 };
 use hyper::Method;
 use std::time::Duration;

@@ -6,7 +6,7 @@ use crate::{
         route::Route,
         scylla::ask::{Access, Session},
     },
-    observation::Space,
+    scylla::instance::Space,
 };
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

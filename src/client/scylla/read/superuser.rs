@@ -6,8 +6,8 @@ use crate::{
         route::Route,
         scylla::ask::Access,
     },
-    plan::act::Failure,
     scylla::facts::answer::ReadFailure,
+    stored::journal::Failure,
 };
 use k8s_openapi::jiff::Timestamp;
 

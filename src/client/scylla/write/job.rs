@@ -3,9 +3,8 @@
 use super::repair::Scope;
 use crate::{
     client::{route::Route, scylla::ask::Access},
-    plan::act::Failure,
     scylla::findings::ANY_CHANGE,
-    stored::journal::{Action, DatabaseTask, MaintenanceTask},
+    stored::journal::{Action, DatabaseTask, Failure, MaintenanceTask},
 };
 use std::{sync::Arc, time::Duration};
 use tokio::{task::JoinHandle, time::timeout};

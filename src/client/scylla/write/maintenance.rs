@@ -10,10 +10,11 @@ use crate::{
             sessions::Sessions,
         },
     },
-    observation::InEffect,
-    plan::act::Failure,
-    scylla::{facts::placement::AUTH, request::Risk},
-    stored::journal::{Preparation, snapshot_name},
+    scylla::{facts::placement::AUTH, instance::InEffect},
+    stored::{
+        journal::{Failure, Preparation, snapshot_name},
+        request::Risk,
+    },
     text::cql_string,
 };
 use cassandra_protocol::consistency::Consistency;

@@ -8,13 +8,12 @@ use crate::{
         route::Route,
         scylla::ask::{Access, Session},
     },
-    plan::act::Failure,
     scylla::{
         facts::{node::Migration, quorum},
         procedure::writes::{exclusion_path, is_in_recovery_mode, removal_path},
         release::Behavior,
     },
-    stored::journal::{DatabaseTask, Write},
+    stored::journal::{DatabaseTask, Failure, Write},
     text::cql_string,
 };
 use std::net::IpAddr;

@@ -10,8 +10,7 @@ use crate::{
             topology::ACTIVE_REPAIRS,
         },
     },
-    plan::act::Failure,
-    stored::table_name::TableName,
+    stored::{journal::Failure, table_name::TableName},
 };
 use serde::de::IgnoredAny;
 use serde_json::Value;

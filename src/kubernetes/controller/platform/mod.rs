@@ -21,12 +21,12 @@ use crate::{
     },
     observation::{Environment, Object, Observation, Part, PodName},
     plan::{
-        act::{Event, Failure, Order, Stored},
+        act::{Event, Order, Stored},
         details::Needs,
     },
     reconcile::{act::Platform, database::Observed},
     scylla::facts::gossip_key::{GOSSIP_KEY, GossipKey},
-    stored::journal::{Action, DatabaseTask, MaintenanceTask},
+    stored::journal::{Action, DatabaseTask, Failure, MaintenanceTask},
 };
 use k8s_openapi::{
     api::{

@@ -22,10 +22,15 @@ use crate::{
             writers,
         },
     },
-    observation::{Environment, Layouts, Object, PodName, Pvc},
-    plan::act::Failure,
-    scylla::{Observation, inventory::Pods, procedure::writes::REPLACE_KEY, settings::edited},
-    stored::journal::Action,
+    observation::{Environment, Object, PodName},
+    scylla::{
+        Observation, instance::Layouts, inventory::Pods, procedure::writes::REPLACE_KEY,
+        settings::edited,
+    },
+    stored::{
+        journal::{Action, Failure},
+        names::Pvc,
+    },
 };
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::{Api, api::ListParams};

@@ -1,6 +1,6 @@
 //! Reads the command line of a container, as far as its template spells that out.
 
-use crate::observation::Arguments;
+use crate::scylla::instance::Arguments;
 use k8s_openapi::api::core::v1::Container;
 use std::collections::BTreeMap;
 

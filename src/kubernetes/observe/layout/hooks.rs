@@ -1,7 +1,7 @@
 //! Finds out what a pod does to its node when it stops.
 
 use super::command::{CommandLine, shell_words};
-use crate::observation::{Reading, StopHook};
+use crate::scylla::instance::{Reading, StopHook};
 use k8s_openapi::api::core::v1::{Container, PodSpec};
 
 /// The programs whose effect their arguments show.

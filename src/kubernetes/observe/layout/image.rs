@@ -1,8 +1,8 @@
 //! Reads which release a pod template claims, and compares the images of two templates.
 
-use crate::{
-    observation::{Image, Layout, Reading},
-    scylla::release::Release,
+use crate::scylla::{
+    instance::{Image, Layout, Reading},
+    release::Release,
 };
 use std::collections::BTreeMap;
 

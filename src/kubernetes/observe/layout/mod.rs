@@ -24,10 +24,13 @@ use super::{
 use crate::{
     crd::ClusterRef,
     kubernetes::api::objects::namespace_of,
-    observation::{
-        Configuration, FileSource, Layout, Reading, SeedRole, Server, StopHook, Updater, User,
+    scylla::{
+        container,
+        facts::pod::PodFacts,
+        instance::{
+            Configuration, FileSource, Layout, Reading, SeedRole, Server, StopHook, Updater, User,
+        },
     },
-    scylla::{container, facts::pod::PodFacts},
 };
 use command::CommandLine;
 use k8s_openapi::api::{

@@ -11,7 +11,7 @@ use crate::{
             template, writers,
         },
     },
-    observation::{Configuration, FileSource, Reading},
+    scylla::instance::{Configuration, FileSource, Reading},
 };
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::ConfigMap};
 use kube::{Api, Client};

@@ -3,8 +3,10 @@
 use super::command::{CommandLine, is_dynamic};
 use crate::{
     kubernetes::observe::network::{Names, cluster_ip},
-    observation::{Configuration, Reading, SeedRole},
-    scylla::procedure::pods::NAME_LABEL,
+    scylla::{
+        instance::{Configuration, Reading, SeedRole},
+        procedure::pods::NAME_LABEL,
+    },
 };
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Service};
 use kube::ResourceExt as _;

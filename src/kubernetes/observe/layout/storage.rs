@@ -6,8 +6,10 @@ use crate::{
         api::objects::find,
         observe::{pod, reader::Reader, volume},
     },
-    observation::{Backing, Mount, PvcState, Reading, Storage},
-    scylla::findings::storage::LASTING_DATA,
+    scylla::{
+        findings::storage::LASTING_DATA,
+        instance::{Backing, Mount, PvcState, Reading, Storage},
+    },
 };
 use futures::future::join_all;
 use k8s_openapi::api::{

@@ -8,15 +8,16 @@ mod table;
 
 use super::view::View;
 use crate::{
-    observation::FileSource,
     scylla::{
         facts::{
             cluster::Vitals,
             node::Facts,
             options::{self, Options},
         },
-        release::{Release, version_upgrade::Target},
+        instance::FileSource,
+        release::Release,
     },
+    stored::request::Target,
 };
 use table::{Check, TABLE};
 

@@ -3,6 +3,7 @@
 
 use super::LeaderRecovery;
 use crate::{
+    crd::Consistency,
     plan::{finding::Code, step_failure::StepFailure},
     scylla::{
         cluster::{audit_writes::deadline, members::Member, view::View},
@@ -10,10 +11,7 @@ use crate::{
         findings::{self, STUCK_AFTER},
         procedure::request::{NodeRequest, Request},
         recovery::steps::{RecoveryStep, StepKind},
-        stop_check::{
-            StopCheck,
-            verdict::{Consistency, StopCode},
-        },
+        stop_check::{StopCheck, verdict::StopCode},
     },
     stored::journal::Mark,
     text::listed,

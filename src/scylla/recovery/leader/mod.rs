@@ -25,9 +25,9 @@ use crate::{
     scylla::{
         cluster::liveness::{Liveness, Views},
         facts::{node::Migration, quorum::created},
-        release::{Behavior, version_upgrade::Target},
+        release::Behavior,
     },
-    stored::journal::RecoveryState,
+    stored::{journal::RecoveryState, request::Target},
 };
 use std::collections::BTreeSet;
 use uuid::Uuid;

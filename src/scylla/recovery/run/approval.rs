@@ -30,10 +30,13 @@ use crate::{
             survivors::Survivor,
             text, version_upgrade,
         },
-        release::{Behavior, version_upgrade::Target},
+        release::Behavior,
         state::State,
     },
-    stored::journal::{Fate, Mark, Milestone, RecoveryState},
+    stored::{
+        journal::{Fate, Mark, Milestone, RecoveryState},
+        request::Target,
+    },
     text::outline::Section,
 };
 use std::collections::{BTreeMap, BTreeSet};

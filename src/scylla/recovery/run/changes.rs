@@ -2,14 +2,14 @@
 
 use crate::{
     observation::HostId,
-    scylla::{
-        recovery::{
-            RecoveryPlan, exposure,
-            text::{CHANGED, of_fate},
-        },
-        release::version_upgrade::Target,
+    scylla::recovery::{
+        RecoveryPlan, exposure,
+        text::{CHANGED, of_fate},
     },
-    stored::journal::{Fate, RecoveryState, TableLoss},
+    stored::{
+        journal::{Fate, RecoveryState, TableLoss},
+        request::Target,
+    },
     text::outline::{Entry, Section},
 };
 

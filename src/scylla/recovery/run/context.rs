@@ -9,10 +9,12 @@ use crate::{
         inventory::Inventory,
         node::ScyllaNode,
         recovery::version_upgrade,
-        release::version_upgrade::Target,
         supervisor::Supervisor,
     },
-    stored::journal::{DatabaseTask, RecoveryState},
+    stored::{
+        journal::{DatabaseTask, RecoveryState},
+        request::Target,
+    },
 };
 
 #[derive(Clone, Copy)]

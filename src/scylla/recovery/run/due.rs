@@ -6,10 +6,11 @@ use super::{
 };
 use crate::{
     crd::{DueCommand, DueKind, PERSON},
-    observation::{Fence, Instance, PodName, Pvc},
+    observation::PodName,
     plan::{blocker::Blocker, step_failure::StepFailure},
     scylla::{
         input::{Draft, PlanInput},
+        instance::{Fence, Instance},
         observation::commands,
         procedure::{
             pods,
@@ -17,6 +18,7 @@ use crate::{
         },
         upgrade::Wait,
     },
+    stored::names::Pvc,
     text::shell_word,
 };
 use std::collections::BTreeSet;

@@ -2,9 +2,14 @@
 
 use super::due;
 use crate::{
-    observation::{FileSource, Layout, PodName},
+    observation::PodName,
     plan::finding::RefusalCode,
-    scylla::{input::PlanInput, procedure::pods::FILE_VOLUME, recovery::refusal::RecoveryReason},
+    scylla::{
+        input::PlanInput,
+        instance::{FileSource, Layout},
+        procedure::pods::FILE_VOLUME,
+        recovery::refusal::RecoveryReason,
+    },
 };
 use serde_json::json;
 use std::collections::BTreeMap;

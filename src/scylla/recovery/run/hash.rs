@@ -7,9 +7,11 @@ use crate::{
         consent::Consent,
         facts::placement::{AUDIT, keyspace_of},
         recovery::RecoveryPlan,
-        release::version_upgrade::Target,
     },
-    stored::journal::{Exposure, TableLoss, approval_hash},
+    stored::{
+        journal::{Exposure, TableLoss, approval_hash},
+        request::Target,
+    },
 };
 use std::collections::BTreeSet;
 

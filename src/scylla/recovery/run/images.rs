@@ -4,12 +4,9 @@ use crate::{
     observation::PodName,
     plan::finding::RefusalCode,
     scylla::{
-        cluster::way,
-        input::PlanInput,
-        recovery::version_upgrade,
-        release::{Release, version_upgrade::Target},
-        upgrade,
+        cluster::way, input::PlanInput, recovery::version_upgrade, release::Release, upgrade,
     },
+    stored::request::Target,
 };
 
 /// Whether the replacement pod gets a later patch level. A node in recovery mode starts that without

@@ -3,9 +3,14 @@
 
 use super::{context::Context, waits};
 use crate::{
-    observation::{Inspection, NodeFacts as _, PodName, Service},
+    observation::{NodeFacts as _, PodName},
     plan::{blocker::Blocker, finding::RefusalCode},
-    scylla::{input::PlanInput, observation, recovery::steps::RecoveryStep},
+    scylla::{
+        input::PlanInput,
+        instance::{Inspection, Service},
+        observation,
+        recovery::steps::RecoveryStep,
+    },
     stored::journal::RecoveryState,
 };
 

@@ -4,11 +4,12 @@
 use super::{context::Context, due, file, rescue::ASKS_WITHIN, seeds};
 use crate::{
     crd::{DueCommand, DueKind},
-    observation::{FileSource, Instance, PodName, PodState},
+    observation::{PodName, PodState},
     plan::finding::RefusalCode,
     scylla::{
         cluster::layout_reasons::LayoutReason,
         input::PlanInput,
+        instance::{FileSource, Instance},
         procedure::pods::parallel_start,
         recovery::{RecoveryPlan, Situation, refusal::RecoveryReason},
         release::Release,

@@ -13,8 +13,8 @@ use crate::{
             refusal::{self, RecoveryReason, RestartedPod},
             version_upgrade,
         },
-        release::version_upgrade::Target,
     },
+    stored::request::Target,
 };
 use std::collections::BTreeMap;
 

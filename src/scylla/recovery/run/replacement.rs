@@ -6,9 +6,9 @@ use super::{
     waits::{self, by_a_person},
 };
 use crate::{
-    observation::{HostId, PodName, Pvc},
+    observation::{HostId, PodName},
     scylla::upgrade::Wait,
-    stored::journal::DatabaseTask,
+    stored::{journal::DatabaseTask, names::Pvc},
 };
 use k8s_openapi::jiff::SignedDuration;
 

@@ -4,10 +4,11 @@
 use super::{absent, context::Context, interrupted, pacing};
 use crate::{
     crd::RecoveryMode,
-    observation::{HostId, PodName, Service},
+    observation::{HostId, PodName},
     plan::blocker::Blocker,
     scylla::{
         input::{Draft, PlanInput},
+        instance::Service,
         procedure::writes::{LEADER_KEY, REPLACE_KEY},
         upgrade,
     },

@@ -2,11 +2,12 @@
 
 use super::due;
 use crate::{
-    observation::{Instance, PodName, PodState, Seeding},
+    observation::{PodName, PodState},
     plan::finding::RefusalCode,
     scylla::{
         facts::node::Facts,
         input::PlanInput,
+        instance::{Instance, Seeding},
         procedure::pods::{NAME_LABEL, seed_service},
         recovery::{Situation, refusal::RecoveryReason},
     },

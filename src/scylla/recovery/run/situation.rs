@@ -5,12 +5,13 @@ use super::{
     due, minority, obstacles, rescue,
 };
 use crate::{
-    observation::{Configuration, HostId, PodName},
+    observation::{HostId, PodName},
     scylla::{
         cluster::view::View,
         consent::Consent,
         facts::cluster::ClusterFacts,
         input::PlanInput,
+        instance::Configuration,
         inventory::Inventory,
         observation::answers,
         procedure::writes::REPLACE_KEY,

@@ -65,8 +65,11 @@ mod tests {
 
     #[test]
     fn the_architecture_has_every_stage() {
-        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/contributing/stages.md"))
-            .unwrap();
+        let page = std::fs::read_to_string(concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/docs/contributing/stages.md"
+        ))
+        .unwrap();
 
         for (phase, name) in [
             (None, "none"),

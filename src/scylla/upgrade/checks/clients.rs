@@ -2,20 +2,22 @@
 //! roll.
 
 use crate::{
-    observation::Traffic,
     plan::details::Needs,
     scylla::{
         canary::{self, Count, Pace, Role},
         cluster::{members::Member, view::View},
         coverage::Check,
-        request::Risk,
         upgrade::{
             context::{ActiveRoll, Context},
             reason::{CheckReason, PendingReason, returning::ReturnReason, wait::Wait},
             roll::{Batch, HaltReason},
         },
     },
-    stored::journal::{Canary, ClientPresence, RunState, Turn, TurnStage, canary::Verdict},
+    stored::{
+        journal::{Canary, ClientPresence, RunState, Turn, TurnStage, canary::Verdict},
+        request::Risk,
+        traffic::Traffic,
+    },
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::{collections::BTreeMap, time::Duration};

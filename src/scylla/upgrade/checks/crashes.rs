@@ -1,15 +1,18 @@
 //! Notices that a node has crashed since its restart, although its supervisor has started it again.
 
 use crate::{
-    observation::{Inspection, PodState},
+    observation::PodState,
     scylla::{
-        request::Risk,
+        instance::Inspection,
         upgrade::{
             context::{ActiveRoll, Context},
             roll::HaltReason,
         },
     },
-    stored::journal::{Turn, TurnStage},
+    stored::{
+        journal::{Turn, TurnStage},
+        request::Risk,
+    },
 };
 use k8s_openapi::jiff::Timestamp;
 

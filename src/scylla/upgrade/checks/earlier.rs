@@ -3,10 +3,9 @@
 
 use super::effect;
 use crate::{
-    observation::Inspection,
     scylla::{
         coverage::Check,
-        request::{Changes, Risk},
+        instance::Inspection,
         settings::values::{self, Keys},
         upgrade::{
             context::ActiveRoll,
@@ -14,7 +13,10 @@ use crate::{
             roll::{Batch, diff},
         },
     },
-    stored::journal::{Job, Turn},
+    stored::{
+        journal::{Job, Turn},
+        request::{Changes, Risk},
+    },
 };
 use serde_json::Value;
 use uuid::Uuid;

@@ -1,21 +1,23 @@
 //! Says whether a node has the change of its roll. It counts as done only while it shows that.
 
 use crate::{
-    observation::{InEffect, Inspection, Service},
     scylla::{
         cluster::{liveness::Liveness, view::View},
         coverage::Check,
         facts::states::Mode,
+        instance::{InEffect, Inspection, Service},
         inventory::Server,
         release::Release,
-        request::Goal,
         upgrade::{
             context::{ActiveRoll, Context},
             reason::ReleaseChange,
             roll::{self, Effect},
         },
     },
-    stored::journal::{Job, Turn},
+    stored::{
+        journal::{Job, Turn},
+        request::Goal,
+    },
 };
 use uuid::Uuid;
 

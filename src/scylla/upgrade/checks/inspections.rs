@@ -1,18 +1,21 @@
 //! Says which machines an observation must have inspected. Each inspection costs a session.
 
 use crate::{
-    observation::{PodName, Service},
+    observation::PodName,
     plan::blocker::Blocker,
     scylla::{
         input::PlanInput,
-        request::Goal,
+        instance::Service,
         upgrade::{
             context::Context,
             reason::{CheckReason, server::ServerReason, wait::Wait},
             roll::Batch,
         },
     },
-    stored::journal::{Job, Roll, TurnStage},
+    stored::{
+        journal::{Job, Roll, TurnStage},
+        request::Goal,
+    },
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;

@@ -1,16 +1,18 @@
 //! Says whether a roll would lock users out. On gossip topology, logins read `system_auth`, which
 //! has one replica by default.
 
-use crate::scylla::{
-    cluster::{replication::USUAL_COPIES, view::View},
-    coverage::Check,
-    facts::{
-        node::Migration,
-        placement::{AUTH, Replication, WHOLE_CLUSTER},
+use crate::{
+    scylla::{
+        cluster::{replication::USUAL_COPIES, view::View},
+        coverage::Check,
+        facts::{
+            node::Migration,
+            placement::{AUTH, Replication, WHOLE_CLUSTER},
+        },
+        stop_check::{StopCheck, verdict::StopCode},
+        upgrade::context::{ActiveRoll, Context},
     },
-    request::Goal,
-    stop_check::{StopCheck, verdict::StopCode},
-    upgrade::context::{ActiveRoll, Context},
+    stored::request::Goal,
 };
 use std::collections::BTreeMap;
 use uuid::Uuid;

@@ -2,17 +2,19 @@
 //! rollback.
 
 use crate::{
-    observation::Packages,
     scylla::{
+        instance::Packages,
         release::Release,
-        request::{Risk, Target},
         upgrade::{
             context::Context,
             reason::server::{PackageRemedy, ServerReason, SigningKey},
             roll,
         },
     },
-    stored::journal::Job,
+    stored::{
+        journal::Job,
+        request::{Risk, Target},
+    },
 };
 use uuid::Uuid;
 

@@ -8,14 +8,13 @@ use super::{
     packages,
 };
 use crate::{
-    observation::{Inspection, Service},
     scylla::{
         cluster::start::Start,
         coverage::Check,
         facts::{node::Facts, options::FileOptions},
+        instance::{Inspection, Service},
         observation::answers::with_returned_gossip_key,
         release::Release,
-        request::{Goal, Risk},
         settings::values::{self, Keys},
         upgrade::{
             context::Context,
@@ -25,7 +24,10 @@ use crate::{
             roll::{self, Batch, hazards::Change},
         },
     },
-    stored::journal::Job,
+    stored::{
+        journal::Job,
+        request::{Goal, Risk},
+    },
 };
 use std::collections::BTreeSet;
 use uuid::Uuid;

@@ -3,19 +3,19 @@
 use super::{bake_time, clients, crashes, effect, halts};
 use crate::{
     plan::blocker::Blocker,
-    scylla::{
-        request::Goal,
-        upgrade::{
-            context::{ActiveRoll, Context},
-            reason::{
-                NodeFailure, PendingReason, Reason,
-                returning::{ReturnReason, Returning},
-                wait::Wait,
-            },
-            roll::{self, Batch, Effect},
+    scylla::upgrade::{
+        context::{ActiveRoll, Context},
+        reason::{
+            NodeFailure, PendingReason, Reason,
+            returning::{ReturnReason, Returning},
+            wait::Wait,
         },
+        roll::{self, Batch, Effect},
     },
-    stored::journal::{ClientPresence, FailedAction, Job, Roll, RunState, Turn, TurnStage},
+    stored::{
+        journal::{ClientPresence, FailedAction, Job, Roll, RunState, Turn, TurnStage},
+        request::Goal,
+    },
 };
 
 /// Returns the present state of the run, and what each restarting node still lacks.

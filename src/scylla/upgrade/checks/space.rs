@@ -3,16 +3,18 @@
 
 use super::{inspections::READ_AFTER, preflight::FREE_MIN};
 use crate::{
-    observation::Space,
     scylla::{
         findings::storage,
-        request::Risk,
+        instance::Space,
         upgrade::{
             context::{ActiveRoll, Context},
             reason::{PendingReason, pod::PodReason, wait::Wait},
         },
     },
-    stored::journal::{Job, snapshot_name},
+    stored::{
+        journal::{Job, snapshot_name},
+        request::Risk,
+    },
 };
 use uuid::Uuid;
 

@@ -9,7 +9,6 @@ use crate::{
     scylla::{
         cluster::{members::State, view::View},
         coverage::Check,
-        request::Risk,
         stop_check::{
             self,
             verdict::{StopCode, StopReason},
@@ -20,7 +19,7 @@ use crate::{
             roll::{Batch, Next},
         },
     },
-    stored::journal::TurnStage,
+    stored::{journal::TurnStage, request::Risk},
 };
 
 /// The work that has passed all checks.

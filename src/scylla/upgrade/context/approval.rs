@@ -4,13 +4,15 @@ use super::{ActiveRoll, Context};
 use crate::{
     scylla::{
         cluster::view::View,
-        request::{Goal, Target},
         upgrade::{
             reason::wait::Wait,
             roll::{Batch, Effect},
         },
     },
-    stored::journal::{Job, Turn},
+    stored::{
+        journal::{Job, Turn},
+        request::{Goal, Target},
+    },
 };
 
 /// Says who approves the run, and what they have asked for.

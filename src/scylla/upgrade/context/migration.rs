@@ -13,8 +13,8 @@ use crate::{
         findings::releases,
         observation::answers,
         release::{Release, Rule},
-        request::Target,
     },
+    stored::request::Target,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 

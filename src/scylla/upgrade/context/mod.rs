@@ -9,21 +9,26 @@ use super::{
     roll::{self, Batch, options::RollOptions},
 };
 use crate::{
-    observation::{Configuration, HostId, Inspection, Instance, Pod, PodName, Traffic},
+    observation::{HostId, Pod, PodName},
     scylla::{
         cluster::{liveness::Liveness, view::View},
         coverage::{Check, Platform},
         facts::node::Facts,
         input::PlanInput,
+        instance::{Configuration, Inspection, Instance},
         inventory::{Inventory, Server},
         node::ScyllaNode,
         readiness::verdict::Verdict,
         release::Release,
-        request::{Goal, Request, Risk},
+        request::Request,
         supervisor::{Stop, Supervisor},
     },
-    stored::journal::{
-        Action, FailedAction, Job, MaintenanceTask, Roll, RunState, change_key::CHANGES_MAX,
+    stored::{
+        journal::{
+            Action, FailedAction, Job, MaintenanceTask, Roll, RunState, change_key::CHANGES_MAX,
+        },
+        request::{Goal, Risk},
+        traffic::Traffic,
     },
 };
 use approval::{ApprovalPolicy, Subject};

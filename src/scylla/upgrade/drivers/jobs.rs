@@ -2,13 +2,13 @@
 
 use crate::{
     scylla::{
-        cluster::downgrade::features_of_oldest,
-        facts::gossip_key::GossipKey,
-        release::Release,
-        request::{Changes, Goal},
+        cluster::downgrade::features_of_oldest, facts::gossip_key::GossipKey, release::Release,
         upgrade::context::Context,
     },
-    stored::journal::Job,
+    stored::{
+        journal::Job,
+        request::{Changes, Goal},
+    },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,7 +1,7 @@
 //! The parts of a driver that every run of a `Group0Upgrade` has.
 
 use crate::{
-    crd::Phase,
+    crd::{Consistency, Phase},
     plan::{
         blocker::{Approval, Blocker},
         finding::Code,
@@ -9,7 +9,7 @@ use crate::{
     },
     scylla::{
         input::{Draft, PlanInput},
-        request::{Consistency, HostAccess, Request, Risk},
+        request::{HostAccess, Request},
         upgrade::{
             checks::preconditions,
             context::Context,
@@ -22,7 +22,10 @@ use crate::{
             wording::status,
         },
     },
-    stored::journal::{Action, AuthVeto, MaintenanceTask, RunState},
+    stored::{
+        journal::{Action, AuthVeto, MaintenanceTask, RunState},
+        request::Risk,
+    },
 };
 
 pub(crate) fn request(input: &PlanInput<'_>) -> Request {

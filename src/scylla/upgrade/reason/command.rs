@@ -2,13 +2,11 @@
 
 use crate::{
     observation::PodName,
-    scylla::{
-        cluster::downgrade::Downgrade,
-        findings::finding::Finding,
-        release::Release,
+    scylla::{cluster::downgrade::Downgrade, findings::finding::Finding, release::Release},
+    stored::{
+        journal::MaintenanceTask,
         request::{Origin, Risk, Target},
     },
-    stored::journal::MaintenanceTask,
 };
 use k8s_openapi::jiff::Timestamp;
 

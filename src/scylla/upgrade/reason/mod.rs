@@ -14,12 +14,11 @@ pub(super) mod wait;
 use crate::{
     observation::PodName,
     plan::blocker::Blocker,
-    scylla::{
-        release::Release,
+    scylla::{release::Release, stop_check::verdict::StopReason},
+    stored::{
+        journal::{Comparison, Job},
         request::{Risk, Target},
-        stop_check::verdict::StopReason,
     },
-    stored::journal::{Comparison, Job},
 };
 use command::CommandReason;
 use pod::{CommitReason, PodReason, SetupReason, UnreadyPod};

@@ -8,9 +8,8 @@ use crate::{
         cluster::{downgrade::Downgrade, start::Violation},
         facts::gossip_key::GossipKey,
         release::Release,
-        request::Target,
     },
-    stored::journal::AuthVeto,
+    stored::{journal::AuthVeto, request::Target},
 };
 
 /// Why the next pod must not be evicted now.

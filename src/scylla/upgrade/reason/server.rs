@@ -1,8 +1,9 @@
 //! The reasons that the inspection of a server finds.
 
 use super::setting::SettingReason;
-use crate::scylla::{
-    cluster::start::Violation, facts::gossip_key::GossipKey, release::Release, request::Target,
+use crate::{
+    scylla::{cluster::start::Violation, facts::gossip_key::GossipKey, release::Release},
+    stored::request::Target,
 };
 
 /// Why the node of one server must not stop.

@@ -1,6 +1,6 @@
 //! The reasons against a change of `scylla.yaml`.
 
-use crate::scylla::request::Risk;
+use crate::stored::request::Risk;
 
 /// The way in which a change would fail.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -9,7 +9,6 @@ use crate::{
         facts::node::Facts,
         observation::addresses,
         release::Release,
-        request::{Goal, Target},
         upgrade::{
             checks::{
                 effect, logins, progress, readiness, space,
@@ -24,7 +23,10 @@ use crate::{
             roll::{self, Batch, Next, options::RollOptions},
         },
     },
-    stored::journal::{Action, AuthVeto, MaintenanceTask, TurnStage},
+    stored::{
+        journal::{Action, AuthVeto, MaintenanceTask, TurnStage},
+        request::{Goal, Target},
+    },
 };
 use k8s_openapi::jiff::SignedDuration;
 use uuid::Uuid;

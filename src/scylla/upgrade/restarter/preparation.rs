@@ -3,7 +3,6 @@
 use crate::{
     scylla::{
         release::warnings,
-        request::{Risk, Settings},
         upgrade::{
             checks::{inspections, packages, preflight},
             context::ActiveRoll,
@@ -11,7 +10,10 @@ use crate::{
             roll,
         },
     },
-    stored::journal::Preparation,
+    stored::{
+        journal::Preparation,
+        request::{Risk, Settings},
+    },
 };
 use uuid::Uuid;
 

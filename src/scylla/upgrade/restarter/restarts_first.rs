@@ -1,18 +1,20 @@
 //! Finds the nodes that restart first, in whatever state they are.
 
 use crate::{
-    observation::Service,
     scylla::{
         cluster::members::State,
         facts::states::Mode,
-        request::Risk,
+        instance::Service,
         upgrade::{
             checks::{effect, readiness},
             context::{ActiveRoll, Context},
             roll::Batch,
         },
     },
-    stored::journal::{Turn, TurnStage},
+    stored::{
+        journal::{Turn, TurnStage},
+        request::Risk,
+    },
 };
 use uuid::Uuid;
 

@@ -3,12 +3,12 @@
 
 use super::{Restarter, pods};
 use crate::{
-    observation::{Instance, PodName},
+    observation::PodName,
     scylla::{
         input::{Draft, PlanInput},
+        instance::Instance,
         observation::answers,
         release::Release,
-        request::Target,
         upgrade::{
             checks::{progress, readiness},
             context::{ActiveRoll, Context, approval::Subject},
@@ -16,7 +16,10 @@ use crate::{
             roll::options::RollOptions,
         },
     },
-    stored::journal::{Action, Job, MaintenanceTask, TurnStage},
+    stored::{
+        journal::{Action, Job, MaintenanceTask, TurnStage},
+        request::Target,
+    },
 };
 
 pub(super) struct ReadinessGate;

@@ -3,9 +3,8 @@
 
 use super::{Restarter, preparation, restarts_first};
 use crate::{
-    observation::{Inspection, Service},
     scylla::{
-        request::Risk,
+        instance::{Inspection, Service},
         upgrade::{
             checks::{
                 inspections::{self, INSPECT_EVERY},
@@ -17,7 +16,10 @@ use crate::{
             roll::{self, Batch, options::RollOptions},
         },
     },
-    stored::journal::{Action, Install, MaintenanceTask},
+    stored::{
+        journal::{Action, Install, MaintenanceTask},
+        request::Risk,
+    },
 };
 use uuid::Uuid;
 

@@ -1,8 +1,8 @@
 //! Shows a change of `scylla.yaml` as a diff of values, without secrets.
 
-use crate::scylla::{
-    request::Settings,
-    settings::values::{self, Keys},
+use crate::{
+    scylla::settings::values::{self, Keys},
+    stored::request::Settings,
 };
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

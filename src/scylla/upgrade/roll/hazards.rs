@@ -3,18 +3,19 @@
 
 use super::diff;
 use crate::{
-    observation::InEffect,
     scylla::{
         configuration::fits,
         facts::gossip_key::GossipKey,
+        instance::InEffect,
         release::{
             Release,
             ignored_keys::{is_ignored, real_name},
         },
-        request::{ConnectionSettings, Settings},
+        request::ConnectionSettings,
         settings::values::{self, Keys},
         upgrade::reason::setting::SettingReason,
     },
+    stored::request::Settings,
 };
 use serde_json::Value;
 

@@ -1,6 +1,7 @@
 //! The goal of a roll, its pace, and the consistency levels that it must keep.
 
 use crate::{
+    crd::Consistency,
     plan::finding::Code,
     scylla::{
         cluster::view::View,
@@ -9,9 +10,10 @@ use crate::{
             node::Facts,
         },
         findings::finding::Finding,
-        request::{Goal, Request},
-        stop_check::{StopCheck, verdict::Consistency},
+        request::Request,
+        stop_check::StopCheck,
     },
+    stored::request::Goal,
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;

@@ -16,10 +16,12 @@ use crate::{
             voters::rack,
         },
         findings::{self, STUCK_AFTER, finding::Finding},
-        request::Goal,
         stop_check::verdict::{StopCode, StopReason, Verdict},
     },
-    stored::journal::{Roll, Turn, TurnStage},
+    stored::{
+        journal::{Roll, Turn, TurnStage},
+        request::Goal,
+    },
 };
 use std::collections::BTreeSet;
 use uuid::Uuid;

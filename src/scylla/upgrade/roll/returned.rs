@@ -6,10 +6,12 @@ use crate::{
         cluster::view::View,
         facts::{answer::ReadFailure, cluster::Downtime},
         release::Release,
-        request::{Goal, Risk},
         upgrade::reason::returning::{ReturnReason, Returning},
     },
-    stored::journal::{Roll, Turn, TurnStage},
+    stored::{
+        journal::{Roll, Turn, TurnStage},
+        request::{Goal, Risk},
+    },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use uuid::Uuid;

@@ -2,8 +2,10 @@
 
 use crate::{
     plan::details::Advice,
-    scylla::request::{Goal, Risk},
-    stored::journal::{Job, Maintenance, Roll, Turn, TurnStage},
+    stored::{
+        journal::{Job, Maintenance, Roll, Turn, TurnStage},
+        request::{Goal, Risk},
+    },
     text::{first_line, listed},
 };
 

@@ -8,14 +8,16 @@ use crate::{
     crd::Phase,
     scylla::{
         coverage::Check,
-        request::Risk,
         upgrade::{
             checks::preconditions,
             context::Context,
             reason::{CheckReason, wait::Wait},
         },
     },
-    stored::journal::{Action, Comparison, MaintenanceTask, RunState},
+    stored::{
+        journal::{Action, Comparison, MaintenanceTask, RunState},
+        request::Risk,
+    },
 };
 
 pub(crate) struct CompareMetadata<'a> {

@@ -12,14 +12,16 @@ use crate::{
         },
         facts::node::Migration,
         release::Release,
-        request::Target,
         upgrade::{
             checks::preconditions::{self, POLL_EVERY},
             context::Context,
             reason::{PendingReason, wait::Wait},
         },
     },
-    stored::journal::{Action, RunState, TurnStage},
+    stored::{
+        journal::{Action, RunState, TurnStage},
+        request::Target,
+    },
     text::outline::{Entry, Section, Short},
 };
 use std::collections::BTreeMap;

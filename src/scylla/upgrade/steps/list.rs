@@ -8,13 +8,13 @@ use super::{
     schema::SaveSchema,
     step::Step,
 };
-use crate::scylla::{
-    request::{Goal, Risk},
-    upgrade::{
+use crate::{
+    scylla::upgrade::{
         checks::logins,
         context::{ActiveRoll, Context},
         restarter,
     },
+    stored::request::{Goal, Risk},
 };
 
 pub(crate) struct Steps<'a> {

@@ -7,7 +7,6 @@ use crate::{
     scylla::{
         cluster::view::View,
         facts::placement::AUTH,
-        request::Goal,
         upgrade::{
             checks::{clients, earlier, limits, logins, packages, preflight, readiness, stop},
             context::{ActiveRoll, Context},
@@ -20,7 +19,10 @@ use crate::{
             wording::{client_plan, machine_plan, package_plan, roll_plan},
         },
     },
-    stored::journal::{Action, Former, Job, MaintenanceTask, Roll, RunState, TurnStage},
+    stored::{
+        journal::{Action, Former, Job, MaintenanceTask, Roll, RunState, TurnStage},
+        request::Goal,
+    },
     text::outline::Section,
 };
 use uuid::Uuid;

@@ -6,7 +6,6 @@ use crate::{
     crd::Phase,
     scylla::{
         cluster::view::View,
-        request::Goal,
         upgrade::{
             checks::{
                 effect,
@@ -17,7 +16,10 @@ use crate::{
             roll::options::RollOptions,
         },
     },
-    stored::journal::{Action, RunState},
+    stored::{
+        journal::{Action, RunState},
+        request::Goal,
+    },
 };
 
 pub(crate) struct Verify {

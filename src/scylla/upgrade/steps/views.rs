@@ -11,14 +11,16 @@ use crate::{
     scylla::{
         facts::node::Migration,
         release::Release,
-        request::Risk,
         upgrade::{
             checks::preconditions::{self, POLL_EVERY},
             context::Context,
             reason::wait::Wait,
         },
     },
-    stored::journal::{Action, MaintenanceTask, RunState},
+    stored::{
+        journal::{Action, MaintenanceTask, RunState},
+        request::Risk,
+    },
     text::outline::{Entry, Section},
 };
 

@@ -1,8 +1,8 @@
 //! The remedies that are an option in a terminal, and a field in a spec.
 
-use crate::scylla::{
-    request::Risk,
-    upgrade::reason::{HaltRemedy, NodeFailure, ReleaseChange},
+use crate::{
+    scylla::upgrade::reason::{HaltRemedy, NodeFailure, ReleaseChange},
+    stored::request::Risk,
 };
 
 #[derive(Clone, Copy)]

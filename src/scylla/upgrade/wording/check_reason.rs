@@ -2,10 +2,8 @@
 
 use super::{audience::Audience, command_reason, commit_reason, pod_reason, server_reason};
 use crate::{
-    scylla::{
-        request::Risk,
-        upgrade::reason::{CheckReason, NodeFailure},
-    },
+    scylla::upgrade::reason::{CheckReason, NodeFailure},
+    stored::request::Risk,
     text::outline::Entry,
 };
 

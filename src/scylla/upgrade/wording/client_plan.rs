@@ -2,11 +2,8 @@
 
 use super::audience::Audience;
 use crate::{
-    scylla::{
-        request::Risk,
-        upgrade::{checks::clients, context::ActiveRoll},
-    },
-    stored::journal::ClientPresence,
+    scylla::upgrade::{checks::clients, context::ActiveRoll},
+    stored::{journal::ClientPresence, request::Risk},
     text::outline::{Entry, Section, Short},
 };
 

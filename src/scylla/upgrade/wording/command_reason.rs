@@ -2,11 +2,11 @@
 
 use super::audience::Audience;
 use crate::{
-    scylla::{
+    scylla::upgrade::reason::command::{CommandReason, NoRollback},
+    stored::{
+        journal::MaintenanceTask,
         request::{Origin, Risk},
-        upgrade::reason::command::{CommandReason, NoRollback},
     },
-    stored::journal::MaintenanceTask,
     text::{first_line, listed, outline::Entry},
 };
 

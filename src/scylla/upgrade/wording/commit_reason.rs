@@ -4,12 +4,12 @@ use super::{audience::Audience, setting_reason};
 use crate::{
     scylla::{
         cluster::layout_reasons::REMOVE_HOOK,
-        request::Risk,
         upgrade::reason::{
             pod::{Account, CommitReason, OwnerChange, Spread, Undo},
             setting::SettingReason,
         },
     },
+    stored::request::Risk,
     text::{listed, meant, shell_word},
 };
 use serde_json::json;

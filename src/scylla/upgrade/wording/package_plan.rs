@@ -2,8 +2,8 @@
 
 use super::machine_plan;
 use crate::{
-    observation::Packages,
     scylla::{
+        instance::Packages,
         release::{Release, warnings},
         upgrade::{
             checks::packages,

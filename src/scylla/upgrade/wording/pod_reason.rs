@@ -9,11 +9,10 @@ use crate::{
     scylla::{
         cluster::layout_reasons::NAME_CONTAINER,
         facts::gossip_key::GossipKey,
-        request::Risk,
         stop_check::room::gigabytes,
         upgrade::reason::pod::{PodReason, SetupReason, UnreadyPod},
     },
-    stored::journal::AuthVeto,
+    stored::{journal::AuthVeto, request::Risk},
     text::shell_word,
 };
 

@@ -4,14 +4,17 @@ use crate::{
     scylla::{
         cluster::{members::Member, view::View, voters::rack},
         release::Release,
-        request::{BeforeLast, Goal, Request},
+        request::{BeforeLast, Request},
         stop_check::verdict::{Warning, WarningCode},
         upgrade::{
             context::{ActiveRoll, Context},
             roll::{Batch, options::RollOptions, summary::STORE},
         },
     },
-    stored::journal::{Job, TurnStage},
+    stored::{
+        journal::{Job, TurnStage},
+        request::Goal,
+    },
     text::{
         counted, listed,
         outline::{Entry, Section, Short},

@@ -4,7 +4,6 @@ use super::{audience::Audience, machine_plan, setting_reason};
 use crate::{
     scylla::{
         release::version_upgrade,
-        request::{Risk, Target},
         stop_check::room::gigabytes,
         upgrade::{
             reason::{
@@ -14,6 +13,7 @@ use crate::{
             roll::summary::STORE,
         },
     },
+    stored::request::{Risk, Target},
     text::{first_line, listed, outline::Entry, shell_word},
 };
 use std::collections::BTreeMap;

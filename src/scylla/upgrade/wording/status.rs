@@ -13,13 +13,12 @@ use crate::{
         coverage::Check,
         input::PlanInput,
         procedure::pods::parallel_start,
-        request::Risk,
         upgrade::{
             context::Context,
             reason::{CheckReason, HaltRemedy, PendingReason, Reason, wait::Wait},
         },
     },
-    stored::journal::Job,
+    stored::{journal::Job, request::Risk},
     text::counted,
 };
 use serde_json::json;

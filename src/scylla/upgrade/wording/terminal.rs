@@ -5,10 +5,8 @@ use super::{
 };
 use crate::{
     plan::{RECONCILE_EVERY, blocker::Blocker, details::Notice},
-    scylla::{
-        request::Risk,
-        upgrade::reason::{CheckReason, PendingReason, Reason, wait::Wait},
-    },
+    scylla::upgrade::reason::{CheckReason, PendingReason, Reason, wait::Wait},
+    stored::request::Risk,
     text::{counted, outline::Entry},
 };
 use k8s_openapi::jiff::SignedDuration;

@@ -2,12 +2,12 @@
 
 use crate::{
     client::route::Route,
-    plan::act::Failure,
     scylla::{
         cluster::liveness::{Liveness, Views},
         facts::node::Facts,
     },
     servers::host::{Connections, Host, READING_MAX},
+    stored::journal::Failure,
 };
 use futures::future::join_all;
 use std::{

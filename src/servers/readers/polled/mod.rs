@@ -14,14 +14,14 @@ use crate::{
         },
         ssh::Ssh,
     },
-    observation::{HostId, Inspection, Part, PodName},
-    plan::act::Failure,
+    observation::{HostId, Part, PodName},
     scylla::{
         ScyllaNode,
         facts::{
             addresses::addresses,
             identity::{belongs, main_cluster},
         },
+        instance::Inspection,
         inventory::{Server, Servers},
         procedure::commands::Commands,
     },
@@ -29,6 +29,7 @@ use crate::{
         host::{Connections, SESSIONS_MAX},
         journal::{RunJournal, storage::LiveStorage},
     },
+    stored::journal::Failure,
 };
 use futures::{StreamExt as _, future::join_all, stream};
 use gossip::{GossipViews, Survivor};

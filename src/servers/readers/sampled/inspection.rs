@@ -3,9 +3,14 @@
 
 use super::SampledReader;
 use crate::{
-    observation::{Inspection, PodName, Service, StartFailure},
+    observation::PodName,
     plan::details::Needs,
-    scylla::{facts::gossip_key::GOSSIP_KEY, request::Request, settings::values::top},
+    scylla::{
+        facts::gossip_key::GOSSIP_KEY,
+        instance::{Inspection, Service, StartFailure},
+        request::Request,
+        settings::values::top,
+    },
     servers::{
         host::{Connections, Host, SESSIONS_MAX, read_in_time, restart::Restarts, script::Script},
         journal::{RunJournal, storage::LiveStorage},

@@ -6,16 +6,18 @@ pub(crate) mod sample;
 use crate::{
     client::{route::Route, scylla::sessions::Sessions},
     error::Error,
-    observation::{HostId, Packages, Part, PodName, Traffic},
+    observation::{HostId, Part, PodName},
     plan::details::Needs,
     scylla::{
         facts::{heartbeats::HeartbeatLog, node::Facts},
+        instance::Packages,
         inventory::{Server, Servers},
     },
     servers::{
         host::{Connections, restart::Restarts},
         journal::{RunJournal, roll::Members, storage::LiveStorage},
     },
+    stored::traffic::Traffic,
 };
 use futures::future::join_all;
 use k8s_openapi::jiff::Timestamp;

@@ -3,7 +3,7 @@
 use crate::{
     client::route::Route,
     error::Error,
-    observation::{Part, PodName, command_settings::CommandSettings},
+    observation::{Part, PodName},
     scylla::{
         ScyllaNode,
         facts::{
@@ -11,6 +11,7 @@ use crate::{
             details::Details,
             placement::Placement,
         },
+        instance::command_settings::CommandSettings,
     },
     servers::journal::roll::Members,
 };

@@ -1,9 +1,9 @@
 //! Converts between [`RecoveryState`] and the released form that journals keep.
 
 use super::{RecoveryPhase, RecoveryState};
-use crate::{
-    scylla::request::Target,
-    stored::journal::{DatabaseRecovery, Journal, Mark},
+use crate::stored::{
+    journal::{DatabaseRecovery, Journal, Mark},
+    request::Target,
 };
 use std::collections::BTreeSet;
 

@@ -15,8 +15,8 @@ pub(crate) use snapshots::{SnapshotLoad, loaded_name, minority_tag, snapshot_tag
 
 use super::{Advance, Completion, Contradiction, LastTask, LeaderPlan, Mark, TableLoss};
 use crate::{
-    observation::{GroupId, HostId, PodName},
-    scylla::request::Target,
+    stored::names::{GroupId, HostId, PodName},
+    stored::request::Target,
 };
 use k8s_openapi::jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};

@@ -2,8 +2,8 @@
 
 use super::{RecoveryPhase, RecoveryState};
 use crate::{
-    observation::HostId,
     stored::journal::{Exposure, Mark},
+    stored::names::HostId,
     text::shortened,
 };
 use std::collections::BTreeSet;

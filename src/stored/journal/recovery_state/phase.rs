@@ -66,8 +66,11 @@ mod tests {
 
     #[test]
     fn the_architecture_has_every_transition() {
-        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/contributing/stages.md"))
-            .unwrap();
+        let page = std::fs::read_to_string(concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/docs/contributing/stages.md"
+        ))
+        .unwrap();
         let name =
             |phase: RecoveryPhase| format!("{phase:?}").split('(').next().unwrap().to_owned();
         let at = Timestamp::UNIX_EPOCH;

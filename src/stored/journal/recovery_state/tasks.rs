@@ -2,10 +2,9 @@
 
 use super::RecoveryState;
 use crate::{
-    observation::HostId,
-    plan::act::Failure,
+    stored::names::HostId,
     stored::{
-        journal::{DatabaseTask, LastTask, MaintenanceTask, Mark},
+        journal::{DatabaseTask, Failure, LastTask, MaintenanceTask, Mark},
         table_name::TableName,
     },
 };

@@ -2,7 +2,7 @@
 //! server again. As with ScyllaDB's own unit, a server that refuses to start stays down.
 
 use super::{Cluster, FORMER, Family, Host, Millis, Role, SECOND, Topology, leader};
-use group0_operator::testing::observation::{Configuration, Inspection};
+use group0_operator::testing::scylla::instance::{Configuration, Inspection};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt::Display, sync::Arc};
 

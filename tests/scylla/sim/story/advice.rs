@@ -8,10 +8,14 @@ use crate::sim::{
     world::World,
 };
 use group0_operator::testing::{
-    observation::{Fence, HostId, Inspection, Instance, Part, Pod, Pvc, Seeding},
-    plan::act::{Failure, Stored},
+    observation::{HostId, Part, Pod},
+    plan::act::Stored,
     reconcile::database::Observed,
-    stored::journal::{Action, DatabaseTask},
+    scylla::instance::{Fence, Inspection, Instance, Seeding},
+    stored::{
+        journal::{Action, DatabaseTask, Failure},
+        names::Pvc,
+    },
 };
 use group0_testkit::{dice::Dice, observed::known};
 use std::{collections::BTreeSet, ops::Range};

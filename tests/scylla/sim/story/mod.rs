@@ -10,9 +10,9 @@ mod upgrade;
 use crate::sim::{server::Millis, world::World};
 use group0_operator::testing::{
     crd::Group0UpgradeStatus,
-    plan::act::{Failure, Stored},
+    plan::act::Stored,
     reconcile::database::Observed,
-    stored::journal::Action,
+    stored::journal::{Action, Failure},
 };
 use std::{collections::BTreeMap, fmt::Debug, ops::Range};
 

@@ -4,7 +4,7 @@
 use super::Turn;
 use crate::{
     crd::Phase,
-    observation::{NodeFacts, PodName, Pvc},
+    observation::{NodeFacts, PodName},
     plan::finding::Code,
     scylla::{
         facts::{
@@ -33,8 +33,11 @@ use crate::{
         },
         upgrade::{self, Step, Wait},
     },
-    stored::journal::{
-        Action, Advance, Completion, DatabaseTask, LastTask, Mark, Milestone, RecoveryState,
+    stored::{
+        journal::{
+            Action, Advance, Completion, DatabaseTask, LastTask, Mark, Milestone, RecoveryState,
+        },
+        names::Pvc,
     },
     text::{
         counted, listed,

@@ -2,16 +2,16 @@
 
 use crate::{
     observation::PodState,
-    scylla::{
-        request::{Goal, Risk},
-        upgrade::{
-            checks::{effect, readiness},
-            context::ActiveRoll,
-            reason::{HaltRemedy, ReleaseChange},
-            roll::{self, Effect, HaltReason},
-        },
+    scylla::upgrade::{
+        checks::{effect, readiness},
+        context::ActiveRoll,
+        reason::{HaltRemedy, ReleaseChange},
+        roll::{self, Effect, HaltReason},
     },
-    stored::journal::{Turn, TurnStage},
+    stored::{
+        journal::{Turn, TurnStage},
+        request::{Goal, Risk},
+    },
 };
 
 pub(super) fn release_fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<HaltReason> {

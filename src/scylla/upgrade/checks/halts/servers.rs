@@ -1,16 +1,16 @@
 //! The halts of a roll on servers.
 
 use crate::{
-    scylla::{
-        request::{Goal, Risk},
-        upgrade::{
-            checks::{clients, effect},
-            context::ActiveRoll,
-            reason::ReleaseChange,
-            roll::{self, HaltReason},
-        },
+    scylla::upgrade::{
+        checks::{clients, effect},
+        context::ActiveRoll,
+        reason::ReleaseChange,
+        roll::{self, HaltReason},
     },
-    stored::journal::{Turn, TurnStage},
+    stored::{
+        journal::{Turn, TurnStage},
+        request::{Goal, Risk},
+    },
 };
 
 pub(super) fn release_fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<HaltReason> {

@@ -5,7 +5,6 @@ use crate::{
     scylla::{
         cluster::view::View,
         release::Release,
-        request::{Changes, Goal, Risk},
         upgrade::{
             checks::effect,
             context::{
@@ -17,7 +16,10 @@ use crate::{
             roll::{Batch, Effect},
         },
     },
-    stored::journal::{Job, Turn},
+    stored::{
+        journal::{Job, Turn},
+        request::{Changes, Goal, Risk},
+    },
 };
 use uuid::Uuid;
 

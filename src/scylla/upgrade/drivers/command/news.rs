@@ -4,7 +4,6 @@ use crate::{
     plan::details::{Needs, Notice},
     scylla::{
         cluster::view::View,
-        request::{Settings, Target},
         upgrade::{
             checks::{inspections, packages},
             context::Context,
@@ -12,7 +11,10 @@ use crate::{
             wording::{package_plan, roll_plan},
         },
     },
-    stored::journal::{Action, Comparison, Job, MaintenanceTask},
+    stored::{
+        journal::{Action, Comparison, Job, MaintenanceTask},
+        request::{Settings, Target},
+    },
     text::listed,
 };
 

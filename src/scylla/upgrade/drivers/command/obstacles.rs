@@ -1,15 +1,15 @@
 //! Says what forbids the next step of a command.
 
 use crate::{
-    observation::{Part, Service},
+    observation::Part,
     plan::{details::Notice, finding::Code},
     scylla::{
         cluster::{members::State, upgrade_path, view::View},
         facts::states::Mode,
         findings::{STUCK_AFTER, releases},
+        instance::Service,
         observation,
         release::Release,
-        request::{Goal, Origin, Risk, Target},
         stop_check::advice,
         upgrade::{
             checks::effect,
@@ -22,7 +22,10 @@ use crate::{
             wording::terminal,
         },
     },
-    stored::journal::{Action, Job, MaintenanceTask},
+    stored::{
+        journal::{Action, Job, MaintenanceTask},
+        request::{Goal, Origin, Risk, Target},
+    },
     text::{listed, outline::Entry},
 };
 use std::collections::BTreeSet;

@@ -5,7 +5,6 @@ use crate::{
     scylla::{
         cluster::view::View,
         coverage,
-        request::{Risk, Scope},
         upgrade::{
             context::Context,
             reason::wait::Wait,
@@ -13,6 +12,7 @@ use crate::{
             steps::{list::Steps, step::Consent},
         },
     },
+    stored::request::{Risk, Scope},
     text::outline::{Entry, Section, Short},
 };
 

@@ -5,7 +5,6 @@ use crate::{
     scylla::{
         cluster::{downgrade::Downgrade, members::Member, view::View},
         facts::{gossip_key::GossipKey, node::Facts},
-        request::{Changes, Goal, Origin, Risk},
         upgrade::{
             checks::{effect, inspections},
             context::Context,
@@ -17,7 +16,10 @@ use crate::{
             roll,
         },
     },
-    stored::journal::{Job, TurnStage},
+    stored::{
+        journal::{Job, TurnStage},
+        request::{Changes, Goal, Origin, Risk},
+    },
 };
 use uuid::Uuid;
 

@@ -1,22 +1,24 @@
 //! The steps of `roll` and `upgrade`, in their order.
 
-use crate::scylla::{
-    cluster::view::View,
-    release::Release,
-    request::Goal,
-    upgrade::{
-        context::Context,
-        steps::{
-            comparison::CompareMetadata,
-            gossip_key::RemoveGossipKey,
-            group0::AwaitRaftSchema,
-            list::Steps,
-            schema::VersionSchema,
-            topology::{AwaitRaft, MoveTopology, Rest},
-            verify::Verify,
-            views::AwaitViews,
+use crate::{
+    scylla::{
+        cluster::view::View,
+        release::Release,
+        upgrade::{
+            context::Context,
+            steps::{
+                comparison::CompareMetadata,
+                gossip_key::RemoveGossipKey,
+                group0::AwaitRaftSchema,
+                list::Steps,
+                schema::VersionSchema,
+                topology::{AwaitRaft, MoveTopology, Rest},
+                verify::Verify,
+                views::AwaitViews,
+            },
         },
     },
+    stored::request::Goal,
 };
 
 pub(crate) fn of<'a>(context: Context<'a>, view: &View<'_>) -> Steps<'a> {

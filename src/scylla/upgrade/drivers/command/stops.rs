@@ -5,7 +5,6 @@ use crate::{
     plan::details::{Needs, Notice},
     scylla::{
         cluster::view::View,
-        request::Scope,
         upgrade::{
             checks::{
                 bake_time, clients, crashes, effect,
@@ -18,7 +17,10 @@ use crate::{
             steps::{list::Steps, step::Consent},
         },
     },
-    stored::journal::{RunState, Turn, TurnStage},
+    stored::{
+        journal::{RunState, Turn, TurnStage},
+        request::Scope,
+    },
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;

@@ -9,7 +9,6 @@ use crate::{
         cluster::view::View,
         facts::gossip_key::GossipKey,
         observation::answers::with_returned_gossip_key,
-        request::Goal,
         upgrade::{
             checks::preconditions,
             context::{
@@ -21,7 +20,10 @@ use crate::{
             roll::{Batch, Effect},
         },
     },
-    stored::journal::{Job, Turn},
+    stored::{
+        journal::{Job, Turn},
+        request::Goal,
+    },
 };
 
 pub(crate) struct ApprovedRun;

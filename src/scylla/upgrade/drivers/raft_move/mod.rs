@@ -17,7 +17,6 @@ use crate::{
         observation::answers,
         readiness::{judge, verdict::Verdict},
         release::warnings,
-        request::{Goal, Risk},
         upgrade::{
             checks::{preconditions, progress},
             context::Context,
@@ -36,7 +35,10 @@ use crate::{
             wording::status,
         },
     },
-    stored::journal::Comparison,
+    stored::{
+        journal::Comparison,
+        request::{Goal, Risk},
+    },
 };
 pub(super) use approved_run::ApprovedRun;
 

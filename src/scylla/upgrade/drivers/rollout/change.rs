@@ -10,7 +10,7 @@ use crate::{
     scylla::{
         cluster::view::View,
         input::Draft,
-        request::{Goal, Origin, Request},
+        request::Request,
         supervisor::Supervisor,
         upgrade::{
             checks::{inspections::READ_AFTER, progress, readiness},
@@ -22,7 +22,10 @@ use crate::{
             wording::status,
         },
     },
-    stored::journal::{Action, Ended, Job, RolloutHistory, Turn, TurnStage, Work},
+    stored::{
+        journal::{Action, Ended, Job, RolloutHistory, Turn, TurnStage, Work},
+        request::{Goal, Origin},
+    },
 };
 use k8s_openapi::jiff::SignedDuration;
 

@@ -5,7 +5,6 @@ use crate::{
     scylla::{
         cluster::view::View,
         coverage::Check,
-        request::{Goal, Target},
         upgrade::{
             context::{
                 ActiveRoll, Context,
@@ -16,7 +15,10 @@ use crate::{
             roll::{Batch, Effect},
         },
     },
-    stored::journal::{Job, RolloutHistory, Turn, TurnStage},
+    stored::{
+        journal::{Job, RolloutHistory, Turn, TurnStage},
+        request::{Goal, Target},
+    },
 };
 
 pub(crate) struct Commit;

@@ -2,11 +2,11 @@
 
 use super::first_sight;
 use crate::{
-    observation::{Configuration, Image, PodName, PodState},
+    observation::{PodName, PodState},
     scylla::{
+        instance::{Configuration, Image},
         observation::answers,
         release::ignored_keys::is_ignored,
-        request::{Settings, Target},
         upgrade::{
             checks::inspections,
             context::Context,
@@ -15,7 +15,10 @@ use crate::{
             roll::{self, Batch},
         },
     },
-    stored::journal::RolloutHistory,
+    stored::{
+        journal::RolloutHistory,
+        request::{Settings, Target},
+    },
 };
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;

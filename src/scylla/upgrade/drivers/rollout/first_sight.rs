@@ -2,8 +2,9 @@
 //! Only numbers and switches are compared, because `system.config` respells other values.
 
 use crate::{
-    observation::{FileSource, PodName},
+    observation::PodName,
     scylla::{
+        instance::FileSource,
         observation::answers,
         upgrade::{
             checks::inspections::READ_AFTER,

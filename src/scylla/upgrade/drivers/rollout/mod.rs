@@ -27,7 +27,7 @@ use crate::{
     plan::quorum::Quorum,
     scylla::{
         input::{Draft, PlanInput},
-        request::{Request, Risk},
+        request::Request,
         upgrade::{
             checks::readiness,
             context::Context,
@@ -35,7 +35,10 @@ use crate::{
             steps::auth::RepairAuth,
         },
     },
-    stored::journal::{RolloutHistory, RunState, Work},
+    stored::{
+        journal::{RolloutHistory, RunState, Work},
+        request::Risk,
+    },
 };
 use drift::Drift;
 use k8s_openapi::jiff::SignedDuration;

@@ -5,17 +5,17 @@
 
 use super::drift::{Drift, ImageChange};
 use crate::{
-    observation::{Layout, Server, User},
     scylla::{
+        instance::{Layout, Server, User},
         observation::answers,
         release::{Behavior, Release},
-        request::Risk,
         upgrade::{
             context::Context,
             reason::pod::{Account, OwnerChange},
             wording::commit_reason,
         },
     },
+    stored::request::Risk,
 };
 
 pub(crate) fn change(context: Context<'_>, drift: &Drift) -> Option<OwnerChange> {

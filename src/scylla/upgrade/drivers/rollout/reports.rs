@@ -6,10 +6,9 @@
 use super::drift::{Drift, ImageChange};
 use crate::{
     scylla::{
-        facts::node::Facts, observation::answers, release::Release, request::Target,
-        upgrade::context::Context,
+        facts::node::Facts, observation::answers, release::Release, upgrade::context::Context,
     },
-    stored::journal::RolloutHistory,
+    stored::{journal::RolloutHistory, request::Target},
 };
 use uuid::Uuid;
 

@@ -9,7 +9,6 @@ use crate::{
         cluster::{downgrade::Downgrade, members::Member, view::View},
         facts::node::Migration,
         release::Release,
-        request::Risk,
         upgrade::{
             context::Context,
             reason::{
@@ -20,7 +19,7 @@ use crate::{
             roll,
         },
     },
-    stored::journal::RolloutHistory,
+    stored::{journal::RolloutHistory, request::Risk},
 };
 
 /// Fails if Kubernetes or scylla-operator would spread a change without asking.

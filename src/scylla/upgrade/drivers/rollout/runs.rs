@@ -6,19 +6,21 @@ use super::{
 };
 use crate::{
     observation::PodState,
+    plan::timing::RESERVED_FOR,
     scylla::{
         cluster::{downgrade, view::View},
-        eviction::RESERVED_FOR,
         release::Release,
-        request::{Changes, Goal, Risk},
         upgrade::{
             context::Context,
             reason::{PendingReason, wait::Wait},
             roll::Batch,
         },
     },
-    stored::journal::{
-        Canary, ClientPresence, Former, Job, RolloutHistory, RunState, Turn, TurnStage, Work,
+    stored::{
+        journal::{
+            Canary, ClientPresence, Former, Job, RolloutHistory, RunState, Turn, TurnStage, Work,
+        },
+        request::{Changes, Goal, Risk},
     },
 };
 use k8s_openapi::jiff::SignedDuration;

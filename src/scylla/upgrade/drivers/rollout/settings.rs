@@ -3,12 +3,12 @@
 
 use super::drift::{Drift, ImageChange};
 use crate::{
-    observation::{Configuration, InEffect, Layout, PodName},
+    observation::PodName,
     plan::finding::Code,
     scylla::{
         cluster::view::View,
+        instance::{Configuration, InEffect, Layout},
         release::ignored_keys::is_ignored,
-        request::{Risk, Settings},
         settings::values::{self, Keys},
         upgrade::{
             checks::inspections::READ_AFTER,
@@ -17,7 +17,10 @@ use crate::{
             roll::{self, hazards::Change},
         },
     },
-    stored::journal::{Compared, RolloutHistory, TurnStage, Work},
+    stored::{
+        journal::{Compared, RolloutHistory, TurnStage, Work},
+        request::{Risk, Settings},
+    },
 };
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

@@ -76,8 +76,11 @@ mod tests {
 
     #[test]
     fn the_architecture_has_every_transition() {
-        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/contributing/stages.md"))
-            .unwrap();
+        let page = std::fs::read_to_string(concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/docs/contributing/stages.md"
+        ))
+        .unwrap();
 
         for stage in [
             Stage::Idle,

@@ -3,13 +3,16 @@
 
 use super::drift::Drift;
 use crate::{
-    observation::{Image, PodName},
-    scylla::upgrade::{
-        checks::readiness,
-        context::Context,
-        reason::{
-            pod::{PodReason, UnreadyPod},
-            wait::Wait,
+    observation::PodName,
+    scylla::{
+        instance::Image,
+        upgrade::{
+            checks::readiness,
+            context::Context,
+            reason::{
+                pod::{PodReason, UnreadyPod},
+                wait::Wait,
+            },
         },
     },
 };

@@ -9,13 +9,15 @@ use crate::{
         cluster::view::View,
         observation::answers,
         release::Release,
-        request::{Goal, Target},
         upgrade::{
             context::Context,
             roll::{self, Batch},
         },
     },
-    stored::journal::{Job, Roll, RolloutHistory, RunState, Turn, TurnStage},
+    stored::{
+        journal::{Job, Roll, RolloutHistory, RunState, Turn, TurnStage},
+        request::{Goal, Target},
+    },
 };
 
 /// Gives each outdated pod a turn, and lets each pod that has got the change by other means prove

@@ -22,9 +22,9 @@ use group0_operator::testing::{
     cli::simulation::Webhook,
     crd::Group0UpgradeStatus,
     observation::PodName,
-    plan::act::{Failure, Stored},
+    plan::act::Stored,
     reconcile::database::Observed,
-    stored::journal::Action,
+    stored::journal::{Action, Failure},
 };
 use group0_testkit::dice::Dice;
 use machines::{Machine, Terminal};

@@ -12,8 +12,9 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     cli::simulation::samples,
-    observation::{Inspection, Part, Traffic},
-    scylla::{ScyllaNode, recovery::rehearsal::Rehearsal},
+    observation::Part,
+    scylla::{ScyllaNode, instance::Inspection, recovery::rehearsal::Rehearsal},
+    stored::traffic::Traffic,
 };
 use group0_testkit::observed::known;
 use k8s_openapi::jiff::Timestamp;

@@ -7,7 +7,7 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     crd::{DueKind, Phase, RecoveryMode},
-    observation::Fence,
+    scylla::instance::Fence,
     stored::journal::DatabaseTask,
 };
 

@@ -25,10 +25,11 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     crd::DueKind,
-    observation::{Fence, HostId, Instance, Part, PodState, Seeding, Traces},
-    plan::act::{Failure, Stored},
+    observation::{HostId, Part, PodState},
+    plan::act::Stored,
     reconcile::{act::Platform as _, database::Observed, operator::Reconciled},
-    stored::journal::{Action, Advance, MaintenanceTask},
+    scylla::instance::{Fence, Instance, Seeding, Traces},
+    stored::journal::{Action, Advance, Failure, MaintenanceTask},
 };
 use group0_testkit::{dice::Dice, observed::known};
 use std::ops::Range;

@@ -6,10 +6,9 @@ use crate::sim::{
     story::Story as _,
     world::World,
 };
-use group0_operator::testing::{
-    observation::Pvc,
-    plan::act::Failure,
-    stored::journal::{DatabaseTask, Exposure, Write},
+use group0_operator::testing::stored::{
+    journal::{DatabaseTask, Exposure, Failure, Write},
+    names::Pvc,
 };
 use std::collections::BTreeMap;
 use uuid::Uuid;

@@ -13,10 +13,10 @@ use crate::sim::{
 use group0_operator::testing::{
     crd::Group0UpgradeStatus,
     observation::Part,
-    plan::act::{Failure, Stored},
+    plan::act::Stored,
     reconcile::{database::Observed, operator::Reconciled},
     scylla::ScyllaNode,
-    stored::journal::Action,
+    stored::journal::{Action, Failure},
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::{collections::BTreeMap, ops::Range};

@@ -6,8 +6,8 @@ use crate::sim::{
     world::World,
 };
 use group0_operator::testing::{
-    plan::act::Failure, scylla::procedure::writes::is_in_recovery_mode,
-    stored::journal::DatabaseTask,
+    scylla::procedure::writes::is_in_recovery_mode,
+    stored::journal::{DatabaseTask, Failure},
 };
 use uuid::Uuid;
 

@@ -13,10 +13,10 @@ use crate::sim::{
 use group0_operator::testing::{
     crd::{Group0UpgradeStatus, Phase},
     observation::{HostId, Pod},
-    plan::act::{Failure, Stored},
+    plan::act::Stored,
     reconcile::{database::Observed, operator::Reconciled},
     scylla::inventory::RemoteNode,
-    stored::journal::{Action, MaintenanceTask},
+    stored::journal::{Action, Failure, MaintenanceTask},
 };
 use std::ops::Range;
 

@@ -5,7 +5,7 @@ use crate::sim::{
     server::{Host, Millis, Topology},
     world::World,
 };
-use group0_operator::testing::plan::act::Failure;
+use group0_operator::testing::stored::journal::Failure;
 
 /// When the request to move the topology arrives, the proof that all members are alive may have at
 /// most this age.

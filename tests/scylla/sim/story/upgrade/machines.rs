@@ -16,11 +16,13 @@ use crate::sim::{
 use futures::FutureExt as _;
 use group0_operator::testing::{
     cli::simulation,
-    observation::{HostId, Inspection, PodName, Service},
-    plan::act::Failure,
+    observation::{HostId, PodName},
     reconcile::act::Platform as _,
-    scylla::inventory::Server,
-    stored::journal::{Action, DatabaseTask, MaintenanceTask, Write},
+    scylla::{
+        instance::{Inspection, Service},
+        inventory::Server,
+    },
+    stored::journal::{Action, DatabaseTask, Failure, MaintenanceTask, Write},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde_json::Value;

@@ -31,9 +31,9 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     crd::Group0UpgradeStatus,
-    plan::act::{Failure, Stored},
+    plan::act::Stored,
     reconcile::database::Observed,
-    stored::journal::Action,
+    stored::journal::{Action, Failure},
 };
 use group0_testkit::dice::Dice;
 use serde::{Deserialize, Serialize};

@@ -11,10 +11,10 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     crd::{Group0UpgradeStatus, Phase},
-    observation::{Instance, PodState},
-    plan::act::Failure,
+    observation::PodState,
     reconcile::database::Observed,
-    stored::journal::Action,
+    scylla::instance::Instance,
+    stored::journal::{Action, Failure},
 };
 use serde_json::json;
 use std::net::IpAddr;

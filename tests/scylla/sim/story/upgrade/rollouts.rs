@@ -8,10 +8,10 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     crd::{Group0UpgradeStatus, Phase},
-    observation::{Part, PodState, Space},
-    plan::act::Failure,
+    observation::{Part, PodState},
     reconcile::database::Observed,
-    stored::journal::{Action, MaintenanceTask},
+    scylla::instance::Space,
+    stored::journal::{Action, Failure, MaintenanceTask},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;

@@ -18,11 +18,13 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     cli::simulation,
-    observation::{HostId, Inspection, PodName, Service, StartFailure},
-    plan::act::Failure,
+    observation::{HostId, PodName},
     reconcile::act::Platform as _,
-    scylla::inventory::Server,
-    stored::journal::{Action, DatabaseTask, Install, MaintenanceTask},
+    scylla::{
+        instance::{Inspection, Service, StartFailure},
+        inventory::Server,
+    },
+    stored::journal::{Action, DatabaseTask, Failure, Install, MaintenanceTask},
 };
 use k8s_openapi::jiff::Timestamp;
 use serde_json::Value;

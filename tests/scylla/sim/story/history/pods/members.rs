@@ -17,8 +17,7 @@ use crate::sim::{
 use group0_operator::testing::{
     cli::simulation::Volumes,
     crd::{ConfirmedDead, Group0UpgradeStatus, Phase},
-    observation::Pvc,
-    stored::journal::DatabaseTask,
+    stored::{journal::DatabaseTask, names::Pvc},
 };
 
 const LEFT: &str = "ClaimOfRemovedHost";

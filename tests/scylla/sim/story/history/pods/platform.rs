@@ -15,14 +15,14 @@ use crate::sim::{
 use group0_operator::testing::{
     cli::simulation::{BoundPvc, Volumes},
     crd::Group0Upgrade,
-    observation::{self, HostId, Instance, Part, PodState, Set, Space},
-    plan::act::Failure,
+    observation::{self, HostId, Part, PodState, Set},
     reconcile::{act::Platform as _, database::Observed},
     scylla::{
         NodeView,
+        instance::{Instance, Space},
         inventory::{Pods, RemoteNode},
     },
-    stored::journal::Action,
+    stored::journal::{Action, Failure},
 };
 use group0_testkit::observed::{known, new_pod};
 use std::iter::empty;

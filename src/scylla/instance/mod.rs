@@ -1,9 +1,25 @@
-//! The facts about the pod of a ScyllaDB node that a rollout or a recovery needs.
+//! How one node is installed and run: its configuration, its packages and its disk. In Kubernetes, that
+//! is also the [`Layout`] of its pod.
 
-use super::{Inspection, Space, Traffic};
+pub(crate) mod command_settings;
+mod inspection;
+mod layout;
+mod packages;
+mod space;
+mod storage;
+
+pub use inspection::{Configuration, InEffect, Inspection, Service, StartFailure};
+pub(crate) use layout::{
+    Arguments, FileSource, Layout, Layouts, Reading, SeedRole, Server, StopHook, Updater, User,
+    Webhook,
+};
+pub use packages::Packages;
+pub use space::Space;
+pub(crate) use storage::{Backing, Mount, PvcState, Storage};
+
+use crate::stored::{names::Pvc, traffic::Traffic};
 use group0_types::HostId;
 use k8s_openapi::jiff::Timestamp;
-use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 
 /// The pod of one node, with its PVCs and its Service. The pod itself may be missing.
@@ -93,13 +109,4 @@ pub enum Seeding {
     InTemplate,
     /// scylla-operator takes the addresses of pods as seeds, and this pod has none, or is about to lose it.
     NoAddress,
-}
-
-/// A PersistentVolumeClaim. A later one with the same name has another UID.
-#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Pvc {
-    /// Its name.
-    pub name: String,
-    /// Its UID.
-    pub uid: String,
 }

@@ -2,7 +2,8 @@
 //!
 //! `--save` writes it to a file, so a field must keep its name, and none may hold a secret.
 
-use super::{Mount, PodName, Storage};
+use super::{Mount, Storage};
+use crate::observation::PodName;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt};
 

@@ -67,7 +67,7 @@ impl Runbook {
     /// Returns the path of its page in the manual.
     pub const fn page(self, deployment: Deployment) -> &'static str {
         match (self, deployment) {
-            (Self::Findings, _) => crate::text::manual::SCYLLA_FINDINGS,
+            (Self::Findings, _) => super::manual::SCYLLA_FINDINGS,
             (Self::Upgrade, Deployment::Machines) => "scylladb/upgrade",
             (Self::Upgrade, Deployment::Pods) | (Self::UpgradeOfPods, _) => {
                 "scylladb/upgrade-kubernetes"

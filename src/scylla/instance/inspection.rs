@@ -74,7 +74,7 @@ pub struct Configuration {
     /// Whether its ConfigMap lacks it, although the pods need it.
     pub(crate) is_missing: bool,
     /// Its ConfigMap, if another tool writes that.
-    pub(crate) shared: Option<super::Shared>,
+    pub(crate) shared: Option<crate::observation::Shared>,
     /// The line at which it stops being YAML.
     pub(crate) invalid_line: Option<u64>,
 }
