@@ -5,7 +5,7 @@ use super::{hosts, input::PlanInput, node::ObservedNode, quorum::Voters};
 use crate::{
     crd::Phase,
     observation::{
-        KubernetesNode, Pod, PodName, Procedure, UpgradeState, UpgradeStep, Wait, WaitKind,
+        KubernetesNode, NodeName, Pod, Procedure, UpgradeState, UpgradeStep, Wait, WaitKind,
     },
     plan::{Plan, blocker::Blocker, timing::signed},
     stored::journal::StallClass,
@@ -281,7 +281,7 @@ fn stray_recovery(input: &PlanInput<'_>) -> Option<(StallClass, String)> {
 
 /// Returns a node that is in recovery mode although group 0 works without that node. This function
 /// is called only while no recovery plan is active.
-pub(super) fn stray<'a>(input: &PlanInput<'a>) -> Option<(&'a PodName, &'a ObservedNode)> {
+pub(super) fn stray<'a>(input: &PlanInput<'a>) -> Option<(&'a NodeName, &'a ObservedNode)> {
     let mut nodes = input.members();
     let stray = nodes
         .find(|(_, node)| node.state == Ok(UpgradeState::Recovery) || node.evidence.in_recovery)?;

@@ -5,7 +5,7 @@
 use super::{health::Member, input::PlanInput, restart};
 use crate::{
     crd::Phase,
-    observation::{GroupId, PodName, Procedure, UpgradeState, Wait},
+    observation::{GroupId, NodeName, Procedure, UpgradeState, Wait},
     plan::{Plan, blocker::Blocker},
     stored::journal::{Action, Journal},
 };
@@ -124,7 +124,7 @@ pub(super) fn not_one_group(members: &[Member<'_>]) -> Vec<Blocker> {
 fn not_in_group(
     of: &Member<'_>,
     members: &[Member<'_>],
-    first: Option<(&PodName, GroupId)>,
+    first: Option<(&NodeName, GroupId)>,
 ) -> Vec<Blocker> {
     let not_voter =
         |m: &Member<'_>| Blocker::NotVoter { node: m.name.clone(), of: of.name.clone() };

@@ -10,7 +10,7 @@
 
 use super::{health::Member, input::PlanInput};
 use crate::{
-    observation::{PodName, UpgradeState},
+    observation::{NodeName, UpgradeState},
     plan::blocker::Blocker,
 };
 
@@ -19,7 +19,7 @@ use crate::{
 /// states that are acceptable for a node.
 pub(super) fn blockers(
     input: &PlanInput<'_>,
-    next: Option<&PodName>,
+    next: Option<&NodeName>,
     allowed: &[UpgradeState],
 ) -> Vec<Blocker> {
     let mut waiting = Vec::new();

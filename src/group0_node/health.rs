@@ -7,14 +7,14 @@ use super::{
 };
 use crate::plan::timing::answer_max;
 use crate::{
-    observation::{Pod, PodName, PodState, UpgradeState},
+    observation::{NodeName, Pod, PodState, UpgradeState},
     plan::{blocker::Blocker, timing::signed},
 };
 
 /// A node that answers, in a running pod.
 #[derive(Clone, Copy)]
 pub(super) struct Member<'a> {
-    pub name: &'a PodName,
+    pub name: &'a NodeName,
     pub pod: &'a Pod,
     pub node: &'a ObservedNode,
 }
@@ -48,7 +48,7 @@ impl Member<'_> {
 
 /// Returns an error if this release of the operator does not know the upgrade state that the node
 /// reports.
-pub(super) fn recognized(name: &PodName, node: &ObservedNode) -> Result<(), Blocker> {
+pub(super) fn recognized(name: &NodeName, node: &ObservedNode) -> Result<(), Blocker> {
     match &node.state {
         Err(state) => Err(Blocker::UnknownNodeState { node: name.clone(), state: state.clone() }),
         Ok(_) => Ok(()),
@@ -58,7 +58,7 @@ pub(super) fn recognized(name: &PodName, node: &ObservedNode) -> Result<(), Bloc
 impl<'a> PlanInput<'a> {
     /// Returns the nodes that answer. Skips permanently removed nodes, because they still report
     /// the group from which they were removed.
-    pub(super) fn members(&self) -> impl Iterator<Item = (&'a PodName, &'a ObservedNode)> {
+    pub(super) fn members(&self) -> impl Iterator<Item = (&'a NodeName, &'a ObservedNode)> {
         let (age_max, removed) = (answer_max(self.spec), &self.cluster.removed);
         let answering = self
             .observed
@@ -77,7 +77,7 @@ impl<'a> PlanInput<'a> {
     /// removed. Otherwise returns which of these conditions fails.
     pub(super) fn answering<'b>(
         &self,
-        name: &'b PodName,
+        name: &'b NodeName,
         view: &'b NodeView,
     ) -> Result<Member<'b>, Blocker> {
         let unknown = |why: String| Blocker::NodeUnknown { node: name.clone(), why };
@@ -116,7 +116,7 @@ impl<'a> PlanInput<'a> {
     /// old, or if the operator already knows of a newer version of the pod.
     pub(super) fn current_pod<'b>(
         &self,
-        name: &PodName,
+        name: &NodeName,
         view: &'b NodeView,
     ) -> Result<&'b Pod, String> {
         let pod = self.fresh(&view.pod)?;
@@ -133,7 +133,7 @@ impl<'a> PlanInput<'a> {
     /// flag. If one of these conditions fails, returns that condition as the error.
     pub(super) fn healthy<'b>(
         &self,
-        name: &'b PodName,
+        name: &'b NodeName,
         view: &'b NodeView,
     ) -> Result<Member<'b>, Blocker> {
         let member = self.answering(name, view)?;
@@ -155,7 +155,7 @@ impl<'a> PlanInput<'a> {
     ///   help.
     /// - The pod is terminating. Kubernetes recreates it anyway.
     /// - Nothing is known about the pod.
-    pub(super) fn needs_restart(&self, name: &PodName, view: &NodeView) -> bool {
+    pub(super) fn needs_restart(&self, name: &NodeName, view: &NodeView) -> bool {
         match self.healthy(name, view) {
             Ok(_)
             | Err(
@@ -180,6 +180,6 @@ impl<'a> PlanInput<'a> {
     }
 }
 
-fn not_ready(name: &PodName, why: &str) -> Blocker {
+fn not_ready(name: &NodeName, why: &str) -> Blocker {
     Blocker::PodNotReady { node: name.clone(), why: why.into() }
 }

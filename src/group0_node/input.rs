@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     crd::{Group0UpgradeSpec, Phase},
-    observation::{Part, Pod, PodName, Set},
+    observation::{NodeName, Part, Pod, Set},
     plan::{Plan, RECONCILE_EVERY, Report, blocker::Blocker, racks::Racks, timing::answer_max},
     stored::journal::Journal,
 };
@@ -41,12 +41,12 @@ impl<'a> PlanInput<'a> {
     }
 
     /// The pod as it was observed, however long ago.
-    pub fn pod(&self, name: &PodName) -> Option<&'a Pod> {
+    pub fn pod(&self, name: &NodeName) -> Option<&'a Pod> {
         self.observed.nodes.get(name)?.pod.known()
     }
 
     /// The last status of the node, however old.
-    pub fn node(&self, name: &PodName) -> Option<&'a ObservedNode> {
+    pub fn node(&self, name: &NodeName) -> Option<&'a ObservedNode> {
         self.observed.nodes.get(name)?.node.known()
     }
 

@@ -8,7 +8,7 @@ use super::{
     node::{NodeView, Observation},
 };
 use crate::{
-    observation::{Part, PodName, Set},
+    observation::{NodeName, Part, Set},
     plan::{Plan, RECONCILE_EVERY, blocker::Blocker},
     stored::journal::{Action, Intent, Journal},
 };
@@ -16,7 +16,7 @@ use k8s_openapi::jiff::Timestamp;
 
 /// Returns a blocker if a newer operator has taken over.
 pub(super) fn newer_operator(input: &PlanInput<'_>) -> Option<Blocker> {
-    let newer = |(name, view): (&PodName, &NodeView)| {
+    let newer = |(name, view): (&NodeName, &NodeView)| {
         let epoch = view.node.known()?.epoch;
         (epoch > input.journal.epoch).then(|| Blocker::NewerOperator { node: name.clone(), epoch })
     };
@@ -98,7 +98,7 @@ pub(super) fn matters(input: &PlanInput<'_>, plan: &Plan, intent: &Intent) -> bo
         return false;
     }
     let Some(recovery) = plan.journal.active_recovery() else { return true };
-    let is_survivor = |node: &PodName| {
+    let is_survivor = |node: &NodeName| {
         input.journal.node(node).host.is_some_and(|host| recovery.plan.survivors.contains(&host))
     };
     intent.action.pod().is_none_or(is_survivor)
@@ -153,11 +153,11 @@ fn waiting_for(input: &PlanInput<'_>, mut plan: Plan, action: &Action) -> Plan {
 pub(super) fn is_over(seen: &Observation, intent: &Intent) -> bool {
     let sets = || seen.sets.iter().filter_map(Part::known);
     let known =
-        |name: &PodName| seen.nodes.get(name).map(|view| (view.pod.known(), view.node.known()));
+        |name: &NodeName| seen.nodes.get(name).map(|view| (view.pod.known(), view.node.known()));
 
     // Only an observation of every StatefulSet shows that something has left.
     let is_whole = !seen.sets.is_empty() && sets().count() == seen.sets.len();
-    let is_gone = |name: &PodName| is_whole && !seen.nodes.contains_key(name);
+    let is_gone = |name: &NodeName| is_whole && !seen.nodes.contains_key(name);
     let is_unlisted = |name: &str| is_whole && sets().all(|set| set.name != name);
 
     match &intent.action {
@@ -203,7 +203,7 @@ pub(super) fn is_free(input: &PlanInput<'_>, plan: &Plan) -> bool {
 }
 
 fn claiming(input: &PlanInput<'_>) -> Vec<Action> {
-    let unclaimed = |(name, view): (&PodName, &NodeView)| {
+    let unclaimed = |(name, view): (&NodeName, &NodeView)| {
         // Skip nodes that do not answer: they cannot receive the operator's epoch, and the plan
         // does not wait for them here.
         let epoch = input.fresh(&view.node).ok()?.epoch;
@@ -272,7 +272,7 @@ mod tests {
 
     #[test]
     fn an_action_ends_with_its_pod_or_statefulset_only_if_every_statefulset_is_read() {
-        let node = PodName::new(0, "db", 3);
+        let node = NodeName::new(0, "db", 3);
         let actions = [
             Action::lost_recreate(&node),
             Action::lost_template("db"),

@@ -3,7 +3,7 @@
 use super::{guard, input::PlanInput, node::NodeView, restart};
 use crate::{
     crd::{Mode, OtherWriter, Phase},
-    observation::PodName,
+    observation::NodeName,
     plan::Plan,
 };
 use std::cmp::Reverse;
@@ -66,7 +66,7 @@ fn pods_to_recreate(
     input: &PlanInput<'_>,
     needs_recreation: impl Fn(bool, bool) -> bool,
 ) -> impl Iterator<Item = String> {
-    let mut pods: Vec<(&PodName, &NodeView)> = input
+    let mut pods: Vec<(&NodeName, &NodeView)> = input
         .observed
         .nodes
         .iter()

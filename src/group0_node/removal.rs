@@ -8,7 +8,7 @@
 use super::{input::PlanInput, intents::is_free, node::ObservedNode};
 use crate::{
     crd::RecoveryMode,
-    observation::{KubernetesNode, Pod, PodName, PodState, UpgradeState},
+    observation::{KubernetesNode, NodeName, Pod, PodState, UpgradeState},
     plan::{Plan, blocker::Remover, record::unresponsive::still_holds_its_pod},
     stored::journal::Action,
 };
@@ -68,7 +68,7 @@ pub(super) fn replace(input: &PlanInput<'_>, plan: &mut Plan) {
 /// - The loss of its host is proven.
 /// - No host answers from the pod now.
 /// - No other host has answered from the pod since the loss.
-fn free_places<'a>(input: &PlanInput<'a>) -> Vec<&'a PodName> {
+fn free_places<'a>(input: &PlanInput<'a>) -> Vec<&'a NodeName> {
     let open = input.journal.unresponsive.iter().filter(|(host, record)| {
         input.cluster.removed.contains(*host)
             && !record.replaced
@@ -89,7 +89,7 @@ fn free_places<'a>(input: &PlanInput<'a>) -> Vec<&'a PodName> {
 /// - The pod does not run.
 ///
 /// In all other cases the pod may belong to a new member that has not answered yet.
-pub(super) fn is_left_behind(input: &PlanInput<'_>, name: &PodName) -> bool {
+pub(super) fn is_left_behind(input: &PlanInput<'_>, name: &NodeName) -> bool {
     let is_same = |pod: &Pod| input.journal.node(name).host_pod.as_ref() == Some(&pod.uid);
     let is_lost = |pod: &Pod| {
         pod.volume_gone

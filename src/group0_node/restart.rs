@@ -5,7 +5,7 @@
 use super::{gate, input::PlanInput, node::NodeView};
 use crate::{
     crd::Phase,
-    observation::{Part, Pod, PodName, PodState, Set, UpgradeState},
+    observation::{NodeName, Part, Pod, PodState, Set, UpgradeState},
     plan::{Plan, blocker::Blocker, timing::after, window},
     stored::journal::{Action, Intent, Journal},
 };
@@ -16,7 +16,7 @@ use std::{cmp::Reverse, time::Duration};
 /// cannot be read, the operator knows neither which pod to restart next nor whether all pods have
 /// the Raft flag.
 pub(super) fn unreadable_pods(input: &PlanInput<'_>) -> Option<Vec<Blocker>> {
-    let unreadable = |(name, view): (&PodName, &NodeView)| {
+    let unreadable = |(name, view): (&NodeName, &NodeView)| {
         let why = input.current_pod(name, view).err()?;
         Some(Blocker::NodeUnknown { node: name.clone(), why })
     };
@@ -30,8 +30,8 @@ pub(super) fn unreadable_pods(input: &PlanInput<'_>) -> Option<Vec<Blocker>> {
 pub(super) fn next_pod<'a>(
     input: &PlanInput<'a>,
     needs_recreation: impl Fn(&Pod) -> bool,
-) -> Option<(&'a PodName, &'a NodeView)> {
-    let order = |name: &PodName, view: &NodeView| {
+) -> Option<(&'a NodeName, &'a NodeView)> {
+    let order = |name: &NodeName, view: &NodeView| {
         (!input.needs_restart(name, view), name.rack, Reverse(name.ordinal))
     };
     let candidates = input
@@ -46,7 +46,7 @@ pub(super) fn next_pod<'a>(
 /// Returns `None` if the node is healthy or needs a restart.
 pub(super) fn still_starting(
     input: &PlanInput<'_>,
-    name: &PodName,
+    name: &NodeName,
     view: &NodeView,
 ) -> Option<Blocker> {
     input.healthy(name, view).err().filter(|_| !input.needs_restart(name, view))
@@ -58,7 +58,7 @@ pub(super) fn still_starting(
 pub(super) fn recreate_gated(
     input: &PlanInput<'_>,
     phase: Phase,
-    (name, view): (&PodName, &NodeView),
+    (name, view): (&NodeName, &NodeView),
     allowed: &[UpgradeState],
 ) -> Plan {
     if view.pod.known().is_some_and(|pod| matches!(pod.state, PodState::Broken(_))) {
@@ -148,7 +148,7 @@ pub(super) fn templates_first(input: &PlanInput<'_>, phase: Phase, flag: bool) -
 pub(super) fn recreate(
     input: &PlanInput<'_>,
     phase: Phase,
-    name: &PodName,
+    name: &NodeName,
     view: &NodeView,
 ) -> Plan {
     let mut plan = input.wait(phase, Vec::new());
@@ -175,7 +175,7 @@ pub(super) fn flagged<'a>(input: &PlanInput<'a>) -> impl Iterator<Item = &'a Pod
 /// Returns the plan that recreates a pod which could not run, once the template of this pod has
 /// changed.
 pub(super) fn recreate_corrected(input: &PlanInput<'_>, phase: Phase) -> Option<Plan> {
-    let is_correctable = |(name, view): &(&PodName, &NodeView)| {
+    let is_correctable = |(name, view): &(&NodeName, &NodeView)| {
         let (Ok(pod), Ok(set)) = (input.current_pod(name, view), input.set_of(name.rack)) else {
             return false;
         };

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     crd::{Phase, RecoveryMode},
-    observation::{PodName, Procedure},
+    observation::{NodeName, Procedure},
     plan::{Plan, Stall, blocker::Blocker, timing::after, window},
     stored::journal::{Action, Intent, RecoveryStep, StallClass},
 };
@@ -129,7 +129,7 @@ fn act_on(input: &PlanInput<'_>, plan: &mut Plan, class: StallClass, is_complete
 fn end_stray_recovery(
     input: &PlanInput<'_>,
     plan: &mut Plan,
-    (name, node): (&PodName, &ObservedNode),
+    (name, node): (&NodeName, &ObservedNode),
 ) {
     let is_stored = node.evidence.recovery_stored;
     plan.report.blockers.insert(0, Blocker::StrayMarker { node: name.clone(), is_stored });
@@ -166,7 +166,7 @@ fn recover(input: &PlanInput<'_>, plan: &mut Plan, class: StallClass) {
 /// Restarts one of these nodes in place, to end a stall. Each node is restarted for this purpose at
 /// most once per run; the first eligible node is chosen. Does nothing unless all nodes serve
 /// clients, `spec.window` is open, and no earlier action can still take effect.
-fn restart_once(input: &PlanInput<'_>, plan: &mut Plan, candidates: Vec<PodName>) {
+fn restart_once(input: &PlanInput<'_>, plan: &mut Plan, candidates: Vec<NodeName>) {
     let all_serve =
         input.observed.nodes.iter().all(|(name, view)| input.healthy(name, view).is_ok());
     let first = candidates.into_iter().find(|name| input.journal.node(name).restarts == 0);
@@ -189,7 +189,7 @@ fn restart_once(input: &PlanInput<'_>, plan: &mut Plan, candidates: Vec<PodName>
     restart(input, plan, &name, node);
 }
 
-fn restart(input: &PlanInput<'_>, plan: &mut Plan, name: &PodName, node: &ObservedNode) {
+fn restart(input: &PlanInput<'_>, plan: &mut Plan, name: &NodeName, node: &ObservedNode) {
     let action = Action::Restart { node: name.clone(), generation: node.generation };
     plan.journal.last_restart =
         Some(Intent { action: action.clone(), epoch: input.journal.epoch, at: input.now });

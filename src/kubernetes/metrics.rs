@@ -292,7 +292,7 @@ mod tests {
     use super::*;
     use crate::{
         crd::Stall,
-        observation::{HostId, PodName},
+        observation::{HostId, NodeName},
     };
     use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
 
@@ -359,7 +359,7 @@ mod tests {
             name: name.into(),
             why: String::new(),
         };
-        let pod = |ordinal| PodName::new(0, "db", ordinal);
+        let pod = |ordinal| NodeName::new(0, "db", ordinal);
         let foreign = Blocker::ForeignGroup { node: pod(3), other: pod(0) };
         metrics.reconciled(&object, &[unproven("db-1"), unproven("db-2"), foreign], &status);
         assert_eq!(on(&metrics, "recovery_blocked").len(), 2, "{}", metrics.text());

@@ -12,7 +12,7 @@ use crate::{
     crd::{FLAG, HOLD},
     error::Error,
     group0_node::{NodeView, ObservedNode},
-    observation::{KubernetesNode, Part, Pod, PodName, PodState},
+    observation::{KubernetesNode, NodeName, Part, Pod, PodState},
     stored::journal::Failure,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -59,7 +59,7 @@ pub struct Cluster {
 #[derive(Debug)]
 pub struct Node {
     index: u32,
-    name: PodName,
+    name: NodeName,
     folder: PathBuf,
     cluster: Cluster,
     process: Process,
@@ -130,7 +130,7 @@ impl Node {
     /// of a new node does not set the Raft flag (`consistent_cluster_management`).
     pub fn open(
         index: u32,
-        name: PodName,
+        name: NodeName,
         folder: PathBuf,
         cluster: Cluster,
     ) -> Result<Self, Error> {
@@ -169,7 +169,7 @@ impl Node {
     }
 
     /// The name of the pod that the node stands for.
-    pub fn name(&self) -> &PodName {
+    pub fn name(&self) -> &NodeName {
         &self.name
     }
 

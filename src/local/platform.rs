@@ -11,7 +11,7 @@ use crate::{
     crd::Group0UpgradeStatus,
     error::Error,
     group0_node::Observation,
-    observation::{Environment, Object, Part, PodName},
+    observation::{Environment, NodeName, Object, Part},
     plan::act::{Event, Order, Stored},
     reconcile::{act::Platform, database::Observed, status::journal},
     stored::journal::{Action, Failure},
@@ -25,7 +25,7 @@ pub struct LocalPlatform {
     /// The folder of the cluster.
     pub folder: Folder,
     /// The nodes, by the names of their pods.
-    pub nodes: BTreeMap<PodName, Node>,
+    pub nodes: BTreeMap<NodeName, Node>,
     /// The object with its status.
     pub object: LocalObject,
     /// The file that stands for the StatefulSet.
@@ -80,7 +80,7 @@ impl LocalPlatform {
     fn try_open_nodes(&mut self, count: u32, cluster: &Cluster) -> Result<(), Error> {
         let stateful_set = self.set_name();
         for index in 0..count {
-            let name = PodName::new(0, &stateful_set, index);
+            let name = NodeName::new(0, &stateful_set, index);
             let node = Node::open(index, name.clone(), self.folder.node(index), cluster.clone())?;
             self.nodes.insert(name, node);
         }
@@ -100,13 +100,13 @@ impl LocalPlatform {
         self.object.last().spec.cluster_ref.stateful_sets.first().cloned().unwrap_or_default()
     }
 
-    fn node(&mut self, name: &PodName) -> Result<&mut Node, Failure> {
+    fn node(&mut self, name: &NodeName) -> Result<&mut Node, Failure> {
         self.nodes
             .get_mut(name)
             .ok_or_else(|| Failure::Refused(format!("{name}: no such node in this folder")))
     }
 
-    async fn admin(&self, name: &PodName) -> Result<Admin, Failure> {
+    async fn admin(&self, name: &NodeName) -> Result<Admin, Failure> {
         let node = self
             .nodes
             .get(name)
@@ -128,7 +128,7 @@ impl LocalPlatform {
 
     /// Writes every row of the node's schema to a file, including the row's timestamps. Each run of
     /// the upgrade uses separate files.
-    async fn back_up(&self, node: &PodName, run_id: &str) -> Result<(), Failure> {
+    async fn back_up(&self, node: &NodeName, run_id: &str) -> Result<(), Failure> {
         let admin = self.admin(node).await?;
         let folder = self.folder.path().join("backup").join(run_id);
         let unknown =

@@ -4,7 +4,7 @@
 use super::Census;
 use crate::{
     crd::{Admission, MemberStatus, MemberVolume},
-    observation::{NodeFacts, PodName},
+    observation::{NodeFacts, NodeName},
 };
 use std::collections::BTreeSet;
 
@@ -103,13 +103,13 @@ impl<N: NodeFacts> Census<'_, N> {
     }
 
     /// Returns none while the pod is missing, or one of its PVCs is not bound.
-    fn volumes_in(&self, pod: &PodName) -> &[MemberVolume] {
+    fn volumes_in(&self, pod: &NodeName) -> &[MemberVolume] {
         self.places.volumes.get(pod).map_or(&[], Vec::as_slice)
     }
 }
 
 /// The pod of a host that a recovery has removed stays released afterwards, until it gets new volumes.
-fn was_released(before: Option<&Admission>, pod: &PodName, volumes: &[MemberVolume]) -> bool {
+fn was_released(before: Option<&Admission>, pod: &NodeName, volumes: &[MemberVolume]) -> bool {
     let Some(before) = before else { return false };
     let is_released = |volume: &MemberVolume| before.removable_volumes.contains(&volume.name);
 

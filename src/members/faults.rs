@@ -3,7 +3,7 @@
 use super::{Census, runbook};
 use crate::{
     crd::{Dialect, MemberStatus},
-    observation::{HostId, NodeFacts, PodName},
+    observation::{HostId, NodeFacts, NodeName},
     text::{listed, manual},
 };
 use serde_json::json;
@@ -186,7 +186,7 @@ impl<N: NodeFacts> Census<'_, N> {
         let is_unplaced = |(host, member): &(&HostId, &MemberStatus)| {
             member.pod_name.is_none() && !self.seen_up.contains(host)
         };
-        let is_vacant = |pod: &&PodName| {
+        let is_vacant = |pod: &&NodeName| {
             self.members.values().all(|member| member.pod_name.as_ref() != Some(&pod.name))
         };
 

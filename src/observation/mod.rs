@@ -12,7 +12,7 @@ mod pod;
 mod set;
 mod writer;
 
-pub use crate::stored::names::PodName;
+pub use crate::stored::names::NodeName;
 pub use environment::Environment;
 pub(crate) use facts::NodeFacts;
 pub use group0_types::{
@@ -73,7 +73,7 @@ pub struct Observation<N> {
     /// The PodDisruptionBudgets that select any of the pods.
     pub budgets: Part<Vec<String>>,
     /// Each member of the cluster.
-    pub nodes: BTreeMap<PodName, NodeView<N>>,
+    pub nodes: BTreeMap<NodeName, NodeView<N>>,
     /// The objects around the pods.
     pub environment: Environment,
 }

@@ -1,6 +1,6 @@
 //! The pods and volumes of the members.
 
-use super::{HostId, PodName};
+use super::{HostId, NodeName};
 use crate::crd::{Dialect, Group0UpgradeStatus, MemberStatus, MemberVolume, ProtectedSet};
 use k8s_openapi::jiff::Timestamp;
 use std::{
@@ -21,9 +21,9 @@ pub(crate) struct Places {
     /// Those of them whose claim may still be bound to their volume.
     pub claimed: BTreeSet<HostId>,
     /// The volumes to which the claims of each pod are bound, as far as they can be read.
-    pub volumes: BTreeMap<PodName, Vec<MemberVolume>>,
+    pub volumes: BTreeMap<NodeName, Vec<MemberVolume>>,
     /// When the youngest claim of each pod was created.
-    pub claimed_at: BTreeMap<PodName, Timestamp>,
+    pub claimed_at: BTreeMap<NodeName, Timestamp>,
     /// The members of which a volume was deleted together with its data.
     pub wiped: BTreeSet<HostId>,
     /// The pods that may run a node, in StatefulSets that no `Group0Upgrade` has.
@@ -31,7 +31,7 @@ pub(crate) struct Places {
     /// The StatefulSets of the cluster, without their removable ordinals.
     pub sets: Vec<ProtectedSet>,
     /// The pods whose server has never started, and cannot start now.
-    pub stuck: BTreeSet<PodName>,
+    pub stuck: BTreeSet<NodeName>,
     /// The volumes whose pod is neither wanted nor present, each with the name of that pod.
     pub spare_volumes: BTreeMap<String, String>,
 }

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     crd::{FLAG, HOLD},
-    observation::{HostId, PodName, UpgradeState},
+    observation::{HostId, NodeName, UpgradeState},
     stored::journal::{Action, ReplanEvent, ReplanReason},
     text::runbook::{Deployment, Runbook},
 };
@@ -37,7 +37,7 @@ pub enum Ends {
 /// The values of a row besides its name.
 struct Row<'a> {
     text: String,
-    node: Option<&'a PodName>,
+    node: Option<&'a NodeName>,
     page: Option<&'static str>,
     how_to: Option<&'static str>,
     refuses_recovery: bool,
@@ -49,7 +49,7 @@ fn row<'a>(text: impl Into<String>) -> Row<'a> {
 
 impl<'a> Row<'a> {
     /// Sets the node that the reason concerns.
-    const fn of(mut self, node: &'a PodName) -> Self {
+    const fn of(mut self, node: &'a NodeName) -> Self {
         self.node = Some(node);
         self
     }
@@ -189,7 +189,7 @@ blockers! {
     )),
     /// The next step depends on the `scylla.yaml` with which a ScyllaDB node would start. Ends when its
     /// ConfigMap can be read.
-    ConfigurationUnread { node: PodName, why: String }: ByItself => row(format!(
+    ConfigurationUnread { node: NodeName, why: String }: ByItself => row(format!(
         "the next step needs scylla.yaml of {node}, which cannot be read: {why}"
     )).of(node),
     /// The next ScyllaDB pod of a roll must not stop. Ends when the cause in the message does.
@@ -222,7 +222,7 @@ blockers! {
         "scylla-operator may replace nodes of the StatefulSet {set} by itself: {remedy}"
     )),
     /// A repair or a topology change is under way on a node. Ends when it is finished.
-    WorkUnderWay { node: PodName, what: String }: ByItself => row(format!(
+    WorkUnderWay { node: NodeName, what: String }: ByItself => row(format!(
         "{node} reports that {what}: wait until this is finished"
     )).of(node),
     /// Too few nodes have received recent heartbeats from the members listed in the message. Before
@@ -287,7 +287,7 @@ blockers! {
     /// A node reports that another operator process with a newer epoch has taken over, so this
     /// process has stopped acting. Ends by itself, when an operator process takes over again with
     /// an even newer epoch.
-    NewerOperator { node: PodName, epoch: u64 }: AsSpecified => row(format!(
+    NewerOperator { node: NodeName, epoch: u64 }: AsSpecified => row(format!(
         "{node} reports that another operator process has taken over (epoch {epoch}), so this \
          process has stopped acting"
     )).of(node),
@@ -311,13 +311,13 @@ blockers! {
          {violation}. This is a defect of the operator: report it"
     )),
     /// The schema of a node is not backed up yet. Ends by itself, with the backup.
-    BackupPending { node: PodName }: ByItself => row(format!(
+    BackupPending { node: NodeName }: ByItself => row(format!(
         "the upgrade waits until the schema of {node} is backed up"
     )).of(node),
     /// The first pod that was restarted with `consistent_cluster_management` did not become ready,
     /// and the operator rolls this setting back. Ends when a person fixes the cause and then
     /// changes `spec` or the pod template.
-    CanaryFailed { node: PodName, why: String }: ByDecision => row(format!(
+    CanaryFailed { node: NodeName, why: String }: ByDecision => row(format!(
         "{node} did not become ready with consistent_cluster_management, so the operator rolls \
          this setting back. Cause: {why}. After you have fixed the cause, any change of spec or of \
          the pod template makes the operator try again"
@@ -392,18 +392,18 @@ blockers! {
 
     /// A pod cannot run with its present template. Ends when the template is corrected: the pod is
     /// then replaced at once.
-    PodBroken { node: PodName, why: String }: ByItself => row(format!(
+    PodBroken { node: NodeName, why: String }: ByItself => row(format!(
         "{node} cannot run with its pod template: {why}. Correct the template. The operator then \
          recreates the pod"
     )).of(node),
     /// A pod does not run. Ends when it runs again, or when its node is found to be [permanently
     /// lost](../node/stalls.md#nodedownrestartable).
-    PodDown { node: PodName, why: String }: ByItself => row(format!(
+    PodDown { node: NodeName, why: String }: ByItself => row(format!(
         "{node} does not run: {why}"
     )).of(node),
     /// A pod was deleted, and its Kubernetes node does not confirm that the pod has ended. Ends
     /// when the Kubernetes node answers, or when a person marks it as out of service.
-    PodHangs { node: PodName, kubernetes_node: String }: ByRepair => row(format!(
+    PodHangs { node: NodeName, kubernetes_node: String }: ByRepair => row(format!(
         "{node} was deleted, but its Kubernetes node {kubernetes_node} does not confirm that the \
          pod has ended. Bring {kubernetes_node} back, or make sure that it is powered off and then \
          run: kubectl taint nodes {kubernetes_node} \
@@ -411,23 +411,23 @@ blockers! {
     )).of(node),
     /// A pod is being started or stopped, or its node does not serve clients yet. Ends when the
     /// node serves clients.
-    PodNotReady { node: PodName, why: String }: ByItself => row(format!(
+    PodNotReady { node: NodeName, why: String }: ByItself => row(format!(
         "{node} is not ready: {why}"
     )).of(node),
     /// A pod or node does not answer, or its last answer is too old. Ends when it answers.
-    NodeUnknown { node: PodName, why: String }: ByItself => row(format!(
+    NodeUnknown { node: NodeName, why: String }: ByItself => row(format!(
         "the state of {node} is not known: {why}"
     )).of(node),
     /// A node reports an upgrade state that this release of the operator does not know. Ends when
     /// the operator is upgraded to a release that knows the state.
-    UnknownNodeState { node: PodName, state: String }: ByRepair => row(format!(
+    UnknownNodeState { node: NodeName, state: String }: ByRepair => row(format!(
         "{node} reports the upgrade state '{state}', which the running operator does not know: \
          install a newer release of the operator"
     )).of(node),
     /// A node runs without `consistent_cluster_management`, although its pod has this setting. Ends
     /// when the node has restarted with the setting. See [what to
     /// check](../node/stalls.md#wrongconfig).
-    FlagNotTaken { node: PodName }: ByItself => row(format!(
+    FlagNotTaken { node: NodeName }: ByItself => row(format!(
         "{node} runs without consistent_cluster_management, although its pod has this setting: \
          check that the container passes its environment to the node's process, then restart the \
          node"
@@ -436,37 +436,37 @@ blockers! {
     /// so its node could begin the upgrade by itself. This operator always sets the two together,
     /// so somebody else configured this pod. Ends when a person cancels the run, which removes
     /// `consistent_cluster_management`.
-    LeftoverRun { node: PodName }: ByRepair => row(format!(
+    LeftoverRun { node: NodeName }: ByRepair => row(format!(
         "{node} has consistent_cluster_management without consistent_cluster_management_hold, so \
          it could begin the upgrade by itself: set spec.cancel, wait for phase Cancelled, then \
          unset spec.cancel"
     )).of(node),
     /// A node does not see another node up. Ends by itself, when it sees that node up.
-    PeerSeesNodeDown { by: PodName, of: PodName }: ByItself => row(format!(
+    PeerSeesNodeDown { by: NodeName, of: NodeName }: ByItself => row(format!(
         "{by} does not see {of} up"
     )).of(of),
     /// A node has not noticed the restart of another node. Ends by itself, when it has noticed the
     /// restart.
-    PeerKnowsEarlierStart { by: PodName, of: PodName }: ByItself => row(format!(
+    PeerKnowsEarlierStart { by: NodeName, of: NodeName }: ByItself => row(format!(
         "{by} has not noticed the last restart of {of} yet"
     )).of(of),
     /// Two nodes have not compared their schemas since one of them last started. Ends by itself,
     /// when the two schemas have been compared.
-    SchemaNotExchanged { by: PodName, from: PodName }: ByItself => row(format!(
+    SchemaNotExchanged { by: NodeName, from: NodeName }: ByItself => row(format!(
         "{by} has not compared its schema with that of {from} since one of them last started"
     )).of(by),
     /// The clock of a node is off by more than a second. Ends when the clock is synchronized.
-    ClockOff { node: PodName, millis: i64 }: ByRepair => row(format!(
+    ClockOff { node: NodeName, millis: i64 }: ByRepair => row(format!(
         "the clock of {node} is off by {millis} ms, and at most 1000 ms are allowed: synchronize \
          the clock"
     )).of(node),
     /// A node has less than 64 MiB of free disk space. Ends when the node has at least 64 MiB.
-    DiskFull { node: PodName, free: u64 }: ByRepair => row(format!(
+    DiskFull { node: NodeName, free: u64 }: ByRepair => row(format!(
         "{node} has {} MiB of free disk space and needs 64 MiB: free some space",
         free >> 20
     )).of(node),
     /// Two nodes run different releases. Ends when all nodes run the same release.
-    ReleaseDiffers { node: PodName, other: PodName, releases: Box<[String; 2]> }: ByRepair =>
+    ReleaseDiffers { node: NodeName, other: NodeName, releases: Box<[String; 2]> }: ByRepair =>
         row(format!(
             "{node} runs release {}, {other} runs {}: bring all nodes to one release first",
             releases[0], releases[1]
@@ -474,31 +474,31 @@ blockers! {
     /// The nodes report a host that does not run in any pod of the StatefulSets. Ends when the host
     /// is [removed](../node/remove-a-node.md), or when this `Group0Upgrade` is replaced by one
     /// that also names the host's StatefulSet.
-    ForeignMembers { by: PodName, host: HostId }: ByRepair => row(format!(
+    ForeignMembers { by: NodeName, host: HostId }: ByRepair => row(format!(
         "{by} knows host {host}, which does not run in any pod of the listed StatefulSets. If the \
          host runs elsewhere, delete this Group0Upgrade and create one that names all \
          StatefulSets. If the host is permanently lost, remove it from the cluster"
     )).of(by).how_to("node/remove-a-node"),
     /// A node is in recovery mode. Ends when [its recovery is
     /// finished](../node/recover-by-hand.md#put-one-node-into-recovery-and-take-it-out).
-    InRecovery { node: PodName }: ByRepair => row(format!(
+    InRecovery { node: NodeName }: ByRepair => row(format!(
         "{node} is in recovery mode: finish its recovery first"
     )).of(node).how_to("node/recover-by-hand#put-one-node-into-recovery-and-take-it-out"),
     /// A node is in an upgrade state that is not expected now. Ends when the node has completed the
     /// upgrade, or when a person has [changed its state by hand](../node/recover-by-hand.md#put-one-node-into-recovery-and-take-it-out).
-    UnexpectedState { node: PodName, state: UpgradeState }: ByRepair => row(format!(
+    UnexpectedState { node: NodeName, state: UpgradeState }: ByRepair => row(format!(
         "{node} is in upgrade state {state}, which is not expected now: wait until it has \
          completed the upgrade, or change the state by hand"
     )).of(node).how_to("node/recover-by-hand#put-one-node-into-recovery-and-take-it-out"),
     /// A node has not enabled the cluster feature `SUPPORTS_RAFT_CLUSTER_MANAGEMENT` yet, and the
     /// upgrade cannot begin without it. Ends by itself, once every node advertises the feature.
-    FeatureNotEnabled { node: PodName }: ByItself => row(format!(
+    FeatureNotEnabled { node: NodeName }: ByItself => row(format!(
         "{node} has not enabled the cluster feature SUPPORTS_RAFT_CLUSTER_MANAGEMENT yet: it does \
          so once every node supports it"
     )).of(node),
     /// A node is in a step of its upgrade procedure. Ends by itself, when the condition in the
     /// message is met.
-    ProcedureRunning { node: PodName, step: String, waiting: String }: ByItself => row(
+    ProcedureRunning { node: NodeName, step: String, waiting: String }: ByItself => row(
         match step.as_str() {
             "" => format!("the upgrade of {node} has not started yet"),
             step if waiting.is_empty() => format!("the upgrade of {node} is in step {step}"),
@@ -508,18 +508,18 @@ blockers! {
     /// The upgrade procedure of a node has failed. Ends by itself, when a retry by the operator
     /// succeeds. If all retries fail, a person must [repair the
     /// node](../node/stalls.md#upgradefiberfailed).
-    UpgradeFiberFailed { node: PodName, cause: String }: ByItself => row(format!(
+    UpgradeFiberFailed { node: NodeName, cause: String }: ByItself => row(format!(
         "the upgrade of {node} has failed: {cause}. The operator retries it. If it keeps failing, \
          fix the cause and restart the node"
     )).of(node),
     /// A node that has completed the upgrade does not list another node as a voter of group 0 yet.
     /// Ends by itself, when the Raft configuration of the first node lists the second as a voter.
-    NotVoter { node: PodName, of: PodName }: ByItself => row(format!(
+    NotVoter { node: NodeName, of: NodeName }: ByItself => row(format!(
         "according to {of}, {node} is not a voter of group 0 yet"
     )).of(node),
     /// Two nodes are in different Raft groups, because one of them was recovered by hand without
     /// the other. Ends when [all nodes are recovered](../node/recovery-steps.md#freeze).
-    GroupsDiffer { node: PodName, other: PodName }: ByRepair => row(format!(
+    GroupsDiffer { node: NodeName, other: NodeName }: ByRepair => row(format!(
         "{node} and {other} are in different Raft groups, because one of them was recovered by \
          hand without the other: recover all nodes"
     )).of(node).how_to("node/recover-by-hand"),
@@ -577,12 +577,12 @@ blockers! {
     )).refuses_recovery("Freeze"),
     /// Two survivors belong to different Raft groups, because one of them was recovered by hand.
     /// Ends when [all nodes are recovered](../node/recovery-steps.md#freeze).
-    ForeignGroup { node: PodName, other: PodName }: ByRepair => row(format!(
+    ForeignGroup { node: NodeName, other: NodeName }: ByRepair => row(format!(
         "{node} and {other} belong to different Raft groups, and the operator cannot choose \
          between them: finish the recovery that was begun by hand"
     )).of(node).refuses_recovery("Freeze"),
     /// A member has not finished joining. Ends when the member has joined, or when it is removed.
-    StillJoining { node: PodName }: ByRepair => row(format!(
+    StillJoining { node: NodeName }: ByRepair => row(format!(
         "{node} has not finished joining the cluster: wait until it has, or remove it"
     )).of(node).refuses_recovery("Freeze"),
     /// The recovery plan is larger than nodes can store. Ends with a recovery [by
@@ -594,7 +594,7 @@ blockers! {
     /// A node has stored a recovery plan that is not in the status of this `Group0Upgrade`. Ends
     /// when this `Group0Upgrade` [withdraws](../node/recovery-steps.md#fence) its own recovery plan and
     /// makes a new one. A withdrawal is possible only before the plan's point of no return.
-    OtherPlan { node: PodName, number: u64, may_be_withdrawn: bool }: ByRepair => row(format!(
+    OtherPlan { node: NodeName, number: u64, may_be_withdrawn: bool }: ByRepair => row(format!(
         "{node} has stored recovery plan {number}, which is not the one in the status of this \
          Group0Upgrade. Find out who made the node's plan. {}",
         if *may_be_withdrawn {
@@ -615,7 +615,7 @@ blockers! {
     Returned { text: String }: ByItself => row(text).page("Approve"),
     /// The longest remaining Raft log lacks entries that are known to be committed. Ends when a
     /// lost host that has these entries is back, or when the guard is overridden.
-    DonorBehindKnownCommit { donor: PodName, index: u64, commit: u64 }: ByRepair => row(format!(
+    DonorBehindKnownCommit { donor: NodeName, index: u64, commit: u64 }: ByRepair => row(format!(
         "some committed schema changes exist only on lost hosts: index {commit} is known to be \
          committed, but the longest remaining Raft log (on {donor}) ends at index {index}. Bring a \
          lost host back. To continue without these changes instead, override \
@@ -638,7 +638,7 @@ blockers! {
     /// the person who is recovering the node has finished, or when [the stored `recovery` state is
     /// deleted](../node/stalls.md#strayrecovery). With mode `Automatic` the operator deletes
     /// this state after `recovery.deadAfter`.
-    StrayMarker { node: PodName, is_stored: bool }: ByRepair => row(if *is_stored {
+    StrayMarker { node: NodeName, is_stored: bool }: ByRepair => row(if *is_stored {
         format!(
             "{node} is in recovery mode without a recovery plan. If somebody is recovering it by \
              hand, let that person finish. Otherwise run DELETE value FROM system.scylla_local \
@@ -651,7 +651,7 @@ blockers! {
     }).of(node).page("StrayRecovery"),
     /// A permanently removed host is running, but its peers ignore it. Ends when the volume and the
     /// pod of this host are deleted.
-    ExcludedAlive { node: PodName, host: HostId }: ByRepair => row(format!(
+    ExcludedAlive { node: NodeName, host: HostId }: ByRepair => row(format!(
         "{node} runs host {host}, which was permanently removed from the cluster, so the other \
          nodes ignore it. To start a new node in its place, delete its volume claim and its pod"
     )).of(node).page("Replace"),
@@ -703,7 +703,7 @@ impl Blocker {
     }
 
     /// Returns the node that the reason concerns, if it concerns one.
-    pub fn node(&self) -> Option<&PodName> {
+    pub fn node(&self) -> Option<&NodeName> {
         self.row().node
     }
 

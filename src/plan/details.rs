@@ -3,7 +3,7 @@
 
 use crate::{
     crd::Protection,
-    observation::PodName,
+    observation::NodeName,
     stored::request::{Origin, Scope, Target},
     text::outline::{Entry, Section},
 };
@@ -35,7 +35,7 @@ pub(crate) struct ForStatus {
     pub remark: Option<String>,
     /// The lines of `status.protection`.
     pub protection: Vec<Protection>,
-    pub pods: BTreeMap<PodName, RolloutPod>,
+    pub pods: BTreeMap<NodeName, RolloutPod>,
     /// The value of `status.recovery.keepsGroup`.
     pub keeps_group: bool,
 }
@@ -51,17 +51,17 @@ pub(crate) struct RolloutPod {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Needs {
     /// The machines to inspect.
-    pub machines: BTreeSet<PodName>,
+    pub machines: BTreeSet<NodeName>,
     /// The nodes that restart. While there are any, a brief reading is enough.
-    pub awaited: BTreeSet<PodName>,
+    pub awaited: BTreeSet<NodeName>,
     /// Whether heartbeats and running repairs are read.
     pub heartbeats: bool,
     /// For how long the requests of clients are counted. That takes the place of the pause.
     pub traffic: Option<std::time::Duration>,
     /// The nodes whose latency is read with that count.
-    pub latencies: BTreeSet<PodName>,
+    pub latencies: BTreeSet<NodeName>,
     /// The nodes for which the user's check runs.
-    pub checks: BTreeSet<PodName>,
+    pub checks: BTreeSet<NodeName>,
     /// Whether the use of each pod's volume is read.
     pub space: bool,
 }

@@ -3,7 +3,7 @@
 
 use crate::{
     crd::{DueCommand, NodeRaft, Run},
-    observation::{HostId, NodeView, Observation, Pod, PodName, PodState},
+    observation::{HostId, NodeName, NodeView, Observation, Pod, PodState},
     text::outline::Section,
 };
 use k8s_openapi::jiff::Timestamp;
@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The state of a cluster. Where a yes or no is an `Option`, `None` means unknown.
 pub struct ClusterReport {
-    pub(crate) nodes: BTreeMap<PodName, NodeReport>,
+    pub(crate) nodes: BTreeMap<NodeName, NodeReport>,
     /// The permanently removed hosts. Their answers count for nothing.
     pub(crate) removed: BTreeSet<HostId>,
     /// The addresses of the members that run in none of the pods.

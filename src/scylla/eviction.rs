@@ -254,7 +254,7 @@ impl Eviction<'_> {
 fn a_pause_does_not_lift_the_protection_of_the_move() {
     use crate::{
         crd::{ClusterRef, Group0UpgradeSpec},
-        observation::PodName,
+        observation::NodeName,
     };
     let at = |second| Timestamp::from_second(second).unwrap();
     let refuses = |journal: &Journal, paused, second| {
@@ -271,7 +271,7 @@ fn a_pause_does_not_lift_the_protection_of_the_move() {
     (journal.point_of_no_return_at, journal.gate_held_since) = (Some(at(0)), Some(at(0)));
     assert!(!refuses(&journal, false, 1));
     journal.gate_held_since = None;
-    journal.nodes.entry(PodName::new(0, "db", 1)).or_default().last_attempt_at = Some(at(0));
+    journal.nodes.entry(NodeName::new(0, "db", 1)).or_default().last_attempt_at = Some(at(0));
     assert!(
         refuses(&journal, false, 59)
             && refuses(&journal, true, 500)

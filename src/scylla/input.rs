@@ -3,7 +3,7 @@
 use super::{inventory::Inventory, node::ScyllaNode, request::PlanRequest, state::State};
 use crate::{
     crd::{Phase, RollSpec, RolloutSpec},
-    observation::{Part, Pod, PodName, Set},
+    observation::{NodeName, Part, Pod, Set},
     plan::{RECONCILE_EVERY, Report, blocker::Blocker, racks::Racks, writers},
     stored::journal::Action,
 };
@@ -48,7 +48,7 @@ impl<'a> PlanInput<'a> {
     }
 
     /// Returns the last answer of this node, however old.
-    pub fn node(&self, name: &PodName) -> Option<&'a ScyllaNode> {
+    pub fn node(&self, name: &NodeName) -> Option<&'a ScyllaNode> {
         self.inventory.node(name)
     }
 
@@ -58,18 +58,18 @@ impl<'a> PlanInput<'a> {
     }
 
     /// Returns the answer of this node, unless it is too old.
-    pub fn fresh_node(&self, name: &PodName) -> Option<&'a ScyllaNode> {
+    pub fn fresh_node(&self, name: &NodeName) -> Option<&'a ScyllaNode> {
         self.fresh(self.inventory.answer(name)?).ok()
     }
 
     /// Returns the nodes whose answer is recent.
-    pub fn answering(self) -> impl DoubleEndedIterator<Item = (&'a PodName, &'a ScyllaNode)> {
+    pub fn answering(self) -> impl DoubleEndedIterator<Item = (&'a NodeName, &'a ScyllaNode)> {
         let nodes = self.inventory.nodes();
         nodes.filter_map(move |(name, answer)| Some((name, self.fresh(answer).ok()?)))
     }
 
     /// Returns the pod as it was observed, however long ago.
-    pub fn pod(&self, name: &PodName) -> Option<&'a Pod> {
+    pub fn pod(&self, name: &NodeName) -> Option<&'a Pod> {
         self.inventory.pod(name)
     }
 
@@ -81,7 +81,7 @@ impl<'a> PlanInput<'a> {
     }
 
     /// Returns the StatefulSet of this pod, if its present version can be read.
-    pub fn set_of(&self, pod: &PodName) -> Option<&'a Set> {
+    pub fn set_of(&self, pod: &NodeName) -> Option<&'a Set> {
         self.racks()?.get(pod.rack).ok()
     }
 

@@ -3,7 +3,7 @@
 
 use crate::{
     crd::Recovery,
-    observation::{HostId, PodName},
+    observation::{HostId, NodeName},
     stored::journal::{
         Action, FailedAction, Journal, RecoveryState, RolloutDefault, RolloutHistory, RunState,
         Work, change_key,
@@ -40,7 +40,7 @@ pub(crate) struct Known {
     pub set_versions: BTreeMap<String, u64>,
 
     /// The host that has answered last under each name.
-    pub hosts: BTreeMap<PodName, HostId>,
+    pub hosts: BTreeMap<NodeName, HostId>,
     /// The hosts that have answered as members. They tell the cluster from one that a node with an
     /// empty disk has created.
     pub own_hosts: BTreeSet<Uuid>,
@@ -120,12 +120,12 @@ impl State {
         change_key::count(&self.changes, action)
     }
 
-    pub fn host_of(&self, name: &PodName) -> Option<HostId> {
+    pub fn host_of(&self, name: &NodeName) -> Option<HostId> {
         self.known.hosts.get(name).copied()
     }
 
     /// Returns the name under which this host answered last, unless another host has done so since.
-    pub fn name_of(&self, host: HostId) -> Option<&PodName> {
+    pub fn name_of(&self, host: HostId) -> Option<&NodeName> {
         self.known.hosts.iter().find(|(_, known)| **known == host).map(|(name, _)| name)
     }
 }

@@ -9,7 +9,7 @@ use super::{
 use crate::{
     client::route::Route,
     error::Error,
-    observation::{HostId, PodName},
+    observation::{HostId, NodeName},
     plan::details::Needs,
     scylla::inventory::Servers,
     stored::journal::{Action, Failure},
@@ -182,7 +182,7 @@ impl ServerPlatform for LiveServers {
     }
 
     async fn last_error(&self, node: &str, since: Timestamp) -> Option<String> {
-        let route = self.reader.route(&PodName::of_machine(node)).ok()?;
+        let route = self.reader.route(&NodeName::of_server(node)).ok()?;
         let seconds = Timestamp::now().duration_since(since).as_secs() + 1;
 
         let read = self.connections.host(&route).last_error(seconds);

@@ -30,7 +30,7 @@ use crate::{
         set::LocalSet,
         subnet,
     },
-    observation::PodName,
+    observation::NodeName,
     plan::{Plan, blocker::Blocker},
     reconcile::{
         act::Platform as _,
@@ -196,7 +196,7 @@ fn summary(platform: &LocalPlatform, plan: &Plan, keeps_nodes: bool) {
 
 fn addresses(platform: &LocalPlatform) -> Vec<String> {
     let admin_port = platform.object.last().spec.cluster_ref.admin_port;
-    let describe = |(name, node): (&PodName, &Node)| {
+    let describe = |(name, node): (&NodeName, &Node)| {
         format!(
             "{name}  {}  CQL 9042, Admin {admin_port}, REST 10000, metrics 9180",
             node.address()

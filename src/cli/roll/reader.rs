@@ -7,7 +7,7 @@ use crate::{
     },
     client::route::Route,
     error::Error,
-    observation::PodName,
+    observation::NodeName,
     scylla::instance::command_settings::CommandSettings,
     servers::{
         journal::roll::Members,
@@ -114,7 +114,7 @@ impl MemberReader {
         let mut routes = BTreeMap::new();
         for node in &cluster.cluster_facts.nodes {
             let Some(host) = node.host_id else { continue };
-            let name = PodName::of_machine(&node.name);
+            let name = NodeName::of_server(&node.name);
 
             if let Some((address, port)) = self.members.get(&host) {
                 let port = port.unwrap_or(self.source.settings.access.cql_port);

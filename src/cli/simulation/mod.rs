@@ -24,7 +24,7 @@ use super::{
 };
 use crate::{
     error::Error,
-    observation::{Part, PodName},
+    observation::{NodeName, Part},
     plan::details::Needs,
     scylla::{
         facts::cluster::{Activity, Samples},
@@ -61,9 +61,9 @@ pub trait World {
     /// Lets at least this time pass.
     fn wait(&mut self, pause: Duration);
     /// Returns each server, with the answer of its node.
-    fn look(&mut self) -> BTreeMap<PodName, Server>;
+    fn look(&mut self) -> BTreeMap<NodeName, Server>;
     /// Inspects one server.
-    fn inspect(&self, node: &PodName) -> crate::scylla::instance::Inspection;
+    fn inspect(&self, node: &NodeName) -> crate::scylla::instance::Inspection;
     /// Carries an action out.
     async fn apply(&mut self, action: &Action) -> Result<(), Failure>;
     /// Replaces the file of the journal.

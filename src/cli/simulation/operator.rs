@@ -2,7 +2,7 @@
 
 use crate::{
     crd::Group0Upgrade,
-    observation::{PodName, PodState},
+    observation::{NodeName, PodState},
     plan::Plan,
     reconcile::database::Observed,
     scylla::{
@@ -23,7 +23,7 @@ use std::{
 
 /// Returns the length of the count of clients for which a plan asks, and the pods whose
 /// `system.config` it needs.
-pub fn measurements(plan: &Plan) -> (Option<Duration>, BTreeSet<PodName>) {
+pub fn measurements(plan: &Plan) -> (Option<Duration>, BTreeSet<NodeName>) {
     let needs = &plan.report.needs;
     (needs.traffic, needs.machines.clone())
 }
@@ -40,7 +40,7 @@ impl Webhook {
         &mut self,
         object: &Group0Upgrade,
         observed: &Observed,
-        pod: &PodName,
+        pod: &NodeName,
         now: Timestamp,
     ) -> Result<(), String> {
         let Observed::Scylla(pods) = observed else {
@@ -59,7 +59,7 @@ impl Webhook {
         &mut self,
         eviction: &Eviction<'_>,
         input: &PlanInput<'_>,
-        name: &PodName,
+        name: &NodeName,
     ) -> Result<(), String> {
         let Some(pod) = input.pod(name).filter(|pod| pod.state != PodState::Ending) else {
             return Ok(());

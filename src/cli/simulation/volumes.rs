@@ -2,7 +2,7 @@
 
 use crate::{
     crd::{Admission, Group0Upgrade, MemberVolume, ProtectedSet},
-    observation::{Neighbour, Observation, Places, PodName},
+    observation::{Neighbour, NodeName, Observation, Places},
     reconcile::database::Observed,
     scylla::{
         findings::storage::USUAL_FOLDER,
@@ -118,7 +118,7 @@ impl Volumes {
         pods.layouts = Some(layouts.into());
     }
 
-    fn layout(&self, namespace: &str, pod: &PodName, instance: &Instance) -> Layout {
+    fn layout(&self, namespace: &str, pod: &NodeName, instance: &Instance) -> Layout {
         let state = |pvc: &BoundPvc| {
             let state = if pvc.is_deleted { PvcState::Deleted } else { PvcState::Lasting };
             (claim_name(&pod.name), state)
@@ -145,7 +145,7 @@ impl Volumes {
     }
 }
 
-fn server(pod: &PodName, release: Option<String>) -> Server {
+fn server(pod: &NodeName, release: Option<String>) -> Server {
     let mount = Mount {
         volume: "data".into(),
         path: USUAL_FOLDER.into(),

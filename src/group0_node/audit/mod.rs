@@ -5,7 +5,7 @@ mod recovery;
 use super::node::{NodeView, Observation, ObservedNode};
 use crate::{
     crd::{Group0UpgradeSpec, Mode},
-    observation::{HostId, KubernetesNode, Part, PlanState, PodName, PodState, UpgradeState},
+    observation::{HostId, KubernetesNode, NodeName, Part, PlanState, PodState, UpgradeState},
     plan::Plan,
     stored::journal::{Action, Journal},
 };
@@ -56,7 +56,7 @@ impl Audit<'_> {
         self.observed.nodes.values().filter_map(|view| view.node.known())
     }
 
-    fn disrupted(&self) -> impl Iterator<Item = &PodName> {
+    fn disrupted(&self) -> impl Iterator<Item = &NodeName> {
         self.plan.actions.iter().filter_map(Action::disrupts)
     }
 
@@ -91,7 +91,7 @@ impl Audit<'_> {
     /// Whether this node is in recovery mode while group 0 works without it. Group 0 works if a
     /// majority of its voters serve clients and have completed the upgrade. The group then keeps
     /// its majority while this node restarts.
-    fn is_stray(&self, restarted: &PodName) -> bool {
+    fn is_stray(&self, restarted: &NodeName) -> bool {
         let node = |view: &NodeView| view.node.known().cloned();
         let is_inside = self
             .observed
@@ -122,7 +122,7 @@ impl Audit<'_> {
     /// Whether a restart takes this node out of recovery mode, after its recovery plan was
     /// withdrawn. Such a restart is allowed even if other nodes do not serve clients: it returns
     /// the node to group 0, which may have no majority without it.
-    fn leaves_recovery(&self, restarted: &PodName) -> bool {
+    fn leaves_recovery(&self, restarted: &NodeName) -> bool {
         let node = self.observed.nodes.get(restarted).and_then(|view| view.node.known());
         node.is_some_and(|node| {
             let evidence = &node.evidence;
@@ -135,14 +135,14 @@ impl Audit<'_> {
     /// Whether the plan restarts this node as a step of a recovery. The rules in [`recovery`] apply
     /// to such a restart. The usual rule, "all other nodes must serve clients", does not apply,
     /// because lost hosts cannot meet it.
-    fn is_recovery(&self, restarted: &PodName) -> bool {
+    fn is_recovery(&self, restarted: &NodeName) -> bool {
         let in_place =
             self.plan.actions.iter().any(|action| matches!(action, Action::Restart { .. }));
         in_place && recovery::is_of_recovery(self.observed, self.plan, restarted)
     }
 
     /// Whether the pod cannot run as it is. Its restart then disrupts nothing.
-    fn broken(&self, name: &PodName) -> bool {
+    fn broken(&self, name: &NodeName) -> bool {
         let pod = self.observed.nodes.get(name).and_then(|view| view.pod.known());
         pod.is_some_and(|pod| matches!(pod.state, PodState::Broken(_)))
     }
@@ -182,7 +182,7 @@ impl Audit<'_> {
         let recreated =
             self.plan.actions.iter().filter(|action| matches!(action, Action::Recreate { .. }));
         let mut nodes = recreated.filter_map(Action::disrupts);
-        let needs_it = |name: &PodName| {
+        let needs_it = |name: &NodeName| {
             let pod = self.observed.nodes.get(name).and_then(|view| view.pod.known());
             let set = self.observed.sets.get(name.rack).and_then(Part::known);
             let is_old =
@@ -219,7 +219,7 @@ impl Audit<'_> {
             return Some("to pass the point of no return without approval".into());
         }
         let backed_up =
-            |name: &PodName| self.before.nodes.get(name).is_some_and(|node| node.backed_up);
+            |name: &NodeName| self.before.nodes.get(name).is_some_and(|node| node.backed_up);
         let unsaved =
             self.observed.nodes.keys().find(|name| self.spec.backup.enabled && !backed_up(name));
         if let Some(name) = unsaved {

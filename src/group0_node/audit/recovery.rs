@@ -5,7 +5,7 @@
 use crate::{
     crd::{Group0UpgradeSpec, RecoveryMode},
     group0_node::node::{Observation, ObservedNode},
-    observation::{HostId, Part, PlanState, PodName, StoredPlan, UpgradeState},
+    observation::{HostId, NodeName, Part, PlanState, StoredPlan, UpgradeState},
     plan::{Plan, timing::answer_max},
     stored::journal::{Action, Donor, Journal, Recovery, RecoveryStep, plan_hash},
 };
@@ -41,7 +41,7 @@ pub(super) fn audit(
 /// Whether a restart of this node is a step of a recovery: the recovery is approved, and the node
 /// is one of its survivors. For such a restart, the rules in this file replace the usual rule, "all
 /// other nodes must serve clients".
-pub(super) fn is_of_recovery(observed: &Observation, plan: &Plan, node: &PodName) -> bool {
+pub(super) fn is_of_recovery(observed: &Observation, plan: &Plan, node: &NodeName) -> bool {
     let node = observed.nodes.get(node).and_then(|view| view.node.known());
     let host = node.map(|node| node.host);
     let recovery = plan.journal.recovery.as_ref().filter(|recovery| recovery.is_active());
@@ -78,7 +78,7 @@ struct Audit<'a> {
 }
 
 impl Audit<'_> {
-    fn nodes(&self) -> impl Iterator<Item = (&PodName, &ObservedNode)> {
+    fn nodes(&self) -> impl Iterator<Item = (&NodeName, &ObservedNode)> {
         let limit = answer_max(self.spec);
         self.observed.nodes.iter().filter_map(move |(name, view)| match &view.node {
             Part::Known { value, age } if *age <= limit => Some((name, value)),
@@ -99,11 +99,11 @@ impl Audit<'_> {
         nodes().any(|node| node.evidence.removed.contains(&host))
     }
 
-    fn node(&self, name: &PodName) -> Option<&ObservedNode> {
+    fn node(&self, name: &NodeName) -> Option<&ObservedNode> {
         self.observed.nodes.get(name).and_then(|view| view.node.known())
     }
 
-    fn requests(&self) -> impl Iterator<Item = (&PodName, u64, RecoveryStep)> {
+    fn requests(&self) -> impl Iterator<Item = (&NodeName, u64, RecoveryStep)> {
         self.plan.actions.iter().filter_map(|action| match action {
             Action::Recover { node, plan, verb } => Some((node, *plan, *verb)),
             _ => None,
@@ -194,7 +194,7 @@ impl Audit<'_> {
     }
 
     fn requests_go_to_survivors(&self) -> Option<String> {
-        let is_survivor = |node: &PodName| {
+        let is_survivor = |node: &NodeName| {
             self.node(node).is_some_and(|it| self.recovery.plan.survivors.contains(&it.host))
         };
         let wrong = self.requests().find(|(node, number, verb)| {

@@ -8,7 +8,7 @@
 use crate::{
     crd::Group0UpgradeSpec,
     group0_node::{Observation, ObservedNode},
-    observation::{HostId, KubernetesNode, NodeFacts as _, NodeView, PodName},
+    observation::{HostId, KubernetesNode, NodeFacts as _, NodeName, NodeView},
     plan::{
         record::unresponsive::{learners, reported},
         timing::{answer_max, signed},
@@ -206,7 +206,7 @@ impl<'a> Liveness<'a> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct DeadHost {
     pub host: HostId,
-    pub pod: Option<PodName>,
+    pub pod: Option<NodeName>,
     /// The name for messages: its pod, or its host id if it has no pod.
     pub name: String,
     /// Since when it counts as lost.

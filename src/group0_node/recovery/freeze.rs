@@ -8,7 +8,7 @@ use crate::{
         hosts::{DeadHost, Liveness},
         input::PlanInput,
     },
-    observation::{HostId, PodName},
+    observation::{HostId, NodeName},
     plan::blocker::Blocker,
     stored::journal::{MAX_PLAN_BYTES, Recovery, RecoveryPlan, StallClass, frozen_plan},
 };
@@ -116,7 +116,7 @@ fn unknown(input: &PlanInput<'_>, host: HostId) -> Blocker {
 }
 
 /// The pod in which this host has not finished joining.
-fn joining<'a>(input: &PlanInput<'a>, host: HostId) -> Option<&'a PodName> {
+fn joining<'a>(input: &PlanInput<'a>, host: HostId) -> Option<&'a NodeName> {
     let nodes =
         input.observed.nodes.iter().filter_map(|(name, view)| Some((name, view.node.known()?)));
     nodes

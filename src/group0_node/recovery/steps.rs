@@ -13,7 +13,7 @@ use crate::{
         input::PlanInput,
         removal::is_left_behind,
     },
-    observation::{HostId, PlanState, PodName, Position},
+    observation::{HostId, NodeName, PlanState, Position},
     plan::{Plan, blocker::Blocker},
     stored::journal::{Action, Donor, Intent, Recovery, RecoveryStep, Step, for_each_step},
 };
@@ -304,7 +304,7 @@ fn unfinished(context: &StepContext<'_>) -> Vec<Blocker> {
 /// the recovery does not wait for that decision.
 fn replace(context: &mut StepContext<'_>) -> Option<Missing> {
     let input = context.input;
-    let is_open = |(host, pod): &(HostId, &PodName)| input.journal.node(pod).host == Some(*host);
+    let is_open = |(host, pod): &(HostId, &NodeName)| input.journal.node(pod).host == Some(*host);
     let lost = context
         .recovery
         .pods
@@ -312,7 +312,7 @@ fn replace(context: &mut StepContext<'_>) -> Option<Missing> {
         .filter_map(|(host, pod)| Some((*host, pod.as_ref()?)))
         .filter(is_open);
     let gone = lost.filter(|(_, pod)| !answers(input, pod));
-    let uid = |pod: &PodName| input.pod(pod).map(|pod| pod.uid.clone()).unwrap_or_default();
+    let uid = |pod: &NodeName| input.pod(pod).map(|pod| pod.uid.clone()).unwrap_or_default();
     let left = gone.map(|(_, pod)| pod).filter(|pod| is_left_behind(input, pod));
     let to_be = left
         .chain(pods_without_known_host(context))
@@ -322,7 +322,7 @@ fn replace(context: &mut StepContext<'_>) -> Option<Missing> {
 }
 
 /// Whether a node answers in this pod now.
-fn answers(input: &PlanInput<'_>, pod: &PodName) -> bool {
+fn answers(input: &PlanInput<'_>, pod: &NodeName) -> bool {
     input.observed.nodes.get(pod).is_some_and(|view| input.fresh(&view.node).is_ok())
 }
 
@@ -331,7 +331,7 @@ fn answers(input: &PlanInput<'_>, pod: &PodName) -> bool {
 ///
 /// - The pod of every excluded host is already recorded.
 /// - Some member does not answer. One of these pods could hold that member's volume.
-fn pods_without_known_host<'a>(context: &StepContext<'a>) -> impl Iterator<Item = &'a PodName> {
+fn pods_without_known_host<'a>(context: &StepContext<'a>) -> impl Iterator<Item = &'a NodeName> {
     let input = context.input;
     let has_unknown_pod =
         context.recovery.pods.values().any(Option::is_none) && input.all_members_answer();

@@ -7,7 +7,7 @@ use super::context::{Missing, StepContext};
 use crate::{
     crd::{Phase, RecoveryMode},
     group0_node::{health::Member, input::PlanInput, intents},
-    observation::{HostId, PlanState, PodName, StoredPlan},
+    observation::{HostId, NodeName, PlanState, StoredPlan},
     plan::{Plan, timing::signed},
     stored::journal::{Action, Intent, Recovery, RecoveryStep, Step},
 };
@@ -136,7 +136,7 @@ pub(super) fn leftovers(input: &PlanInput<'_>) -> Option<Plan> {
             && !has_reset(plan.plan.number)
     };
     let may_lift = |member: &Member<'_>| !member.node.evidence.forward_only;
-    let lift = |node: &PodName, plan| Action::Recover {
+    let lift = |node: &NodeName, plan| Action::Recover {
         node: node.clone(),
         plan,
         verb: RecoveryStep::LiftFence,
@@ -155,7 +155,7 @@ pub(super) fn leftovers(input: &PlanInput<'_>) -> Option<Plan> {
 fn leave(input: &PlanInput<'_>) -> Option<Plan> {
     let dead = &input.cluster.dead;
     let since = input.journal.progress.as_ref().map_or(input.now, |progress| progress.since);
-    let is_awaited = |name: &PodName| {
+    let is_awaited = |name: &NodeName| {
         !has_waited_long_enough(input, since)
             && !dead.iter().any(|dead| dead.pod.as_ref() == Some(name))
     };

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     crd::{NodeRaft, Phase},
-    observation::{Pod, PodName, Procedure, UpgradeState},
+    observation::{NodeName, Pod, Procedure, UpgradeState},
     plan::{
         Plan,
         report::{ClusterReport, NodeAnswer, NodeReport},
@@ -90,7 +90,7 @@ fn synchronize_window_millis(observed: &Observation) -> Option<i64> {
     i64::try_from(to.duration_since(from).as_millis()).ok()
 }
 
-fn node(plan: &Plan, name: &PodName, view: &NodeView) -> NodeReport {
+fn node(plan: &Plan, name: &NodeName, view: &NodeView) -> NodeReport {
     let restarts = plan.actions.iter().any(|action| action.disrupts() == Some(name));
     let (step, since) = match (
         restarts.then_some("restarting").or(view.pod_step()),

@@ -4,7 +4,7 @@
 use crate::{
     crd::Run,
     group0_node::node::{Observation, ObservedNode},
-    observation::{HostId, Part, PodName},
+    observation::{HostId, NodeName, Part},
     plan::{
         Plan, RECONCILE_EVERY,
         blocker::Blocker,
@@ -63,7 +63,7 @@ fn lines(plan: &Plan, observed: &Observation) -> Vec<String> {
     unresponsive.chain(survivors).chain(decided.unwrap_or_default()).collect()
 }
 
-fn named(host: HostId, pod: Option<&PodName>) -> String {
+fn named(host: HostId, pod: Option<&NodeName>) -> String {
     match pod {
         Some(pod) => format!("{pod} (host {host})"),
         None => format!("host {host}"),
@@ -84,7 +84,7 @@ fn silence(host: HostId, record: &UnresponsiveHost) -> String {
     format!("known: {name} {since}; {evidence}")
 }
 
-fn survivor(name: &PodName, node: &ObservedNode, age: SignedDuration) -> String {
+fn survivor(name: &NodeName, node: &ObservedNode, age: SignedDuration) -> String {
     let last = node.evidence.last;
     let state = node.state.as_ref().map_or_else(String::as_str, |state| state.name());
     let answers = if age <= RECONCILE_EVERY {

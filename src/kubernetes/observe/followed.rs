@@ -3,7 +3,7 @@
 use super::reader::{Cached, Member};
 use crate::{
     client::follow::Follow,
-    observation::{NodeFacts, NodeView, Part, PodName},
+    observation::{NodeFacts, NodeName, NodeView, Part},
 };
 use futures::future;
 use std::{collections::BTreeMap, time::Duration};
@@ -23,7 +23,7 @@ pub struct Follower<N, Way> {
 }
 
 /// For each pod its follower, or why it has none.
-pub struct Followed<N, Way>(BTreeMap<PodName, Result<Follower<N, Way>, String>>);
+pub struct Followed<N, Way>(BTreeMap<NodeName, Result<Follower<N, Way>, String>>);
 
 impl<N, Way> Default for Followed<N, Way> {
     fn default() -> Self {
@@ -38,7 +38,7 @@ impl<N: NodeFacts, Way> Followed<N, Way> {
         &mut self,
         cached: &Cached,
         is_current: impl Fn(&Way, &Member) -> bool,
-        start: impl Fn(&PodName, &Member) -> Result<(Way, Follow<N>), String>,
+        start: impl Fn(&NodeName, &Member) -> Result<(Way, Follow<N>), String>,
     ) {
         let mut former = std::mem::take(&mut self.0);
         for (name, member) in &cached.members {
@@ -67,13 +67,13 @@ impl<N: NodeFacts, Way> Followed<N, Way> {
     }
 
     /// Returns the follower of a pod's node, or why there is none.
-    pub fn get(&self, name: &PodName) -> Result<&Follower<N, Way>, String> {
+    pub fn get(&self, name: &NodeName) -> Result<&Follower<N, Way>, String> {
         self.0.get(name).ok_or("there is no such pod")?.as_ref().map_err(Clone::clone)
     }
 
     /// Returns each pod with the last answer of its node.
-    pub fn views(&self, cached: &Cached) -> BTreeMap<PodName, NodeView<N>> {
-        let view = |(name, member): (&PodName, &Member)| {
+    pub fn views(&self, cached: &Cached) -> BTreeMap<NodeName, NodeView<N>> {
+        let view = |(name, member): (&NodeName, &Member)| {
             let node = self.get(name).map_or_else(Part::Unknown, |it| it.follow.last());
             (name.clone(), NodeView { pod: member.pod.clone(), node })
         };

@@ -10,7 +10,7 @@ use crate::{
     crd::{ClusterRef, FLAG, Group0UpgradeSpec},
     group0_node::{NodeView, ObservedNode},
     kubernetes::api::certificate::Certificate,
-    observation::{Environment, PodName},
+    observation::{Environment, NodeName},
     stored::journal::Failure,
 };
 use k8s_openapi::api::core::v1::Secret;
@@ -37,7 +37,7 @@ impl Nodes {
         spec: &Group0UpgradeSpec,
         secrets: &Api<Secret>,
         changed: &Arc<Notify>,
-    ) -> BTreeMap<PodName, NodeView> {
+    ) -> BTreeMap<NodeName, NodeView> {
         self.secret.clone_from(&spec.cluster_ref.tls_secret_ref);
         let is_renewed = self.certificate.refresh(secrets, self.secret.as_deref()).await;
         let tls = self.certificate.client(self.secret.as_deref());
@@ -59,7 +59,7 @@ impl Nodes {
     }
 
     /// A connection to the Admin service of this node.
-    pub async fn admin(&self, node: &PodName) -> Result<Admin, Failure> {
+    pub async fn admin(&self, node: &NodeName) -> Result<Admin, Failure> {
         let followed =
             self.followed.get(node).map_err(|why| Failure::Refused(format!("{node}: {why}")))?;
         let (address, limit) = followed.way;

@@ -14,7 +14,7 @@ use super::{
 use crate::{
     crd::{ClusterRef, Group0Upgrade},
     kubernetes::api::presence::is_attended,
-    observation::PodName,
+    observation::NodeName,
     scylla::{
         container::CONTAINER,
         instance::{
@@ -148,7 +148,7 @@ fn instance(
     reader: &Reader,
     network: &Network,
     rack: &Rack<'_>,
-    name: &PodName,
+    name: &NodeName,
     pod: Option<&Pod>,
     layout: &Layout,
 ) -> Option<Instance> {
@@ -215,7 +215,7 @@ fn seeding(server: &Container, layout: &Layout, lacks_address: bool) -> Option<S
 fn live_pvcs(
     reader: &Reader,
     set: &StatefulSet,
-    pod: &PodName,
+    pod: &NodeName,
 ) -> Result<Vec<Arc<PersistentVolumeClaim>>, String> {
     let mut pvcs = Vec::new();
     for template in set.spec.iter().flat_map(|spec| &spec.volume_claim_templates).flatten() {
@@ -230,7 +230,7 @@ fn live_pvcs(
 }
 
 /// Returns the command that creates a pod as its StatefulSet would, which then adopts it.
-fn creation(set: &StatefulSet, pod: &PodName) -> Option<String> {
+fn creation(set: &StatefulSet, pod: &NodeName) -> Option<String> {
     const TEMPLATE: &str = concat!(
         r#"jsonpath=apiVersion: v1{"\n"}kind: Pod{"\n"}"#,
         r#"metadata: {.spec.template.metadata}{"\n"}spec: {.spec.template.spec}"#

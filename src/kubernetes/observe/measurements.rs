@@ -8,7 +8,7 @@ use crate::{
         route::Route,
         scylla::{ask::Access, read::copying::METRICS_PORT, sessions::Sessions},
     },
-    observation::{Part, PodName},
+    observation::{NodeName, Part},
     plan::details::Needs,
     scylla::{
         ScyllaNode,
@@ -36,11 +36,11 @@ const PROBE_AGAIN_AFTER: Duration = Duration::from_secs(30);
 /// A reading of the space lists all snapshots, so it is repeated only so often, and holds twice as long.
 const SPACE_EVERY: Duration = Duration::from_secs(30);
 
-type Spaces = BTreeMap<PodName, Result<Space, String>>;
+type Spaces = BTreeMap<NodeName, Result<Space, String>>;
 
 /// A node that can be measured.
 pub(crate) struct Target<'a> {
-    pub name: &'a PodName,
+    pub name: &'a NodeName,
     pub route: &'a Route,
     pub follow: &'a Follow<ScyllaNode>,
 }
@@ -50,8 +50,8 @@ pub(crate) struct Measurements {
     /// Holds the polls back, whose requests would count as those of clients.
     pub quiet: Arc<RwLock<()>>,
     sessions: Sessions,
-    traffic: BTreeMap<PodName, Result<Traffic, String>>,
-    settings: BTreeMap<PodName, Option<InEffect>>,
+    traffic: BTreeMap<NodeName, Result<Traffic, String>>,
+    settings: BTreeMap<NodeName, Option<InEffect>>,
     space: Option<(Instant, Spaces)>,
     last_probe: Option<(Instant, Result<(), String>)>,
 }

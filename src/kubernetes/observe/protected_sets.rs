@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     crd::{ClusterRef, Group0Upgrade, ProtectedSet},
-    observation::{Part, Places, PodName, PodState},
+    observation::{NodeName, Part, Places, PodState},
 };
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::ResourceExt as _;
@@ -48,7 +48,7 @@ pub(crate) fn add(reader: &Reader, cached: &Cached, object: &Group0Upgrade, plac
 
 /// Whether no node has run in this pod, and none is about to. The status would be too late for a pod
 /// that only has not started yet.
-fn cannot_start(reader: &Reader, cached: &Cached, cluster: &ClusterRef, name: &PodName) -> bool {
+fn cannot_start(reader: &Reader, cached: &Cached, cluster: &ClusterRef, name: &NodeName) -> bool {
     match reader.pod(&name.name) {
         Ok(Some(pod)) => {
             let observed = cached.members.get(name).and_then(|member| member.pod.known());
@@ -62,9 +62,9 @@ fn cannot_start(reader: &Reader, cached: &Cached, cluster: &ClusterRef, name: &P
 }
 
 /// With `OrderedReady`, Kubernetes creates a pod only after all earlier ones are Ready.
-fn waits_for_its_turn(reader: &Reader, cached: &Cached, name: &PodName) -> bool {
+fn waits_for_its_turn(reader: &Reader, cached: &Cached, name: &NodeName) -> bool {
     let set = cached.sets.get(name.rack).and_then(Part::known);
-    let is_unready = |earlier: &PodName| match reader.pod(&earlier.name) {
+    let is_unready = |earlier: &NodeName| match reader.pod(&earlier.name) {
         Ok(Some(pod)) => !pod::has_condition(&pod, "Ready"),
         Ok(None) | Err(_) => false,
     };

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     crd::{ClusterRef, Group0UpgradeSpec, Group0UpgradeStatus, MAX_NODES},
-    observation::{KubernetesNode, Part, Pod, PodName, Set},
+    observation::{KubernetesNode, NodeName, Part, Pod, Set},
 };
 use k8s_openapi::{
     api::{
@@ -38,7 +38,7 @@ pub struct Cached {
     /// The budgets that select any of the pods.
     pub budgets: Part<Vec<String>>,
     /// Each pod.
-    pub members: BTreeMap<PodName, Member>,
+    pub members: BTreeMap<NodeName, Member>,
 }
 
 /// A pod that a StatefulSet has or should have.
@@ -93,7 +93,7 @@ impl Reader {
     /// Returns the names of all pods that this StatefulSet should have or still has. If the
     /// StatefulSet has more replicas than an upgrade supports, the list stops at that limit plus
     /// one. That is enough to detect that there are too many.
-    fn members(&self, rack: usize, set: &StatefulSet) -> BTreeSet<PodName> {
+    fn members(&self, rack: usize, set: &StatefulSet) -> BTreeSet<NodeName> {
         let name = set.name_any();
         let mut ordinals: BTreeSet<_> = stateful_set::ordinals(set).take(MAX_NODES + 1).collect();
 
@@ -105,7 +105,7 @@ impl Reader {
             }
         }
 
-        ordinals.into_iter().map(|ordinal| PodName::new(rack, &name, ordinal)).collect()
+        ordinals.into_iter().map(|ordinal| NodeName::new(rack, &name, ordinal)).collect()
     }
 
     /// Returns the pods of a StatefulSet as recorded in the last status of the `Group0Upgrade`.
@@ -115,10 +115,10 @@ impl Reader {
         rack: usize,
         set: &str,
         status: Option<&Group0UpgradeStatus>,
-    ) -> BTreeSet<PodName> {
+    ) -> BTreeSet<NodeName> {
         let nodes = status.iter().flat_map(|status| &status.nodes);
         let ordinals = nodes.filter_map(|node| ordinal(set, &node.pod_name));
-        ordinals.map(|ordinal| PodName::new(rack, set, ordinal)).collect()
+        ordinals.map(|ordinal| NodeName::new(rack, set, ordinal)).collect()
     }
 
     /// Everything that the caches have for this spec. `status` names the pods of StatefulSets that
@@ -166,7 +166,7 @@ impl Reader {
 
     fn member(
         &self,
-        name: &PodName,
+        name: &NodeName,
         spec: &Group0UpgradeSpec,
         status: Option<&Group0UpgradeStatus>,
     ) -> Member {
@@ -272,7 +272,7 @@ impl Reader {
     }
 
     /// The budgets that select any of these pods.
-    fn budgets(&self, members: &BTreeSet<PodName>) -> Result<Vec<String>, String> {
+    fn budgets(&self, members: &BTreeSet<NodeName>) -> Result<Vec<String>, String> {
         let mut labels = Vec::new();
         for member in members {
             if let Some(pod) = self.pod(&member.name)? {

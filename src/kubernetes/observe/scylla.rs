@@ -23,7 +23,7 @@ use crate::{
     },
     crd::{ClusterRef, Group0Upgrade, MAX_NODES, Phase, ScyllaAccess},
     kubernetes::api::credentials::Stored,
-    observation::{HostId, Part, PodName},
+    observation::{HostId, NodeName, Part},
     plan::details::Needs,
     scylla::{
         NodeView, ScyllaNode,
@@ -53,7 +53,7 @@ use tokio::sync::Notify;
 const READ_EVERY: Duration = Duration::from_mins(1);
 
 /// Whether a pod is unresponsive, or runs a node of another cluster than the rest.
-pub(crate) fn lacks_a_member(nodes: &BTreeMap<PodName, NodeView>) -> bool {
+pub(crate) fn lacks_a_member(nodes: &BTreeMap<NodeName, NodeView>) -> bool {
     let answers = || nodes.values().filter_map(|view| view.node.known()).map(|node| &node.facts);
     let cluster = main_cluster(answers(), &BTreeSet::new());
     answers().filter(|facts| belongs(facts, &cluster)).count() < nodes.len()
@@ -137,7 +137,7 @@ impl Nodes {
         object: &Group0Upgrade,
         client: &Client,
         namespace: &str,
-    ) -> BTreeMap<PodName, NodeView> {
+    ) -> BTreeMap<NodeName, NodeView> {
         let limit = object.spec.deadlines.rpc.into();
         self.refresh_access(client, namespace, &object.spec.cluster_ref, limit).await;
         let shared = self.access.clone().map(|access| Shared {
@@ -261,7 +261,7 @@ impl Nodes {
     pub async fn probe_metrics(
         &mut self,
         object: &Group0Upgrade,
-        nodes: &BTreeMap<PodName, NodeView>,
+        nodes: &BTreeMap<NodeName, NodeView>,
     ) -> Option<Result<(), String>> {
         if !object.wants_rollouts() || object.spec.restarts().rollout.watch_seconds == Some(0) {
             return None;
@@ -274,7 +274,7 @@ impl Nodes {
     }
 
     /// Drains a node. A long drain goes on in the background.
-    pub async fn drain(&mut self, node: &PodName, action: &Action) -> Result<(), Failure> {
+    pub async fn drain(&mut self, node: &NodeName, action: &Action) -> Result<(), Failure> {
         let access = self.access.clone().map_err(Failure::Refused)?;
         let route = self.followed.get(node).map_err(Failure::Refused)?.way.route.clone();
 
@@ -288,7 +288,7 @@ impl Nodes {
     /// Sends the requests that come before the stop of a node, in the run with this ID.
     pub async fn prepare(
         &mut self,
-        node: &PodName,
+        node: &NodeName,
         action: &Action,
         work: Preparation,
         run_id: String,
@@ -370,7 +370,7 @@ impl Nodes {
     }
 
     /// Carries out an action that is a request to this node.
-    pub async fn perform(&mut self, node: &PodName, action: &Action) -> Result<(), Failure> {
+    pub async fn perform(&mut self, node: &NodeName, action: &Action) -> Result<(), Failure> {
         let access = self.access.as_ref().map_err(|reason| Failure::Refused(reason.clone()))?;
         let routes = self.followed.all().map(|follower| follower.way.route.clone()).collect();
 

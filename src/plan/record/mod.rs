@@ -10,7 +10,7 @@ pub(crate) mod unresponsive;
 use super::writers;
 use crate::{
     crd::Recovery,
-    observation::{HostId, NodeFacts, Observation, Part, Pod, PodName},
+    observation::{HostId, NodeFacts, NodeName, Observation, Part, Pod},
     stored::journal::Journal,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -18,9 +18,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The nodes of a cluster at one moment.
 pub(crate) struct Nodes<'a, N> {
-    pub answers: BTreeMap<&'a PodName, &'a Part<N>>,
+    pub answers: BTreeMap<&'a NodeName, &'a Part<N>>,
     /// The pods that can be read. Servers have none.
-    pub pods: BTreeMap<&'a PodName, &'a Pod>,
+    pub pods: BTreeMap<&'a NodeName, &'a Pod>,
     /// The permanently removed hosts.
     pub removed: BTreeSet<HostId>,
     /// The hosts whose volume was deleted together with its data, if that proves their loss.
@@ -32,7 +32,7 @@ pub(crate) struct Nodes<'a, N> {
 
 impl<'a, N: NodeFacts> Nodes<'a, N> {
     pub fn new(
-        answers: impl Iterator<Item = (&'a PodName, &'a Part<N>)>,
+        answers: impl Iterator<Item = (&'a NodeName, &'a Part<N>)>,
         answer_max: SignedDuration,
         now: Timestamp,
     ) -> Self {
@@ -92,7 +92,7 @@ impl<'a, N: NodeFacts> Nodes<'a, N> {
     /// Returns the former host, if another one answers under this name now.
     fn record_node(
         &self,
-        name: &PodName,
+        name: &NodeName,
         answer: Option<&N>,
         journal: &mut Journal,
     ) -> Option<HostId> {

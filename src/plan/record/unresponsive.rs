@@ -2,7 +2,7 @@
 
 use super::Nodes;
 use crate::{
-    observation::{HostId, KubernetesNode, NodeFacts, Part, Pod, PodName},
+    observation::{HostId, KubernetesNode, NodeFacts, NodeName, Part, Pod},
     plan::timing::signed,
     stored::journal::{Journal, Loss, LossEvidence, UnresponsiveHost},
 };
@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// reconcile.
 pub(super) fn record(
     nodes: &Nodes<'_, impl NodeFacts>,
-    displaced: &BTreeMap<HostId, &PodName>,
+    displaced: &BTreeMap<HostId, &NodeName>,
     journal: &mut Journal,
 ) {
     let now = nodes.now;
@@ -92,7 +92,7 @@ fn record_evidence<N>(
 /// - If another host now runs in the pod, the pod proves nothing.
 /// - If the pod was recreated after the host last answered, only the state of its volume counts.
 ///   The new pod may be on a Kubernetes node where the host never ran.
-fn loss_of(journal: &Journal, host: HostId, name: Option<&PodName>, pod: &Pod) -> Option<Loss> {
+fn loss_of(journal: &Journal, host: HostId, name: Option<&NodeName>, pod: &Pod) -> Option<Loss> {
     let last = journal.node(name?);
     let is_its_pod = last.host_pod.as_ref() == Some(&pod.uid);
     match (last.host == Some(host), pod.kubernetes_node) {

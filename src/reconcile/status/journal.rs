@@ -8,7 +8,7 @@
 use super::{bounded, release_0_1};
 use crate::{
     crd::{Group0UpgradeStatus, HaltStatus, IntentStatus, NodeStatus, UnresponsiveHostStatus},
-    observation::{HostId, PodName},
+    observation::{HostId, NodeName},
     stored::journal::{
         Action, DeclarationState, Intent, Journal, KnownNode, RecoveryStep, UnresponsiveHost,
     },
@@ -18,7 +18,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 /// Returns the journal that this status contains. Only a status of release 0.1.0 needs `members`.
 pub fn journal<'a>(
     status: &Group0UpgradeStatus,
-    members: impl IntoIterator<Item = &'a PodName>,
+    members: impl IntoIterator<Item = &'a NodeName>,
 ) -> Journal {
     status.journal.as_deref().cloned().unwrap_or_else(|| release_0_1::journal(status, members))
 }

@@ -3,7 +3,7 @@
 use super::cut;
 use crate::{
     crd::{Group0UpgradeStatus, NodeStatus},
-    observation::PodName,
+    observation::NodeName,
     plan::{
         Plan,
         blocker::Blocker,
@@ -32,14 +32,14 @@ pub(super) fn all(
     cluster: &ClusterReport,
     before: &Group0UpgradeStatus,
 ) -> Vec<NodeStatus> {
-    let of = |(name, node): (&PodName, &NodeReport)| {
+    let of = |(name, node): (&NodeName, &NodeReport)| {
         let old = before.nodes.iter().find(|node| node.pod_name == name.name);
         one(plan, name, node, old)
     };
     cluster.nodes.iter().map(of).collect()
 }
 
-fn one(plan: &Plan, name: &PodName, node: &NodeReport, old: Option<&NodeStatus>) -> NodeStatus {
+fn one(plan: &Plan, name: &NodeName, node: &NodeReport, old: Option<&NodeStatus>) -> NodeStatus {
     let mut status = old.cloned().unwrap_or_default();
     status.pod_name.clone_from(&name.name);
     status.flag = node.pod.as_ref().map(|pod| pod.flag);

@@ -6,7 +6,7 @@ use crate::{
         FrozenStatus, Group0UpgradeStatus, IntentStatus, NodeStatus, RecoveryStatus,
         UnresponsiveHostStatus,
     },
-    observation::{HostId, PodName},
+    observation::{HostId, NodeName},
     stored::journal::{
         Action, Commit, Donor, Halt, Intent, Journal, KnownNode, Loss, LossEvidence, Progress,
         Recovery, RecoveryPlan, RecoveryStep, ReplanEvent, ReplanReason, StallClass, Step,
@@ -16,16 +16,16 @@ use crate::{
 use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
 use std::collections::BTreeSet;
 
-type Member<'a> = &'a dyn Fn(&str) -> Option<PodName>;
+type Member<'a> = &'a dyn Fn(&str) -> Option<NodeName>;
 
 /// Returns the journal that a status of release 0.1.0 contains. Entries about pods that are no
 /// longer members are dropped. The record of the last failed action is dropped as well: release
 /// 0.1.0 stored it only as text, and the next action overwrites it anyway.
 pub(super) fn journal<'a>(
     status: &Group0UpgradeStatus,
-    members: impl IntoIterator<Item = &'a PodName>,
+    members: impl IntoIterator<Item = &'a NodeName>,
 ) -> Journal {
-    let members: Vec<&PodName> = members.into_iter().collect();
+    let members: Vec<&NodeName> = members.into_iter().collect();
     let member = |name: &str| {
         members.iter().find(|member| member.name == name).map(|member| (*member).clone())
     };

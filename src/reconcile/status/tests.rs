@@ -7,7 +7,7 @@ use crate::{
     crd::{ClusterRef, Group0UpgradeSpec},
     group0_node::ObservedNode,
     observation::{
-        Environment, KubernetesNode, NodeView, Object, Observation, Part, Pod, PodName, PodState,
+        Environment, KubernetesNode, NodeName, NodeView, Object, Observation, Part, Pod, PodState,
         Set,
     },
     scylla::inventory::Pods,
@@ -39,7 +39,7 @@ fn unanswered<N>(count: u32) -> Observation<N> {
         };
         let pod = Part::Known { value: pod, age: SignedDuration::ZERO };
         (
-            PodName::new(0, "db", ordinal),
+            NodeName::new(0, "db", ordinal),
             NodeView { pod, node: Part::Unknown("connection refused".into()) },
         )
     };
@@ -135,7 +135,7 @@ fn the_history_records_who_approved_a_run() {
 #[test]
 fn the_journal_is_restored_from_the_status() {
     let observed = silent(2);
-    let name = PodName::new(0, "db", 1);
+    let name = NodeName::new(0, "db", 1);
     let remembered = KnownNode {
         host: Some(crate::observation::HostId(uuid::Uuid::from_u128(5))),
         pod_version: 3,
@@ -178,7 +178,7 @@ fn the_journal_is_restored_from_the_status() {
             action: Action::SetTemplate { set: "db".into(), version: 0, flag: true },
             error: "refused: read-only".into(),
         }),
-        nodes: [(PodName::new(0, "db", 0), KnownNode::default()), (name, remembered)].into(),
+        nodes: [(NodeName::new(0, "db", 0), KnownNode::default()), (name, remembered)].into(),
         progress: Some(Progress { marker: "m".into(), since: at(6) }),
         overridden: vec!["OneBudget: because".into()],
         ..Journal::begin("run".into(), at(0))

@@ -1,7 +1,7 @@
 //! Checks the work that follows a recovery with the state `recovery`.
 
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     scylla::{
         facts::{
             identity::{belongs, main_cluster},
@@ -39,7 +39,7 @@ pub(super) fn is_harmless(
     request: &PlanRequest,
     inventory: &Inventory<'_>,
     journal: &Journal,
-    (node, task): (&PodName, &DatabaseTask),
+    (node, task): (&NodeName, &DatabaseTask),
 ) -> bool {
     let Some((work, members)) = regrouped(inventory, journal) else { return false };
     let is_member = |pod| members.answer(pod).is_some();

@@ -1,7 +1,7 @@
 //! Checks the tasks of a recovery with `recovery_leader` against the state of the survivors.
 
 use crate::{
-    observation::{HostId, NodeFacts as _, PodName},
+    observation::{HostId, NodeFacts as _, NodeName},
     scylla::{
         inventory::Inventory,
         node::ScyllaNode,
@@ -14,7 +14,7 @@ use crate::{
     },
 };
 
-fn starts_with_key(inventory: &Inventory<'_>, led: &LeaderPlan, node: &PodName) -> bool {
+fn starts_with_key(inventory: &Inventory<'_>, led: &LeaderPlan, node: &NodeName) -> bool {
     super::would_start(inventory, node, |it| it.has(LEADER_KEY, Some(&led.leader.to_string())))
 }
 
@@ -24,7 +24,7 @@ pub(super) fn has_snapshots(
     inventory: &Inventory<'_>,
     recovery: &RecoveryState,
 ) -> bool {
-    let is_covered = |name: &PodName| {
+    let is_covered = |name: &NodeName| {
         let stores_rows = inventory.node(name).is_some_and(|node| {
             !node.facts.is_group0_node() && !recovery.lost.contains(&node.host())
         });
@@ -67,7 +67,7 @@ pub(super) fn permits_maintenance(
 pub(super) fn is_rescue(
     inventory: &Inventory<'_>,
     recovery: &RecoveryState,
-    node: &PodName,
+    node: &NodeName,
     task: &DatabaseTask,
 ) -> bool {
     let is_silent = inventory.answer(node).is_some_and(|answer| answer.known().is_none());
@@ -87,7 +87,7 @@ pub(super) fn is_harmless(
     request: &PlanRequest,
     inventory: &Inventory<'_>,
     (recovery, led): (&RecoveryState, &LeaderPlan),
-    node: &PodName,
+    node: &NodeName,
     task: &DatabaseTask,
 ) -> bool {
     let former = recovery.group.0;

@@ -3,7 +3,7 @@
 
 use super::would_start;
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     plan::Plan,
     scylla::{
         facts::{gossip_key::GossipKey, node::Migration},
@@ -28,11 +28,11 @@ pub(in crate::scylla) fn audit(
     let (run, after, action) =
         (before.maintenance.as_ref()?, plan.journal.maintenance.as_ref()?, plan.actions.first()?);
     let has = |step| run.approved.as_ref().is_some_and(|it| it.steps.contains(step));
-    let host_of = |node: &PodName| {
+    let host_of = |node: &NodeName| {
         let answered = inventory.node(node).map(|it| it.facts.host_id);
         answered.or_else(|| Some(inventory.server(node)?.host?.0))
     };
-    let rolls = |node: &PodName| {
+    let rolls = |node: &NodeName| {
         let host = host_of(node);
         after.job.as_ref().filter(|job| {
             run.approved.as_ref().zip(host).is_some_and(|(it, host)| it.hosts.contains(&host))
@@ -93,7 +93,7 @@ fn may_stop(
     inventory: &Inventory<'_>,
     plan: &Plan,
     job: &Job,
-    node: &PodName,
+    node: &NodeName,
 ) -> bool {
     let mut stopping = plan.journal.roll.iter().flat_map(|it| it.in_stage(TurnStage::Restarting));
     let Some(turn) = stopping.find(|it| it.node == node.name) else { return false };

@@ -2,7 +2,7 @@
 //! of a survivor, or restart one unless that ends its audit writes.
 
 use crate::{
-    observation::{HostId, PodName},
+    observation::{HostId, NodeName},
     scylla::{
         facts::{cluster::Vitals, placement::Location},
         inventory::Inventory,
@@ -19,7 +19,7 @@ pub(super) fn is_harmless(
     request: &PlanRequest,
     inventory: &Inventory<'_>,
     (recovery, led): (&RecoveryState, &LeaderPlan),
-    node: &PodName,
+    node: &NodeName,
     task: &DatabaseTask,
 ) -> bool {
     if !inventory.answers().any(|witness| has_majority(inventory, recovery, witness)) {
@@ -70,7 +70,7 @@ pub(super) fn is_harmless(
 }
 
 /// Whether this survivor has audit writes, and the other nodes have a majority of the voters and of each range's replicas.
-fn may_restart(inventory: &Inventory<'_>, node: &PodName) -> bool {
+fn may_restart(inventory: &Inventory<'_>, node: &NodeName) -> bool {
     let Some(survivor) = inventory.node(node) else {
         return false;
     };

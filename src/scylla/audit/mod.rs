@@ -10,7 +10,7 @@ mod rollout;
 mod topology;
 
 use super::{instance::Configuration, inventory::Inventory, request::PlanRequest};
-use crate::{observation::PodName, plan::Plan, stored::journal::Journal};
+use crate::{observation::NodeName, plan::Plan, stored::journal::Journal};
 use k8s_openapi::jiff::SignedDuration;
 
 /// Returns the rules that the plan breaks.
@@ -29,7 +29,7 @@ pub(crate) fn audit(
 /// Whether this very observation shows a fitting configuration, or the platform can read none.
 fn would_start(
     inventory: &Inventory<'_>,
-    node: &PodName,
+    node: &NodeName,
     fits: impl Fn(&Configuration) -> bool,
 ) -> bool {
     let file = inventory.inspection(node).and_then(|seen| seen.configuration.as_ref());

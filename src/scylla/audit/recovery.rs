@@ -4,7 +4,7 @@
 
 use crate::{
     crd::{Dialect, RecoveryMode},
-    observation::{NodeFacts as _, Part, PodName},
+    observation::{NodeFacts as _, NodeName, Part},
     plan::Plan,
     scylla::{
         facts::{
@@ -86,7 +86,7 @@ struct Audit<'a> {
 
 impl Audit<'_> {
     /// The facts of each node that answered and that is not lost.
-    fn survivors(&self) -> impl Iterator<Item = (&PodName, &Facts)> {
+    fn survivors(&self) -> impl Iterator<Item = (&NodeName, &Facts)> {
         let nodes = self.inventory.nodes();
         nodes
             .filter_map(|(name, answer)| Some((name, answer.known()?)))
@@ -238,7 +238,7 @@ impl Audit<'_> {
         open.any(|tablet| tablet.replicas.contains(&host))
     }
 
-    fn is_harmless(&self, node: &PodName, task: &DatabaseTask) -> bool {
+    fn is_harmless(&self, node: &NodeName, task: &DatabaseTask) -> bool {
         let Some((_, facts)) = self.survivors().find(|(name, _)| *name == node) else {
             return false;
         };

@@ -1,7 +1,7 @@
 //! Checks the writes of `spec.rollout`. Only the pod that ends the way back needs an approval.
 
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     plan::Plan,
     scylla::{inventory::Inventory, release::Release, request::PlanRequest},
     stored::{
@@ -61,14 +61,14 @@ pub(super) fn permits(
 
 fn may_get_image(
     inventory: &Inventory<'_>,
-    node: &PodName,
+    node: &NodeName,
     is_approved: bool,
     is_reported: bool,
 ) -> bool {
     let Some(image) = inventory.instance(node).map(|it| &it.image) else {
         return false;
     };
-    let running = |name: &PodName| inventory.node(name)?.facts.version.parse::<Release>().ok();
+    let running = |name: &NodeName| inventory.node(name)?.facts.version.parse::<Release>().ok();
     let target = image.next_release.as_ref().and_then(|release| release.parse::<Target>().ok());
 
     // Whatever its image claims, the successor of the last older node may be like the others.
@@ -102,7 +102,7 @@ fn is_repeated(before: &Journal, uid: &String) -> bool {
 
 /// Whether a serving pod would get an older release than all nodes run. Within their series, a
 /// person may permit that.
-fn is_too_late(inventory: &Inventory<'_>, node: &PodName, may_go_back: bool) -> bool {
+fn is_too_late(inventory: &Inventory<'_>, node: &NodeName, may_go_back: bool) -> bool {
     let image = inventory.instance(node).map(|instance| &instance.image);
     let next = image.filter(|image| image.changes).and_then(|image| image.next_release.as_ref());
     let Some(target) = next.and_then(|release| release.parse::<Target>().ok()) else {

@@ -4,7 +4,7 @@
 //! `maintenance.rs` the commands on machines.
 
 use crate::{
-    observation::{HostId, PodName},
+    observation::{HostId, NodeName},
     plan::Plan,
     scylla::{
         facts::{
@@ -106,7 +106,7 @@ fn owes_repair(journal: &Journal) -> bool {
     journal.logins.as_ref().is_some_and(|it| it.owes_repair)
 }
 
-fn starts_without_gossip(inventory: &Inventory<'_>, node: &PodName) -> bool {
+fn starts_without_gossip(inventory: &Inventory<'_>, node: &NodeName) -> bool {
     super::would_start(inventory, node, |file| {
         inventory.answers().all(|it| !GossipKey::of([&it.facts]).is_in(file, &it.facts))
     })

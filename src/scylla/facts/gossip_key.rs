@@ -3,7 +3,7 @@
 
 use super::node::Facts;
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     scylla::{
         instance::Configuration,
         release::{Behavior, Release},
@@ -61,7 +61,7 @@ impl GossipKey {
         [(self.name().into(), self.value().map(Into::into))].into()
     }
 
-    pub const fn action(self, node: PodName) -> Action {
+    pub const fn action(self, node: NodeName) -> Action {
         match self {
             Self::Schema => Action::EnableRaftSchema { node },
             Self::Topology => Action::RemoveForcedGossip { node },

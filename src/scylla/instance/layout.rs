@@ -3,7 +3,7 @@
 //! `--save` writes it to a file, so a field must keep its name, and none may hold a secret.
 
 use super::{Mount, Storage};
-use crate::observation::PodName;
+use crate::observation::NodeName;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt};
 
@@ -14,7 +14,7 @@ pub(crate) type Reading<T> = Result<T, String>;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Layouts {
     /// A pod has no entry while its StatefulSet cannot be read.
-    pub pods: BTreeMap<PodName, Layout>,
+    pub pods: BTreeMap<NodeName, Layout>,
     pub webhook: Webhook,
     /// The last attempt to read the metrics of a node. `None` before the first.
     pub metrics: Option<Reading<()>>,

@@ -16,7 +16,7 @@ use super::{
     node::ScyllaNode,
 };
 use crate::{
-    observation::{HostId, Part, Places, Pod, PodName},
+    observation::{HostId, NodeName, Part, Places, Pod},
     stored::traffic::Traffic,
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -35,7 +35,7 @@ pub struct Copied {
     /// Always below 100.
     pub percent: usize,
     /// The receiving node.
-    pub node: PodName,
+    pub node: NodeName,
 }
 
 impl<'a> Inventory<'a> {
@@ -48,7 +48,7 @@ impl<'a> Inventory<'a> {
     }
 
     /// Returns the inventory of the chosen nodes alone.
-    pub fn only(&self, is_chosen: impl Fn(&PodName) -> bool) -> Self {
+    pub fn only(&self, is_chosen: impl Fn(&NodeName) -> bool) -> Self {
         let mut chosen = self.clone();
 
         match &mut chosen {
@@ -80,7 +80,7 @@ impl<'a> Inventory<'a> {
         ours
     }
 
-    fn answer_mut(&mut self, name: &PodName) -> Option<&mut Part<ScyllaNode>> {
+    fn answer_mut(&mut self, name: &NodeName) -> Option<&mut Part<ScyllaNode>> {
         match self {
             Self::Servers(servers) => Some(&mut servers.to_mut().all.get_mut(name)?.answer),
             Self::Pods(pods) => Some(&mut pods.to_mut().observed.nodes.get_mut(name)?.node),
@@ -91,7 +91,7 @@ impl<'a> Inventory<'a> {
 /// The facts of both platforms.
 impl Inventory<'_> {
     /// Returns each node with its last answer, or the reason why it has none.
-    pub fn nodes(&self) -> impl DoubleEndedIterator<Item = (&PodName, &Part<ScyllaNode>)> + Clone {
+    pub fn nodes(&self) -> impl DoubleEndedIterator<Item = (&NodeName, &Part<ScyllaNode>)> + Clone {
         let on_servers = self.servers().into_iter().flat_map(|servers| &servers.all);
         let in_pods = self.pods().into_iter().flat_map(|pods| &pods.observed.nodes);
 
@@ -99,7 +99,7 @@ impl Inventory<'_> {
         on_servers.chain(in_pods.map(|(name, view)| (name, &view.node)))
     }
 
-    pub fn names(&self) -> impl DoubleEndedIterator<Item = &PodName> + Clone {
+    pub fn names(&self) -> impl DoubleEndedIterator<Item = &NodeName> + Clone {
         self.nodes().map(|(name, _)| name)
     }
 
@@ -110,7 +110,7 @@ impl Inventory<'_> {
         }
     }
 
-    pub fn answer(&self, name: &PodName) -> Option<&Part<ScyllaNode>> {
+    pub fn answer(&self, name: &NodeName) -> Option<&Part<ScyllaNode>> {
         match self {
             Self::Servers(servers) => Some(&servers.all.get(name)?.answer),
             Self::Pods(pods) => Some(&pods.observed.nodes.get(name)?.node),
@@ -118,7 +118,7 @@ impl Inventory<'_> {
     }
 
     /// Returns the last answer of this node, however old.
-    pub fn node(&self, name: &PodName) -> Option<&ScyllaNode> {
+    pub fn node(&self, name: &NodeName) -> Option<&ScyllaNode> {
         self.answer(name)?.known()
     }
 
@@ -133,7 +133,7 @@ impl Inventory<'_> {
     }
 
     /// Whether this node cannot be read for another reason than an outage.
-    pub fn refuses(&self, name: &PodName) -> bool {
+    pub fn refuses(&self, name: &NodeName) -> bool {
         match self {
             Self::Servers(servers) => servers.all.get(name).is_some_and(|server| server.refuses),
             Self::Pods(pods) => pods.refusing.contains(name),
@@ -142,7 +142,7 @@ impl Inventory<'_> {
 
     /// Returns a text that changes with each restart that we cause: the start of a server's process,
     /// or the UID of a pod. It is empty for a server that does not answer, and `None` for a missing pod.
-    pub fn incarnation(&self, name: &PodName) -> Option<String> {
+    pub fn incarnation(&self, name: &NodeName) -> Option<String> {
         match self {
             Self::Servers(servers) => {
                 let node = servers.all.get(name)?.answer.known();
@@ -153,7 +153,7 @@ impl Inventory<'_> {
         }
     }
 
-    pub fn inspection(&self, name: &PodName) -> Option<&Inspection> {
+    pub fn inspection(&self, name: &NodeName) -> Option<&Inspection> {
         match self {
             Self::Servers(servers) => servers.all.get(name)?.inspection.as_ref(),
             Self::Pods(pods) => pods.instances.get(name)?.inspection.as_ref(),
@@ -166,11 +166,11 @@ impl Inventory<'_> {
     }
 
     /// Whether a plan must ask for an inspection, in order to have one of at most this age.
-    pub fn is_outdated(&self, name: &PodName, age: SignedDuration) -> bool {
+    pub fn is_outdated(&self, name: &NodeName, age: SignedDuration) -> bool {
         self.inspects_on_demand() && self.inspection(name).is_none_or(|seen| seen.age > age)
     }
 
-    pub fn traffic(&self, name: &PodName) -> Option<&Result<Traffic, String>> {
+    pub fn traffic(&self, name: &NodeName) -> Option<&Result<Traffic, String>> {
         match self {
             Self::Servers(servers) => servers.all.get(name)?.traffic.as_ref(),
             Self::Pods(pods) => pods.instances.get(name)?.traffic.as_ref(),
@@ -202,7 +202,7 @@ impl Inventory<'_> {
         }
     }
 
-    pub fn server(&self, name: &PodName) -> Option<&Server> {
+    pub fn server(&self, name: &NodeName) -> Option<&Server> {
         self.servers()?.all.get(name)
     }
 
@@ -226,15 +226,15 @@ impl Inventory<'_> {
     }
 
     /// Returns the pod as it was observed, however long ago.
-    pub fn pod(&self, name: &PodName) -> Option<&Pod> {
+    pub fn pod(&self, name: &NodeName) -> Option<&Pod> {
         self.pods()?.observed.nodes.get(name)?.pod.known()
     }
 
-    pub fn instance(&self, name: &PodName) -> Option<&Instance> {
+    pub fn instance(&self, name: &NodeName) -> Option<&Instance> {
         self.pods()?.instances.get(name)
     }
 
-    pub fn instances(&self) -> impl Iterator<Item = (&PodName, &Instance)> + Clone {
+    pub fn instances(&self) -> impl Iterator<Item = (&NodeName, &Instance)> + Clone {
         self.pods().into_iter().flat_map(|pods| &pods.instances)
     }
 
@@ -251,11 +251,11 @@ impl Inventory<'_> {
         self.pods()?.layouts.as_deref()
     }
 
-    pub fn layout(&self, name: &PodName) -> Option<&Layout> {
+    pub fn layout(&self, name: &NodeName) -> Option<&Layout> {
         self.layouts()?.pods.get(name)
     }
 
-    pub fn readiness(&self, name: &PodName) -> Option<&Result<(), String>> {
+    pub fn readiness(&self, name: &NodeName) -> Option<&Result<(), String>> {
         self.pods()?.readiness.get(name)
     }
 

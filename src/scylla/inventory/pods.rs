@@ -3,7 +3,7 @@
 use super::Copied;
 use crate::{
     crd::ClusterRef,
-    observation::{HostId, Observation, Part, PodName, Writer},
+    observation::{HostId, NodeName, Observation, Part, Writer},
     scylla::{
         container::CONTAINER,
         instance::{Image, Instance, Layouts, command_settings::CommandSettings},
@@ -23,16 +23,16 @@ pub struct Pods {
     /// The object, the StatefulSets, the pods and the answers of their nodes.
     pub observed: Observation<ScyllaNode>,
     /// A pod whose objects cannot be read has none.
-    pub instances: BTreeMap<PodName, Instance>,
+    pub instances: BTreeMap<NodeName, Instance>,
     /// How each pod runs its server.
     pub(crate) layouts: Option<Arc<Layouts>>,
     /// Whether the readiness probes of each pod pass, or why they do not.
-    pub readiness: BTreeMap<PodName, Result<(), String>>,
+    pub readiness: BTreeMap<NodeName, Result<(), String>>,
 
     /// The pods that cannot be read for another reason than an outage, such as a refused login.
-    pub refusing: BTreeSet<PodName>,
+    pub refusing: BTreeSet<NodeName>,
     /// The pods whose first reading by this process is still under way, so that their silence means nothing.
-    pub unasked: BTreeSet<PodName>,
+    pub unasked: BTreeSet<NodeName>,
     /// The members that run in none of the pods, such as those of another Kubernetes cluster.
     pub remote: BTreeMap<HostId, RemoteNode>,
 

@@ -2,7 +2,7 @@
 
 use super::Copied;
 use crate::{
-    observation::{HostId, Part, PodName},
+    observation::{HostId, NodeName, Part},
     scylla::{
         instance::{Inspection, command_settings::CommandSettings},
         node::ScyllaNode,
@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 /// All servers of a cluster.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Servers {
-    pub all: BTreeMap<PodName, Server>,
+    pub all: BTreeMap<NodeName, Server>,
     /// How printed commands connect.
     pub commands: CommandSettings,
     pub copied: Option<Copied>,

@@ -1,7 +1,7 @@
 //! Turns the inventory into the facts that the rules judge.
 
 use crate::{
-    observation::{HostId, Part, PodName, PodState},
+    observation::{HostId, NodeName, Part, PodState},
     scylla::{
         cluster::{members::START_MAX, view::View},
         facts::{
@@ -43,7 +43,7 @@ pub(in crate::scylla) fn nodes(input: &PlanInput<'_>) -> Vec<Node> {
     nodes
 }
 
-fn own_node(input: &PlanInput<'_>, name: &PodName, answer: &Part<ScyllaNode>) -> Node {
+fn own_node(input: &PlanInput<'_>, name: &NodeName, answer: &Part<ScyllaNode>) -> Node {
     let refuses = input.inventory.refuses(name);
     let host = input.state.host_of(name).or_else(|| input.inventory.server(name)?.host);
 
@@ -155,7 +155,7 @@ fn add_samples(cluster: &mut ClusterFacts, node: &ScyllaNode) {
 fn starting_container(
     input: &PlanInput<'_>,
     cluster: &ClusterFacts,
-    name: &PodName,
+    name: &NodeName,
 ) -> Option<Probe> {
     let pod = input.pod(name)?;
     if !matches!(pod.state, PodState::Running | PodState::Changing) {
@@ -221,7 +221,7 @@ pub(in crate::scylla) fn pods(input: &PlanInput<'_>) -> BTreeMap<String, PodFact
 /// may be one of its predecessor.
 pub(in crate::scylla) fn of_present_pod<'a>(
     input: &PlanInput<'a>,
-    name: &PodName,
+    name: &NodeName,
 ) -> Option<&'a Facts> {
     /// Both times are whole seconds of the same machine.
     const ROUNDING: SignedDuration = SignedDuration::from_secs(2);
@@ -234,7 +234,10 @@ pub(in crate::scylla) fn of_present_pod<'a>(
 }
 
 /// Returns the release that this server reports.
-pub(in crate::scylla) fn running_release(input: &PlanInput<'_>, name: &PodName) -> Option<Release> {
+pub(in crate::scylla) fn running_release(
+    input: &PlanInput<'_>,
+    name: &NodeName,
+) -> Option<Release> {
     of_present_pod(input, name)?.version.parse().ok()
 }
 
@@ -276,7 +279,7 @@ pub(crate) fn view<'a>(input: &'a PlanInput<'_>, cluster: &'a ClusterFacts) -> O
 /// Returns the nodes that run without the setting of their [`GossipKey`], and would start with it.
 pub(in crate::scylla) fn with_returned_gossip_key<'a>(
     input: &'a PlanInput<'a>,
-) -> impl Iterator<Item = &'a PodName> {
+) -> impl Iterator<Item = &'a NodeName> {
     let key = gossip_key(input);
 
     input.answering().filter_map(move |(name, node)| {

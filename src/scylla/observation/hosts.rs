@@ -1,7 +1,7 @@
 //! Keeps the journal's record of which host belongs to which node, also for pods that have never answered.
 
 use crate::{
-    observation::{HostId, PodName},
+    observation::{HostId, NodeName},
     scylla::{
         facts::{
             identity::{belongs, main_cluster, traced},
@@ -55,13 +55,13 @@ impl<'a> Members<'a> {
         Self { cluster, answers, hosts, is_ours }
     }
 
-    fn runs_member(&self, name: &PodName, journal: &Journal) -> bool {
+    fn runs_member(&self, name: &NodeName, journal: &Journal) -> bool {
         journal.node(name).host.is_some_and(|host| self.hosts.contains(&host))
     }
 
     /// Finds the hosts of such pods by their traces in Kubernetes.
     fn identify_unresponsive_pods(&self, inventory: &Inventory<'_>, journal: &mut Journal) {
-        let is_unidentified = |name: &PodName| {
+        let is_unidentified = |name: &NodeName| {
             inventory.answer(name).is_some_and(|answer| answer.known().is_none())
                 && !self.runs_member(name, journal)
         };

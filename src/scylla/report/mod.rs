@@ -24,7 +24,7 @@ use super::{
 };
 use crate::{
     crd::{NodeRaft, Protection, Run},
-    observation::{NodeFacts, Part, PodName},
+    observation::{NodeFacts, NodeName, Part},
     plan::{
         Plan,
         blocker::Blocker,
@@ -111,7 +111,7 @@ pub(super) fn has_quorum(inventory: &Inventory<'_>, own_hosts: &BTreeSet<Uuid>) 
 }
 
 /// Returns the turn of a pod in the roll, until the move begins.
-fn in_roll<'a>(plan: &'a Plan, pod: &PodName) -> Option<&'a Turn> {
+fn in_roll<'a>(plan: &'a Plan, pod: &NodeName) -> Option<&'a Turn> {
     let journal = &plan.journal;
     let roll = journal.roll.as_ref().filter(|_| {
         journal.rolls_out() || journal.point_of_no_return_at.or(journal.cancelled_at).is_none()
@@ -231,7 +231,7 @@ fn ended(run_id: &str, recovery: &RecoveryState) -> Option<Run> {
 }
 
 /// Returns the release and the readiness of each pod, if the object has `spec.rollout`.
-pub(super) fn pods(input: &PlanInput<'_>) -> BTreeMap<PodName, RolloutPod> {
+pub(super) fn pods(input: &PlanInput<'_>) -> BTreeMap<NodeName, RolloutPod> {
     let mut pods = BTreeMap::new();
     if input.enabled_rollout().is_none() {
         return pods;

@@ -12,7 +12,7 @@ pub(crate) use servers::SERVICE_MANAGER;
 
 use super::{input::PlanInput, inventory::Inventory};
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     plan::blocker::Blocker,
     stored::{journal::RecoveryState, request::Target},
     text::outline::Section,
@@ -45,13 +45,13 @@ pub(crate) struct Supervisor {
     /// Returns the signs that it may restart or replace a node by itself.
     pub disruptions: fn(&PlanInput<'_>) -> Vec<Blocker>,
     /// Whether only a person can restart this node now.
-    pub restarts_by_person: fn(&PlanInput<'_>, &PodName) -> bool,
+    pub restarts_by_person: fn(&PlanInput<'_>, &NodeName) -> bool,
     /// Whether a step of this recovery may wait for the configuration of this survivor.
-    pub can_inspect: fn(&RecoveryState, &PodName) -> bool,
+    pub can_inspect: fn(&RecoveryState, &NodeName) -> bool,
     /// Says why a further restart would not bring this survivor its new release.
-    pub install_failure: fn(&PlanInput<'_>, &PodName) -> Option<String>,
+    pub install_failure: fn(&PlanInput<'_>, &NodeName) -> Option<String>,
     /// Ends the advice for a survivor that fails to start.
-    pub start_advice: fn(&PlanInput<'_>, &PodName) -> String,
+    pub start_advice: fn(&PlanInput<'_>, &NodeName) -> String,
     /// Lists what a person must undo or finish after a recovery.
     pub to_undo: fn(&PlanInput<'_>) -> Vec<Section>,
 }
@@ -91,7 +91,7 @@ impl Supervisor {
     }
 
     /// Returns the supervisor that starts and replaces this node.
-    pub fn of_node(inventory: &Inventory<'_>, node: &PodName) -> &'static Self {
+    pub fn of_node(inventory: &Inventory<'_>, node: &NodeName) -> &'static Self {
         let is_managed = inventory.instance(node).is_some_and(|instance| instance.is_managed);
         if is_managed { &SCYLLA_OPERATOR } else { Self::of(inventory) }
     }

@@ -2,7 +2,7 @@
 
 use super::{Stop, Supervisor, Wording};
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     scylla::{
         findings::finding::Remedy, input::PlanInput, observation, procedure::writes::LEADER_KEY,
     },
@@ -42,7 +42,7 @@ pub(crate) const SERVICE_MANAGER: Supervisor = Supervisor {
 
 /// A replacement has a new host key, which ssh may not trust yet. So from the first one on, a server
 /// counts only if this recovery has changed it.
-fn can_inspect(recovery: &RecoveryState, server: &PodName) -> bool {
+fn can_inspect(recovery: &RecoveryState, server: &NodeName) -> bool {
     let is_change = |mark: &Mark| match mark {
         Mark::Setting { node, key, .. } => *node == server.name && key == LEADER_KEY,
         _ => false,
@@ -54,7 +54,7 @@ fn can_inspect(recovery: &RecoveryState, server: &PodName) -> bool {
     !recovery.has_begun_replacements() || recovery.marks().any(is_change)
 }
 
-fn install_failure(input: &PlanInput<'_>, node: &PodName) -> Option<String> {
+fn install_failure(input: &PlanInput<'_>, node: &NodeName) -> Option<String> {
     let installs = *input.state.changes.get(&change_key::of_install(node))?;
 
     (installs >= INSTALLS_MAX).then(|| {
@@ -65,7 +65,7 @@ fn install_failure(input: &PlanInput<'_>, node: &PodName) -> Option<String> {
     })
 }
 
-fn start_advice(input: &PlanInput<'_>, node: &PodName) -> String {
+fn start_advice(input: &PlanInput<'_>, node: &NodeName) -> String {
     let command = observation::commands(input).remedy(&node.name, &Remedy::Start).concat();
     format!("and start it: {command}.")
 }

@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{
     client::scylla::write::job::Job,
-    observation::PodName,
+    observation::NodeName,
     scylla::facts::gossip_key::GossipKey,
     stored::journal::{Action, DatabaseTask, Failure, MaintenanceTask},
 };
@@ -54,7 +54,7 @@ impl Executor {
 /// One action on one node.
 pub(super) struct Execution<'a> {
     pub action: &'a Action,
-    pub node: &'a PodName,
+    pub node: &'a NodeName,
     pub host: Host<'a>,
     /// Whether the action only asks how far its task is. A roll has no such actions: it repeats one
     /// to try it again.

@@ -2,7 +2,7 @@
 
 use super::Execution;
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     scylla::{instance::Service, recovery::version_upgrade::lacks},
     servers::host::{restart::Restart, script::Script},
     stored::journal::{Failure, Install},
@@ -13,7 +13,7 @@ impl Execution<'_> {
     /// `nodes` has the precondition of each restart.
     pub(super) fn begin_restarts(
         &mut self,
-        nodes: &BTreeMap<PodName, String>,
+        nodes: &BTreeMap<NodeName, String>,
         install: Option<&Install>,
         needs_clean_stop: bool,
     ) -> Result<(), Failure> {
@@ -38,7 +38,7 @@ impl Execution<'_> {
     }
 
     /// Whether the plan restarts this node although it does not serve.
-    fn is_planned_as_down(&self, node: &PodName) -> bool {
+    fn is_planned_as_down(&self, node: &NodeName) -> bool {
         let Some(roll) = self.journal.roll() else { return false };
         let host = self.journal.state().and_then(|state| state.nodes.get(node)?.host);
 

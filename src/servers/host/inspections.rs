@@ -3,7 +3,7 @@
 use super::{Host, SESSIONS_MAX, hooks::Hooks};
 use crate::{
     client::{route::Route, scylla::ask::Access},
-    observation::PodName,
+    observation::NodeName,
     scylla::{instance::Inspection, inventory::Servers},
     stored::journal::Action,
 };
@@ -27,9 +27,9 @@ pub(crate) async fn read<'a>(
 
 #[derive(Default)]
 pub(crate) struct Inspections {
-    all: BTreeMap<PodName, (Inspection, Timestamp)>,
+    all: BTreeMap<NodeName, (Inspection, Timestamp)>,
     /// The servers that were inspected for the present observation.
-    fresh: BTreeSet<PodName>,
+    fresh: BTreeSet<NodeName>,
 }
 
 impl Inspections {
@@ -40,7 +40,7 @@ impl Inspections {
     }
 
     /// Begins an observation with these inspections.
-    pub fn renew(&mut self, new: impl IntoIterator<Item = (PodName, Inspection)>, now: Timestamp) {
+    pub fn renew(&mut self, new: impl IntoIterator<Item = (NodeName, Inspection)>, now: Timestamp) {
         self.fresh.clear();
         for (node, inspection) in new {
             self.fresh.insert(node.clone());
@@ -57,7 +57,7 @@ impl Inspections {
         }
     }
 
-    pub fn of(&self, node: &PodName, now: Timestamp) -> Option<Inspection> {
+    pub fn of(&self, node: &NodeName, now: Timestamp) -> Option<Inspection> {
         let (inspection, at) = self.all.get(node)?;
 
         // The age zero tells a step that the inspection belongs to its own observation.

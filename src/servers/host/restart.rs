@@ -6,7 +6,7 @@ use super::{
     lacking,
 };
 use crate::{
-    client::route::Route, observation::PodName, scylla::instance::Service,
+    client::route::Route, observation::NodeName, scylla::instance::Service,
     servers::progress::Events, stored::journal::Failure,
 };
 use std::{collections::BTreeMap, time::Duration};
@@ -117,13 +117,19 @@ impl Host<'_> {
 /// The restarts of a rolling restart. They run in the background, so that the run keeps observing.
 #[derive(Default)]
 pub(crate) struct Restarts {
-    tasks: BTreeMap<PodName, JoinHandle<Result<(), Failure>>>,
+    tasks: BTreeMap<NodeName, JoinHandle<Result<(), Failure>>>,
     /// The errors that no inspection has reported yet.
-    errors: BTreeMap<PodName, String>,
+    errors: BTreeMap<NodeName, String>,
 }
 
 impl Restarts {
-    pub fn spawn(&mut self, connections: Connections, node: PodName, route: Route, order: Restart) {
+    pub fn spawn(
+        &mut self,
+        connections: Connections,
+        node: NodeName,
+        route: Route,
+        order: Restart,
+    ) {
         let restart = async move {
             let host = connections.host(&route);
             let outcome = host.restart(&order, &connections.events).await;
@@ -137,7 +143,7 @@ impl Restarts {
         self.tasks.is_empty()
     }
 
-    pub fn is_running(&self, node: &PodName) -> bool {
+    pub fn is_running(&self, node: &NodeName) -> bool {
         self.tasks.get(node).is_some_and(|task| !task.is_finished())
     }
 
@@ -157,7 +163,7 @@ impl Restarts {
         true
     }
 
-    pub fn take_errors(&mut self) -> BTreeMap<PodName, String> {
+    pub fn take_errors(&mut self) -> BTreeMap<NodeName, String> {
         std::mem::take(&mut self.errors)
     }
 }

@@ -11,7 +11,7 @@ use super::{
     journal::{RunJournal, copies::Copies, storage::LiveStorage},
 };
 use crate::{
-    client::route::Route, observation::PodName, scylla::inventory::Servers,
+    client::route::Route, observation::NodeName, scylla::inventory::Servers,
     stored::journal::Failure,
 };
 use k8s_openapi::jiff::Timestamp;
@@ -36,7 +36,7 @@ impl Reader {
         }
     }
 
-    pub(super) fn route(&self, node: &PodName) -> Result<Route, Failure> {
+    pub(super) fn route(&self, node: &NodeName) -> Result<Route, Failure> {
         let route = match self {
             Self::Polled(reader) => {
                 reader.route(node).ok_or_else(|| format!("{node} is no member"))

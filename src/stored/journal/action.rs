@@ -3,7 +3,7 @@
 //! precondition. The action fails if that value has changed since the action was planned.
 
 use super::{DatabaseTask, MaintenanceTask, Write};
-use crate::stored::names::{HostId, PodName};
+use crate::stored::names::{HostId, NodeName};
 use group0_types::RecoveryStep;
 use k8s_openapi::jiff::SignedDuration;
 use serde::{Deserialize, Serialize};
@@ -31,14 +31,14 @@ pub enum Action {
     /// requires an earlier `resourceVersion` then fails.
     TouchPod {
         /// The pod.
-        node: PodName,
+        node: NodeName,
         /// The UID that the pod must still have.
         uid: String,
     },
     /// Make the node refuse orders of every older epoch.
     ClaimEpoch {
         /// The node.
-        node: PodName,
+        node: NodeName,
     },
     /// Set the operator's two environment variables in the pod template, or remove both. `FLAG`
     /// enables Raft, and `HOLD` keeps the node from starting the upgrade. This action restarts no
@@ -54,7 +54,7 @@ pub enum Action {
     /// Evict the pod, so that its StatefulSet recreates it from the present template.
     Recreate {
         /// The pod.
-        node: PodName,
+        node: NodeName,
         /// The UID that the pod must still have.
         uid: String,
         /// The version that the pod must still have.
@@ -63,29 +63,29 @@ pub enum Action {
     /// Restart the process in its pod, with the environment that it has.
     Restart {
         /// The node.
-        node: PodName,
+        node: NodeName,
         /// The generation that the process must still have. It grows with each start.
         generation: u64,
     },
     /// Back up the node's schema with its timestamps.
     Backup {
         /// The node.
-        node: PodName,
+        node: NodeName,
     },
     /// Allow this node to begin the upgrade.
     Proceed {
         /// The node.
-        node: PodName,
+        node: NodeName,
     },
     /// Retry the failed upgrade procedure of this node.
     RetryUpgrade {
         /// The node.
-        node: PodName,
+        node: NodeName,
     },
     /// Carry out a step of a recovery on this node. The plan itself is in [`crate::plan::act::Order`].
     Recover {
         /// The node, which is a survivor.
-        node: PodName,
+        node: NodeName,
         /// The number of the plan. 0 if the step belongs to no plan.
         plan: u64,
         /// The step.
@@ -94,7 +94,7 @@ pub enum Action {
     /// Make this node remove a dead host permanently.
     RemoveHost {
         /// The node that removes it.
-        node: PodName,
+        node: NodeName,
         /// The dead host.
         host: HostId,
         /// Other dead hosts, whose agreement is not needed.
@@ -103,19 +103,19 @@ pub enum Action {
     /// Delete the claims and the pod of a lost node, so that a new member starts in its place.
     Replace {
         /// The lost node.
-        node: PodName,
+        node: NodeName,
         /// The UID that the pod must still have. Empty if there is no pod.
         uid: String,
     },
     /// Ask this node to move the topology of its cluster to Raft. Only ScyllaDB has such a request.
     UpgradeTopology {
         /// The node.
-        node: PodName,
+        node: NodeName,
     },
     /// Carry out a task of the recovery of a ScyllaDB cluster.
     RecoverDatabase {
         /// The node, which is a survivor.
-        node: PodName,
+        node: NodeName,
         /// The task.
         task: DatabaseTask,
     },
@@ -129,19 +129,19 @@ pub enum Action {
     /// Remove `force_gossip_topology_changes` from the file or the ConfigMap of a ScyllaDB node. No node restarts.
     RemoveForcedGossip {
         /// The pod.
-        node: PodName,
+        node: NodeName,
     },
     /// Carry out a task of `roll` or `upgrade` on machines.
     Maintain {
         /// The node that gets the request.
-        node: PodName,
+        node: NodeName,
         /// The task.
         task: MaintenanceTask,
     },
     /// Set `consistent_cluster_management: true` in the file or the ConfigMap of a ScyllaDB node. No node restarts.
     EnableRaftSchema {
         /// The pod.
-        node: PodName,
+        node: NodeName,
     },
 }
 
@@ -220,7 +220,7 @@ impl Action {
     /// An earlier operator process may have sent such a request, and it could still take effect.
     /// The placeholder makes the operator change the pod's `resourceVersion` (`TouchPod`), so that
     /// the API server refuses the earlier request.
-    pub fn lost_recreate(node: &PodName) -> Self {
+    pub fn lost_recreate(node: &NodeName) -> Self {
         Self::Recreate { node: node.clone(), uid: String::new(), version: 0 }
     }
 
@@ -244,7 +244,7 @@ impl Action {
     }
 
     /// The node that is down while the action takes place, if any.
-    pub fn disrupts(&self) -> Option<&PodName> {
+    pub fn disrupts(&self) -> Option<&NodeName> {
         match self {
             Self::Recreate { node, .. } | Self::Restart { node, .. } => Some(node),
             _ => None,
@@ -252,7 +252,7 @@ impl Action {
     }
 
     /// The pod that the action concerns, if any.
-    pub fn pod(&self) -> Option<&PodName> {
+    pub fn pod(&self) -> Option<&NodeName> {
         match self {
             Self::Own { .. }
             | Self::Disown { .. }
@@ -369,7 +369,7 @@ impl fmt::Display for Action {
 }
 
 /// Describes the effect of a task in the recovery of a ScyllaDB cluster.
-fn write_task(f: &mut fmt::Formatter<'_>, node: &PodName, task: &DatabaseTask) -> fmt::Result {
+fn write_task(f: &mut fmt::Formatter<'_>, node: &NodeName, task: &DatabaseTask) -> fmt::Result {
     match task {
         DatabaseTask::Write { write: Write::OrderRecovery, .. } => {
             write!(f, "make {node} start in recovery mode the next time")
@@ -421,7 +421,7 @@ fn write_task(f: &mut fmt::Formatter<'_>, node: &PodName, task: &DatabaseTask) -
 /// Describes the effect of a recovery step on a node. `plan` is 0 if the step belongs to no plan.
 fn write_step(
     f: &mut fmt::Formatter<'_>,
-    node: &PodName,
+    node: &NodeName,
     plan: u64,
     step: RecoveryStep,
 ) -> fmt::Result {

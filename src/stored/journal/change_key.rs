@@ -4,7 +4,7 @@
 //! former release has begun would lose its count.
 
 use super::{action::Action, database::DatabaseTask, maintenance::MaintenanceTask};
-use crate::stored::names::PodName;
+use crate::stored::names::NodeName;
 use std::collections::BTreeMap;
 
 /// A change that was reverted so often is not repeated, because that would only fight another writer.
@@ -38,7 +38,7 @@ pub(crate) fn of(action: &Action) -> Option<String> {
 }
 
 /// Counts how often a recovery has added this setting, or has removed it if there is no value.
-pub(crate) fn of_setting(node: &PodName, setting: &str, value: Option<&str>) -> String {
+pub(crate) fn of_setting(node: &NodeName, setting: &str, value: Option<&str>) -> String {
     match value {
         Some(value) => format!("add to the settings of {node}: {setting}: {value}"),
         None => format!("remove {setting} from the settings of {node}"),
@@ -46,16 +46,16 @@ pub(crate) fn of_setting(node: &PodName, setting: &str, value: Option<&str>) -> 
 }
 
 /// Counts the starts of a survivor that has ended for lack of `recovery_leader`.
-pub(crate) fn of_start(node: &PodName) -> String {
+pub(crate) fn of_start(node: &NodeName) -> String {
     format!("start {node} with recovery_leader")
 }
 
 /// Counts the restarts that were meant to give a survivor a newer release.
-pub(crate) fn of_install(node: &PodName) -> String {
+pub(crate) fn of_install(node: &NodeName) -> String {
     format!("install the release on {node}")
 }
 
-fn of_maintenance(node: &PodName, task: &MaintenanceTask) -> Option<String> {
+fn of_maintenance(node: &NodeName, task: &MaintenanceTask) -> Option<String> {
     let key = match task {
         MaintenanceTask::RaiseLogins { .. } => "give system_auth more replicas".into(),
         MaintenanceTask::VersionSchema => "give the schema a version from group 0".into(),
@@ -81,7 +81,7 @@ mod tests {
 
     #[test]
     fn each_key_keeps_its_released_bytes() {
-        let node = || PodName::new(0, "db", 1);
+        let node = || NodeName::new(0, "db", 1);
         let maintain = |task| Action::Maintain { node: node(), task };
         let configure = |value| Action::RecoverDatabase {
             node: node(),

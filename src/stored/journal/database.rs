@@ -2,7 +2,7 @@
 
 use crate::{
     stored::names::Pvc,
-    stored::names::{GroupId, HostId, PodName},
+    stored::names::{GroupId, HostId, NodeName},
 };
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -196,7 +196,7 @@ pub struct DatabaseRecovery {
     /// The UIDs of the pods that the operator has restarted so that their nodes join the new group
     /// 0, and of those that began before they were told which host to replace.
     #[serde(default)]
-    pub restarted: BTreeMap<PodName, String>,
+    pub restarted: BTreeMap<NodeName, String>,
     /// The last task that was begun, and when.
     pub last: Option<LastTask>,
     /// When every survivor was in the new group 0.
@@ -220,7 +220,7 @@ pub struct DatabaseRecovery {
     pub served: BTreeSet<HostId>,
     /// The survivors that may have no group id. Each starts only with `recovery_leader`.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub without_group: BTreeSet<PodName>,
+    pub without_group: BTreeSet<NodeName>,
     /// How far the present step has come.
     pub advance: Option<Advance>,
     /// How often a person has had a replacement begun again.
@@ -273,7 +273,7 @@ pub struct Contradiction {
 #[serde(rename_all = "camelCase")]
 pub struct LastTask {
     /// The node.
-    pub node: PodName,
+    pub node: NodeName,
     /// The task.
     pub task: DatabaseTask,
     /// When it was begun.

@@ -6,7 +6,7 @@
 //! Records are kept per host, not per pod, because a pod name can be reused. The StatefulSet may
 //! start a new host under that name before the operator has dealt with the loss of the old host.
 
-use crate::stored::names::PodName;
+use crate::stored::names::NodeName;
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
@@ -17,7 +17,7 @@ use serde_with_macros::skip_serializing_none;
 #[serde(rename_all = "camelCase", default)]
 pub struct UnresponsiveHost {
     /// The pod in which it ran, if known.
-    pub pod: Option<PodName>,
+    pub pod: Option<NodeName>,
     /// Since when all peers have considered the host down. `None` while any peer still considers
     /// the host up. Peers may take some time to notice that a host is gone.
     pub since: Option<Timestamp>,

@@ -2,7 +2,7 @@
 
 use super::{ClientPresence, Job, Turn};
 use crate::{
-    stored::names::PodName,
+    stored::names::NodeName,
     stored::request::{Scope, Settings},
 };
 use k8s_openapi::jiff::Timestamp;
@@ -91,7 +91,7 @@ pub enum MaintenanceTask {
     /// Restart each of these `nodes` if its precondition still holds. `install` runs while it is
     /// stopped. With `needs_clean_stop`, a node that does not stop cleanly is only started again.
     Restart {
-        nodes: BTreeMap<PodName, String>,
+        nodes: BTreeMap<NodeName, String>,
         install: Option<Box<Install>>,
         needs_clean_stop: bool,
     },
@@ -161,7 +161,7 @@ impl Preparation {
 
 impl MaintenanceTask {
     /// Leaves out values and commands, which may have passwords.
-    pub(super) fn describe(&self, f: &mut fmt::Formatter<'_>, node: &PodName) -> fmt::Result {
+    pub(super) fn describe(&self, f: &mut fmt::Formatter<'_>, node: &NodeName) -> fmt::Result {
         match self {
             Self::RaiseLogins { .. } => f.write_str("give system_auth more replicas"),
             Self::RepairLogins => f.write_str("repair system_auth"),

@@ -58,7 +58,7 @@ pub use rollout::{Rollout, RolloutDefault};
 pub(crate) use run_state::{AuthVeto, RunState};
 pub use stall::StallClass;
 
-use crate::stored::names::{GroupId, HostId, PodName};
+use crate::stored::names::{GroupId, HostId, NodeName};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
@@ -83,7 +83,7 @@ pub struct Journal {
     /// space-separated list. The hashes do not include the variables that the operator itself sets.
     pub template_hash: Option<String>,
     /// The first pod that was restarted with the Raft flag. Cleared when this pod is ready.
-    pub canary: Option<PodName>,
+    pub canary: Option<NodeName>,
     /// Why the rolling restart was halted.
     pub halted: Option<Halt>,
     /// When the operator last restarted a node.
@@ -107,7 +107,7 @@ pub struct Journal {
     pub last_restart: Option<Intent>,
     /// The journal's record of each node.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub nodes: BTreeMap<PodName, KnownNode>,
+    pub nodes: BTreeMap<NodeName, KnownNode>,
     /// The hosts of `nodes` that have answered as members of the ScyllaDB cluster. They tell it from a
     /// cluster that a node with an empty disk has founded.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
@@ -217,7 +217,7 @@ pub struct KnownNode {
 #[serde(rename_all = "camelCase")]
 pub struct Halt {
     /// The node that did not become ready with the Raft flag.
-    pub node: PodName,
+    pub node: NodeName,
     /// The reason why the node did not become ready.
     pub why: String,
     /// The generation of spec when the restarts were halted. They begin again once spec has
@@ -322,12 +322,12 @@ impl Journal {
     }
 
     /// Returns the record of this node, or an empty record if there is none.
-    pub fn node(&self, name: &PodName) -> KnownNode {
+    pub fn node(&self, name: &NodeName) -> KnownNode {
         self.nodes.get(name).cloned().unwrap_or_default()
     }
 
     /// The pod in which this host answered last, unless another host has answered there since.
-    pub fn pod_of(&self, host: HostId) -> Option<&PodName> {
+    pub fn pod_of(&self, host: HostId) -> Option<&NodeName> {
         self.nodes.iter().find(|(_, node)| node.host == Some(host)).map(|(name, _)| name)
     }
 

@@ -2,7 +2,7 @@
 //! with the position of its StatefulSet in that list.
 
 use super::Journal;
-use crate::stored::names::PodName;
+use crate::stored::names::NodeName;
 use serde_json::Value;
 
 impl Journal {
@@ -27,16 +27,16 @@ impl Journal {
 }
 
 /// Returns the pod with its present rack, if that is another one.
-fn moved(pod: &PodName, sets: &[String]) -> Option<PodName> {
+fn moved(pod: &NodeName, sets: &[String]) -> Option<NodeName> {
     let (set, _) = pod.name.rsplit_once('-')?;
     let rack = sets.iter().position(|name| name == set)?;
 
-    (rack != pod.rack).then(|| PodName { rack, ..pod.clone() })
+    (rack != pod.rack).then(|| NodeName { rack, ..pod.clone() })
 }
 
 fn with_racks(stored: Value, sets: &[String]) -> Value {
     let renamed = |text: String| {
-        let pod = PodName::try_from(text.clone()).ok();
+        let pod = NodeName::try_from(text.clone()).ok();
         pod.and_then(|pod| moved(&pod, sets)).map_or(text, String::from)
     };
 
@@ -53,10 +53,10 @@ fn with_racks(stored: Value, sets: &[String]) -> Value {
 #[test]
 fn a_pod_keeps_its_records_when_an_earlier_rack_goes() {
     let journal = |rack| {
-        let pod = PodName::new(rack, "db-b", 2);
+        let pod = NodeName::new(rack, "db-b", 2);
         let mut journal = Journal { canary: Some(pod.clone()), ..Journal::default() };
         journal.nodes.entry(pod).or_default().restarts = 3;
-        journal.nodes.entry(PodName::new(0, "db-old", 0)).or_default();
+        journal.nodes.entry(NodeName::new(0, "db-old", 0)).or_default();
         journal.overridden.push("db-b-2 was overruled".into());
         journal
     };

@@ -1,7 +1,7 @@
 //! Records a recovery: the choices that never change, and when each step was taken.
 
 use super::StallClass;
-use crate::stored::names::{HostId, PodName};
+use crate::stored::names::{HostId, NodeName};
 use group0_types::RecoveryPlan;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -32,7 +32,7 @@ pub struct Recovery {
     /// The class of the stall that the recovery ends.
     pub trigger: StallClass,
     /// The pod of each excluded host, if known.
-    pub pods: BTreeMap<HostId, Option<PodName>>,
+    pub pods: BTreeMap<HostId, Option<NodeName>>,
     /// The present step.
     pub step: Step,
     /// Since when the recovery has been in this step.
@@ -65,7 +65,7 @@ pub struct Recovery {
     pub verified_at: Option<Timestamp>,
     /// Pods whose volume claims were deleted, so that a new member starts there.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub replaced: BTreeSet<PodName>,
+    pub replaced: BTreeSet<NodeName>,
     /// Why the plan was withdrawn before its point of no return.
     pub withdrawn: Option<String>,
     /// When the last survivor had closed or withdrawn the plan.
@@ -211,7 +211,7 @@ impl Recovery {
     pub fn new(
         plan: RecoveryPlan,
         trigger: StallClass,
-        pods: BTreeMap<HostId, Option<PodName>>,
+        pods: BTreeMap<HostId, Option<NodeName>>,
         now: Timestamp,
     ) -> Self {
         Self {

@@ -1,6 +1,6 @@
 //! The record of a rolling restart of ScyllaDB nodes, on machines and in pods.
 
-use crate::{stored::names::PodName, stored::request::Risk};
+use crate::{stored::names::NodeName, stored::request::Risk};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
@@ -160,7 +160,7 @@ impl Roll {
         self.turns.iter_mut().find(|turn| turn.host == host)
     }
 
-    pub(crate) fn turn_of(&mut self, node: &PodName) -> Option<&mut Turn> {
+    pub(crate) fn turn_of(&mut self, node: &NodeName) -> Option<&mut Turn> {
         self.turns.iter_mut().find(|turn| turn.node == node.name)
     }
 

@@ -4,7 +4,7 @@ use super::{
     Job,
     canary::{BakeTime, Tally},
 };
-use crate::{stored::names::PodName, stored::request::Target};
+use crate::{stored::names::NodeName, stored::request::Target};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
@@ -48,7 +48,7 @@ pub(crate) struct RolloutHistory {
     pub former_keys: BTreeSet<String>,
     /// The hash of each rack's file in the last reconcile.
     pub files: Vec<String>,
-    pub loaded: BTreeMap<PodName, Loaded>,
+    pub loaded: BTreeMap<NodeName, Loaded>,
     /// The hosts that the last run has left failed or on trial, until they have a turn in this one.
     pub suspects: BTreeSet<Uuid>,
     pub has_checked_settings: bool,
@@ -59,7 +59,7 @@ pub(crate) struct RolloutHistory {
     pub reported: Option<Target>,
     /// The settings of one server of each rack before this run, as `KEY=HASH`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub baselines: BTreeMap<PodName, BTreeSet<String>>,
+    pub baselines: BTreeMap<NodeName, BTreeSet<String>>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub compared: BTreeMap<Uuid, Compared>,
     /// The keys in which a restarted server differs from its baseline.
@@ -164,7 +164,7 @@ impl RolloutHistory {
 
     /// Records in which keys the server of a pod differs from the file with this hash. A match makes
     /// no unknown file known, because its other values may differ.
-    pub fn record_check(&mut self, name: &PodName, hash: &str, mut keys: BTreeSet<String>) {
+    pub fn record_check(&mut self, name: &NodeName, hash: &str, mut keys: BTreeSet<String>) {
         let Some(loaded) = self.loaded.get_mut(name) else { return };
         loaded.is_unchecked = false;
 
@@ -234,7 +234,7 @@ impl RolloutHistory {
     }
 
     /// Whether the server of this pod has read the present file, or one that is unknown.
-    pub fn may_have_file(&self, name: &PodName) -> bool {
+    pub fn may_have_file(&self, name: &NodeName) -> bool {
         let Some(loaded) = self.loaded.get(name) else {
             return false;
         };
@@ -249,7 +249,7 @@ impl RolloutHistory {
     /// Records the server of a pod, while its rack has the file with this hash.
     pub fn record_server(
         &mut self,
-        name: &PodName,
+        name: &NodeName,
         uid: &str,
         process: Option<Timestamp>,
         hash: &str,
@@ -293,7 +293,7 @@ impl RolloutHistory {
 
 #[test]
 fn a_difference_that_outlasts_one_restart_spares_the_other_pods() {
-    let pods = [0, 1].map(|ordinal| PodName::new(0, "db", ordinal));
+    let pods = [0, 1].map(|ordinal| NodeName::new(0, "db", ordinal));
     let keys = || BTreeSet::from(["key=1".to_owned()]);
 
     for outlasts in [true, false] {

@@ -8,7 +8,7 @@ use super::{
     canary::{ClientPresence, Tally},
 };
 use crate::{
-    stored::names::PodName,
+    stored::names::NodeName,
     stored::request::{Goal, Scope},
 };
 use k8s_openapi::jiff::Timestamp;
@@ -77,7 +77,7 @@ pub(crate) enum AuthVeto {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MigrationState {
     /// When each node was last asked to move the topology.
-    pub requests: BTreeMap<PodName, Timestamp>,
+    pub requests: BTreeMap<NodeName, Timestamp>,
     /// When the topology was first seen on its way to Raft. `None` once the cluster has rested.
     pub moving_at: Option<Timestamp>,
     pub resting_since: Option<Timestamp>,
@@ -273,7 +273,7 @@ impl RunState {
         self.migration.resting_since = None;
     }
 
-    fn record_success(&mut self, node: &PodName, task: &MaintenanceTask) {
+    fn record_success(&mut self, node: &NodeName, task: &MaintenanceTask) {
         match task {
             MaintenanceTask::Prepare(preparation) => {
                 let Some(turn) = self.roll.as_mut().and_then(|roll| roll.turn_of(node)) else {
@@ -311,7 +311,7 @@ impl Journal {
     /// task, unless it is a refused statement.
     pub(crate) fn settle_task(
         &mut self,
-        node: &PodName,
+        node: &NodeName,
         task: &MaintenanceTask,
         outcome: &Result<(), super::Failure>,
     ) {

@@ -4,7 +4,7 @@
 use crate::request::seen;
 use group0_operator::testing::{
     crd::{ConfirmedDead, Group0UpgradeSpec, Phase},
-    observation::{GroupId, HostId, Part, PodName},
+    observation::{GroupId, HostId, NodeName, Part},
     plan::{Plan, blocker::Blocker},
     reconcile::audit::audit,
     scylla::{
@@ -247,8 +247,8 @@ fn recovered_in_the_last_pod(has_stranger: bool) -> Pods {
     observed
 }
 
-fn pod(ordinal: u32) -> PodName {
-    PodName::new(0, "db", ordinal)
+fn pod(ordinal: u32) -> NodeName {
+    NodeName::new(0, "db", ordinal)
 }
 
 fn in_the_last_pod(state: &str) -> Pods {

@@ -13,8 +13,8 @@ use group0_operator::testing::{
     },
     group0_node::{Group, NodeView, Observation, ObservedNode},
     observation::{
-        Environment, Evidence, GroupId, HostId, KubernetesNode, Micros, Object, Owner, Part, Pod,
-        PodName, PodState, Procedure, Set, UpgradeState, UpgradeStep, Wait, WaitKind,
+        Environment, Evidence, GroupId, HostId, KubernetesNode, Micros, NodeName, Object, Owner,
+        Part, Pod, PodState, Procedure, Set, UpgradeState, UpgradeStep, Wait, WaitKind,
     },
     stored::journal::{Action, Halt, Intent, Journal, KnownNode, Progress},
 };
@@ -148,7 +148,7 @@ impl Choices {
         let count = 1 + u32::from(self.below(5));
         let name = |index: u32| {
             let rack = usize::try_from(index).unwrap() % racks;
-            PodName::new(rack, ["db", "rack1"][rack], index / u32::try_from(racks).unwrap())
+            NodeName::new(rack, ["db", "rack1"][rack], index / u32::try_from(racks).unwrap())
         };
         let names: Vec<_> = (0..count).map(name).collect();
         let spec = self.spec(racks, &names);
@@ -166,7 +166,7 @@ impl Choices {
         case
     }
 
-    fn spec(&mut self, racks: usize, names: &[PodName]) -> Group0UpgradeSpec {
+    fn spec(&mut self, racks: usize, names: &[NodeName]) -> Group0UpgradeSpec {
         let stateful_sets = ["db", "rack1"][..racks].iter().map(|&name| name.into()).collect();
         let cluster_ref = ClusterRef::new(stateful_sets);
         let mut spec = Group0UpgradeSpec::new_for(cluster_ref);
@@ -236,7 +236,7 @@ impl Choices {
         &mut self,
         stage: Stage,
         racks: usize,
-        names: &[PodName],
+        names: &[NodeName],
         epoch: u64,
     ) -> Observation {
         let flagged = match stage {
@@ -267,7 +267,7 @@ impl Choices {
         }
     }
 
-    fn set(&mut self, stage: Stage, rack: usize, names: &[PodName]) -> Part<Set> {
+    fn set(&mut self, stage: Stage, rack: usize, names: &[NodeName]) -> Part<Set> {
         let pods = u32::try_from(names.iter().filter(|name| name.rack == rack).count()).unwrap();
         let usual = new_set(["db", "rack1"][rack], pods);
         let owner = |uid: &str, exists| Some(Owner { uid: uid.into(), exists });
@@ -315,7 +315,7 @@ impl Choices {
     fn node(
         &mut self,
         stage: Stage,
-        name: &PodName,
+        name: &NodeName,
         pod: &Pod,
         generations: &BTreeMap<HostId, u64>,
         epoch: u64,
@@ -446,7 +446,7 @@ impl Choices {
         }
     }
 
-    fn remembered(&mut self, name: &PodName, stage: Stage, seen: &Observation) -> KnownNode {
+    fn remembered(&mut self, name: &NodeName, stage: Stage, seen: &Observation) -> KnownNode {
         let view = &seen.nodes[name];
         let version = view.pod.known().map_or(10, |pod| pod.version);
         let sequence = view.node.known().map_or(1 << 32, |node| node.sequence);

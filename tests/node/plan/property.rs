@@ -265,7 +265,7 @@ fn the_status_of_a_hundred_nodes_is_small_enough() {
     let set = "s".repeat(59);
     for ordinal in 0..100 {
         let mut view = view.clone();
-        let name = group0_operator::testing::observation::PodName::new(0, &set, ordinal);
+        let name = group0_operator::testing::observation::NodeName::new(0, &set, ordinal);
         let (pod, node) = (crate::world::value(&mut view.pod), crate::world::value(&mut view.node));
         (pod.uid, pod.flag) = ("u".repeat(36), true);
         node.ready = Err("r".repeat(3000));
@@ -282,7 +282,7 @@ fn the_status_of_a_hundred_nodes_is_small_enough() {
     }
     let mut plan = planned(&case);
     plan.journal.overridden = vec!["o".repeat(300); 32];
-    let claim = |node: &group0_operator::testing::observation::PodName| Action::Recreate {
+    let claim = |node: &group0_operator::testing::observation::NodeName| Action::Recreate {
         node: node.clone(),
         uid: "u".repeat(36),
         version: 1 << 40,

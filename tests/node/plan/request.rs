@@ -4,7 +4,7 @@
 
 use group0_operator::testing::{
     crd::{Dialect, Group0Upgrade, Group0UpgradeSpec, Phase},
-    observation::{HostId, KubernetesNode, Owner, Part, Pod, PodName, Set},
+    observation::{HostId, KubernetesNode, NodeName, Owner, Part, Pod, Set},
     plan::Plan,
     reconcile::{
         audit::audit,
@@ -74,7 +74,7 @@ pub fn seen(state: &str, change: impl Fn(&mut ScyllaNode)) -> Pods {
                 known(database)
             },
         );
-        nodes.insert(PodName::new(0, "db", ordinal), NodeView { pod: known(pod()), node });
+        nodes.insert(NodeName::new(0, "db", ordinal), NodeView { pod: known(pod()), node });
     }
     Pods::new(observation(new_set("db", 3), nodes), &scylla_spec().cluster_ref)
 }
@@ -264,7 +264,7 @@ fn an_object_that_is_made_again_goes_on() {
 
 #[test]
 fn the_audit_refuses_every_other_act() {
-    let (node, seen) = (PodName::new(0, "db", 0), seen("a-legacy-healthy", |_| ()));
+    let (node, seen) = (NodeName::new(0, "db", 0), seen("a-legacy-healthy", |_| ()));
     let host = HostId::of(1);
     let forbidden = [
         Action::TouchPod { node: node.clone(), uid: "p1".into() },

@@ -9,7 +9,7 @@ use group0_operator::testing::{
     crd::{ClusterRef, Group0UpgradeSpec, GuardOverride, RecoveryMode},
     group0_node::{NodeView, Observation, ObservedNode, Peer},
     observation::{
-        Evidence, GroupId, HostId, Incarnation, KubernetesNode, Micros, Part, Pod, PodName,
+        Evidence, GroupId, HostId, Incarnation, KubernetesNode, Micros, NodeName, Part, Pod,
         PodState, Position, Procedure, Set, UpgradeState, UpgradeStep,
     },
     stored::journal::Journal,
@@ -253,8 +253,8 @@ pub fn journal() -> Journal {
     }
 }
 
-fn name(at: NodeIndex) -> PodName {
-    PodName::new(0, "db", u32::try_from(at).unwrap())
+fn name(at: NodeIndex) -> NodeName {
+    NodeName::new(0, "db", u32::try_from(at).unwrap())
 }
 
 fn host(at: NodeIndex) -> HostId {

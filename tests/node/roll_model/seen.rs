@@ -8,7 +8,7 @@ use group0_operator::testing::{
     crd::{ClusterRef, Group0UpgradeSpec},
     group0_node::{NodeView, Observation, ObservedNode, Peer},
     observation::{
-        Environment, GroupId, HostId, Object, Owner, Part, Pod, PodName, PodState, Procedure, Set,
+        Environment, GroupId, HostId, NodeName, Object, Owner, Part, Pod, PodState, Procedure, Set,
         UpgradeState,
     },
 };
@@ -17,8 +17,8 @@ use k8s_openapi::jiff::Timestamp;
 use std::sync::LazyLock;
 
 /// The names of all pods, by ordinal.
-static NAMES: LazyLock<[PodName; PODS]> =
-    LazyLock::new(|| [0, 1, 2].map(|ordinal| PodName::new(0, "db", ordinal)));
+static NAMES: LazyLock<[NodeName; PODS]> =
+    LazyLock::new(|| [0, 1, 2].map(|ordinal| NodeName::new(0, "db", ordinal)));
 
 /// The constant time of the model.
 pub fn now() -> Timestamp {
@@ -26,12 +26,12 @@ pub fn now() -> Timestamp {
 }
 
 /// The names of all pods, by ordinal.
-pub fn names() -> &'static [PodName; PODS] {
+pub fn names() -> &'static [NodeName; PODS] {
     &NAMES
 }
 
 /// The ordinal of a pod.
-pub fn place(name: &PodName) -> Place {
+pub fn place(name: &NodeName) -> Place {
     usize::try_from(name.ordinal).unwrap()
 }
 

@@ -14,7 +14,7 @@ use group0_core::{
 use group0_operator::testing::{
     crd::{Group0Upgrade, Group0UpgradeStatus},
     group0_node::{NodeView, Observation, ObservedNode},
-    observation::{Environment, Object, Part, PodName},
+    observation::{Environment, NodeName, Object, Part},
     plan::act::{Event, Order, Stored},
     reconcile::{act::Platform, database},
     stored::journal::{Action, Failure},
@@ -55,14 +55,14 @@ pub struct Mailbox {
     token: u64,
     /// The last status of each node, and when it arrived.
     statuses: BTreeMap<Pid, (ObservedNode, Duration)>,
-    names: Vec<PodName>,
+    names: Vec<NodeName>,
     /// The UID of the object that was read last.
     uid: String,
 }
 
 impl Mailbox {
     /// The mailbox of a process that starts.
-    pub fn new(names: Vec<PodName>, clock: &Clock, moment: Duration) -> Self {
+    pub fn new(names: Vec<NodeName>, clock: &Clock, moment: Duration) -> Self {
         let mut mailbox = Self {
             asked: Vec::new(),
             answers: BTreeMap::new(),
@@ -114,7 +114,7 @@ impl Mailbox {
         }
     }
 
-    fn pid(&self, name: &PodName) -> Option<Pid> {
+    fn pid(&self, name: &NodeName) -> Option<Pid> {
         self.names.iter().position(|known| known == name)
     }
 }
@@ -161,7 +161,7 @@ impl SimPlatform {
         }
     }
 
-    async fn admin(&self, node: &PodName, request: AdminRequest) -> Result<(), Failure> {
+    async fn admin(&self, node: &NodeName, request: AdminRequest) -> Result<(), Failure> {
         let pid = self
             .lock()
             .pid(node)
@@ -321,7 +321,7 @@ impl Platform for SimPlatform {
 
 /// The observation while the API server does not answer.
 fn nothing(mailbox: &Mailbox, why: &str) -> Observation {
-    let view = |(pid, name): (Pid, &PodName)| {
+    let view = |(pid, name): (Pid, &NodeName)| {
         (name.clone(), NodeView { pod: Part::Unknown(why.to_owned()), node: mailbox.node(pid) })
     };
     Observation {

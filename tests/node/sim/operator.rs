@@ -17,7 +17,7 @@ use group0_core::io::{AdminReply, AdminRequest, CallError};
 use group0_operator::testing::{
     client::group0_node::status::observed_node,
     crd::Phase,
-    observation::PodName,
+    observation::NodeName,
     plan::{Plan, blocker::Blocker},
     reconcile::operator::{Operator, Reconciled},
     stored::journal::Failure,
@@ -59,7 +59,7 @@ pub struct OperatorKill {
 pub struct OperatorProcess {
     name: String,
     pid: Pid,
-    names: Vec<PodName>,
+    names: Vec<NodeName>,
     clock: Clock,
     dice: Dice,
     life: Option<Life>,
@@ -121,7 +121,7 @@ struct Life {
 
 impl OperatorProcess {
     /// The operator with this number.
-    pub fn new(number: usize, pid: Pid, names: Vec<PodName>, setup: &Setup) -> Self {
+    pub fn new(number: usize, pid: Pid, names: Vec<NodeName>, setup: &Setup) -> Self {
         let mut dice = Dice::of(setup.seed, 3_000 + number as u64);
         let clock =
             if setup.has(Fault::Drift) { Clock::drifting(&mut dice) } else { Clock::exact() };

@@ -18,7 +18,7 @@ use group0_operator::testing::{
         ClusterRef, ConfirmedDead, Group0UpgradeSpec, Group0UpgradeStatus, GuardOverride, Mode,
         Phase, RecoveryMode, UnresponsiveHostStatus,
     },
-    observation::PodName,
+    observation::NodeName,
 };
 use group0_testkit::dice::Dice;
 use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
@@ -43,7 +43,7 @@ const RANDOM_CHANGES: [(Fault, u64); 7] = [
 ];
 
 pub struct People {
-    names: Vec<PodName>,
+    names: Vec<NodeName>,
     dice: Dice,
     begin: Duration,
     scale_up: Option<Duration>,

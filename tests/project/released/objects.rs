@@ -11,7 +11,7 @@ use group0_operator::testing::{
     crd::{Group0Upgrade, Group0UpgradeStatus},
     group0_node::{NodeView, Observation},
     local::validate,
-    observation::{Environment, Object, Owner, Part, PodName, Set},
+    observation::{Environment, NodeName, Object, Owner, Part, Set},
     plan::act::{Event, Order, Stored},
     reconcile::{
         act::Platform,
@@ -95,10 +95,10 @@ pub fn facts(object: &Group0Upgrade) -> Vec<String> {
 }
 
 /// The pods in the object's status.
-fn members(object: &Group0Upgrade) -> Vec<PodName> {
+fn members(object: &Group0Upgrade) -> Vec<NodeName> {
     let name = |node: &str| {
         let (set, ordinal) = node.rsplit_once('-').expect("the name of a pod");
-        PodName::new(0, set, ordinal.parse().expect("an ordinal"))
+        NodeName::new(0, set, ordinal.parse().expect("an ordinal"))
     };
     object.status.iter().flat_map(|status| &status.nodes).map(|node| name(&node.pod_name)).collect()
 }

@@ -4,7 +4,7 @@
 use crate::scenes::{expect_each, rows, scene::Scene};
 use group0_operator::testing::{
     client::{route::Route, scylla::ask::Access},
-    observation::{Part, PodName},
+    observation::{NodeName, Part},
     scylla::{NodeView, ScyllaNode, inventory::Pods},
     stored::journal::Journal,
 };
@@ -49,7 +49,7 @@ async fn observe(name: &str, first: u8) -> Pods {
             },
         );
         let pod = known(new_pod(1, false, Timestamp::UNIX_EPOCH));
-        nodes.insert(PodName::new(0, "db", number.into()), NodeView { pod, node });
+        nodes.insert(NodeName::new(0, "db", number.into()), NodeView { pod, node });
     }
     Pods::new(
         observation(new_set("db", nodes.len().try_into().unwrap()), nodes),

@@ -3,7 +3,7 @@
 use crate::sim::recorder;
 use group0_operator::testing::{
     crd::{Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
-    observation::{Owner, Part, Pod, PodName, Set},
+    observation::{NodeName, Owner, Part, Pod, Set},
     plan::act::Stored,
     scylla::{NodeView, Observation, ScyllaNode, inventory::Pods},
     stored::journal::{Action, DatabaseRecovery, Failure, MaintenanceTask},
@@ -148,6 +148,6 @@ impl Kubernetes {
     }
 }
 
-pub fn pod_name(of: usize) -> PodName {
-    PodName::new(0, "db", u32::try_from(of).unwrap())
+pub fn pod_name(of: usize) -> NodeName {
+    NodeName::new(0, "db", u32::try_from(of).unwrap())
 }

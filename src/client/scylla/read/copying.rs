@@ -2,7 +2,7 @@
 
 use crate::{
     client::{rest::Connection, route::Route, scylla::ask::Access},
-    observation::PodName,
+    observation::NodeName,
     scylla::inventory::Copied,
     stored::journal::{DatabaseTask, Journal},
 };
@@ -31,7 +31,7 @@ impl Copying {
         &mut self,
         journal: Option<&Journal>,
         (access, port): (&Access, u16),
-        nodes: impl Iterator<Item = (&'a PodName, &'a Route)>,
+        nodes: impl Iterator<Item = (&'a NodeName, &'a Route)>,
     ) -> Option<Copied> {
         let task = copying_task(journal);
         if self.task.as_ref().map(|it| &it.0) != task {
@@ -76,7 +76,7 @@ async fn metrics(access: &Access, route: &Route, port: u16) -> Option<String> {
 }
 
 /// A node that has not answered keeps its last figure, so that its silence does not look like an advance.
-fn slowest(last: Option<Copied>, answers: &[(&PodName, String)]) -> Option<Copied> {
+fn slowest(last: Option<Copied>, answers: &[(&NodeName, String)]) -> Option<Copied> {
     let unread = last.filter(|last| answers.iter().all(|it| *it.0 != last.node));
     let read = answers
         .iter()
@@ -113,7 +113,7 @@ mod tests {
 
     #[test]
     fn an_unresponsive_node_keeps_its_figure_until_it_answers() {
-        let [slow, fast] = ["a", "b"].map(PodName::of_machine);
+        let [slow, fast] = ["a", "b"].map(NodeName::of_server);
         let answer = |node, share| (node, line("removenode", share));
         let first = slowest(None, &[answer(&slow, 0.25), answer(&fast, 0.5)]);
         assert_eq!(first, Some(Copied { percent: 25, node: slow.clone() }));

@@ -122,9 +122,9 @@ impl Job {
 
 #[tokio::test(start_paused = true)]
 async fn a_long_removal_runs_on_and_the_next_one_waits_for_its_end() {
-    use crate::observation::{HostId, PodName};
+    use crate::observation::{HostId, NodeName};
     let [first, second] = [1, 2].map(|host| Action::RecoverDatabase {
-        node: PodName::new(0, "db", 0),
+        node: NodeName::new(0, "db", 0),
         task: DatabaseTask::RemoveHost {
             host: HostId(uuid::Uuid::from_u128(host)),
             ignore: [].into(),

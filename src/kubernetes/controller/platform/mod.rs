@@ -19,7 +19,7 @@ use crate::{
         },
         webhook::Proof,
     },
-    observation::{Environment, Object, Observation, Part, PodName},
+    observation::{Environment, NodeName, Object, Observation, Part},
     plan::{
         act::{Event, Order, Stored},
         details::Needs,
@@ -238,7 +238,7 @@ impl KubernetesPlatform {
             .map_err(|error| errors::failure(&error))
     }
 
-    async fn back_up(&self, node: &PodName, run_id: &str) -> Result<(), Failure> {
+    async fn back_up(&self, node: &NodeName, run_id: &str) -> Result<(), Failure> {
         let wanted = self.spec().and_then(|spec| spec.backup.config_map_name.clone());
         let name = format!("{}-{node}", wanted.unwrap_or_else(|| format!("{}-schema", self.name)));
         let rows = self.group0.admin(node).await?.schema().await.map_err(Failure::Unknown)?;
@@ -254,7 +254,7 @@ impl KubernetesPlatform {
     /// Deletes the volume claims of a lost node, and then its pod. Kubernetes keeps the claims
     /// until the pod is gone, because the pod uses them. The controller of the StatefulSet then
     /// creates new claims and a new pod.
-    async fn replace(&self, node: &PodName, uid: &str) -> Result<(), Failure> {
+    async fn replace(&self, node: &NodeName, uid: &str) -> Result<(), Failure> {
         let namespace = &self.reader.namespace;
         let pod =
             self.reader.caches.pods.get(Some(namespace), &node.name).map_err(Failure::Refused)?;

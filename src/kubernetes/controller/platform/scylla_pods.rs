@@ -22,7 +22,7 @@ use crate::{
             writers,
         },
     },
-    observation::{Environment, Object, PodName},
+    observation::{Environment, NodeName, Object},
     scylla::{
         Observation, instance::Layouts, inventory::Pods, procedure::writes::REPLACE_KEY,
         settings::edited,
@@ -125,7 +125,7 @@ impl KubernetesPlatform {
     pub(super) async fn evict_database(
         &mut self,
         action: &Action,
-        node: &PodName,
+        node: &NodeName,
         uid: &str,
         version: u64,
     ) -> Result<(), Failure> {
@@ -155,7 +155,7 @@ impl KubernetesPlatform {
     /// Sets a key for the next start of this node, or removes it.
     pub(super) async fn configure(
         &self,
-        node: &PodName,
+        node: &NodeName,
         key: &str,
         value: Option<&str>,
     ) -> Result<(), Failure> {
@@ -196,7 +196,7 @@ impl KubernetesPlatform {
     /// pods have used up the disruption budget.
     pub(super) async fn replace_database(
         &self,
-        node: &PodName,
+        node: &NodeName,
         pvcs: &[Pvc],
     ) -> Result<(), Failure> {
         // The pod is read first: one that uses new claims is younger than these, and has another

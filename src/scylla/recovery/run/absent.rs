@@ -3,7 +3,7 @@
 use super::{context::Context, due, interrupted, pacing, report::Report, waits};
 use crate::{
     crd::{DueCommand, DueKind, Phase},
-    observation::{PodName, PodState},
+    observation::{NodeName, PodState},
     plan::blocker::Blocker,
     scylla::{
         findings::finding::Remedy,
@@ -57,7 +57,7 @@ pub(super) fn restarting(context: Context<'_>, is_unread: bool) -> Option<Draft>
 
 /// Returns the wait for the survivors that this process has not read yet, as after its own start.
 pub(super) fn first_reading(context: Context<'_>) -> Option<Draft> {
-    let is_unasked = |node: &&PodName| {
+    let is_unasked = |node: &&NodeName| {
         context.inventory().pods().is_some_and(|pods| pods.unasked.contains(node))
             && context.surviving_host(node).is_some()
     };
@@ -110,7 +110,7 @@ pub(super) fn await_start(context: Context<'_>, last: &LastTask) -> Draft {
 }
 
 /// A request that waits for group 0 keeps a server from closing its connections.
-fn slow_stop(input: &PlanInput<'_>, node: &PodName) -> String {
+fn slow_stop(input: &PlanInput<'_>, node: &NodeName) -> String {
     let log = input.inventory.inspection(node).and_then(|seen| seen.last_error.as_ref());
     let log = log.map(|line| format!(" Its log ends: {line}.")).unwrap_or_default();
     let kill = observation::commands(input).as_owner(&node.name, "pkill -KILL -x scylla");
@@ -124,13 +124,13 @@ fn slow_stop(input: &PlanInput<'_>, node: &PodName) -> String {
 pub(super) fn explained(context: Context<'_>, mut waiting: Draft) -> Draft {
     let Context { input, state } = context;
 
-    let was_restarted = |node: &PodName| {
+    let was_restarted = |node: &NodeName| {
         let is_last = |last: &LastTask| {
             last.node == *node && matches!(last.task, DatabaseTask::RestartPod { .. })
         };
         state.without_group.contains(node) || state.last.as_ref().is_some_and(is_last)
     };
-    let is_absent = |node: &&PodName| {
+    let is_absent = |node: &&NodeName| {
         was_restarted(node) && context.surviving_host(node).is_some() && input.node(node).is_none()
     };
     let Some(node) = input.inventory.names().find(is_absent) else { return waiting };
@@ -171,7 +171,7 @@ pub(super) fn explained(context: Context<'_>, mut waiting: Draft) -> Draft {
 
 /// Returns the plan that waits for a command, if a survivor would never start by itself.
 pub(super) fn restarts_first(context: Context<'_>) -> Option<Draft> {
-    let is_held_back = |pod: &PodName| {
+    let is_held_back = |pod: &NodeName| {
         let mut earlier = context
             .input
             .inventory

@@ -2,7 +2,7 @@
 
 use super::context::Context;
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     scylla::{facts::node::Migration, node::ScyllaNode, supervisor::Supervisor},
     stored::journal::{Action, MaintenanceTask, Mark},
 };
@@ -17,19 +17,19 @@ pub(super) fn next(context: Context<'_>) -> Option<Action> {
     Some(Action::Maintain { node: node.clone(), task })
 }
 
-fn servers(context: Context<'_>) -> impl Iterator<Item = (&PodName, &ScyllaNode)> {
+fn servers(context: Context<'_>) -> impl Iterator<Item = (&NodeName, &ScyllaNode)> {
     let input = context.input;
     let nodes = input.inventory.names().filter_map(|name| Some((name, input.node(name)?)));
     nodes.filter(|(_, node)| !node.facts.is_group0_node())
 }
 
 /// In pods, the plan itself takes the key out of the shared file, whose seeds are names that stay.
-fn tidy_settings(context: Context<'_>) -> Option<(&PodName, MaintenanceTask)> {
+fn tidy_settings(context: Context<'_>) -> Option<(&NodeName, MaintenanceTask)> {
     let state = context.state;
     let led =
         state.led.as_ref().filter(|_| !Supervisor::of(context.inventory()).shares_settings)?;
 
-    let is_open = |name: &PodName| {
+    let is_open = |name: &NodeName| {
         let node = name.name.clone();
         !state.has(&Mark::Tidied { node: node.clone() }) && !state.has(&Mark::Untidied { node })
     };
@@ -50,7 +50,7 @@ fn tidy_settings(context: Context<'_>) -> Option<(&PodName, MaintenanceTask)> {
 }
 
 /// Roles on Raft are on every node, so no loss removes one.
-fn check_superuser(context: Context<'_>) -> Option<(&PodName, MaintenanceTask)> {
+fn check_superuser(context: Context<'_>) -> Option<(&NodeName, MaintenanceTask)> {
     if context.state.has(&Mark::CheckedSuperuser) {
         return None;
     }

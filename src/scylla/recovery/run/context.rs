@@ -1,7 +1,7 @@
 //! All that a step of an approved recovery sees.
 
 use crate::{
-    observation::{HostId, NodeFacts as _, PodName},
+    observation::{HostId, NodeFacts as _, NodeName},
     scylla::{
         consent::Powers,
         facts::{cluster::TopologyRequest, placement::Placement, states::Work},
@@ -28,12 +28,12 @@ impl<'a> Context<'a> {
         self.input.inventory
     }
 
-    pub fn supervisor(self, node: &PodName) -> &'static Supervisor {
+    pub fn supervisor(self, node: &NodeName) -> &'static Supervisor {
         Supervisor::of_node(self.inventory(), node)
     }
 
     /// Whether a person must carry this task out.
-    pub fn needs_person(self, node: &PodName, task: &DatabaseTask) -> bool {
+    pub fn needs_person(self, node: &NodeName, task: &DatabaseTask) -> bool {
         matches!(task, DatabaseTask::RestartPod { .. })
             && (self.supervisor(node).restarts_by_person)(self.input, node)
     }
@@ -59,22 +59,22 @@ impl<'a> Context<'a> {
     }
 
     /// Returns the host of this node, unless it is lost or unknown.
-    pub fn surviving_host(self, node: &PodName) -> Option<HostId> {
+    pub fn surviving_host(self, node: &NodeName) -> Option<HostId> {
         self.input.state.host_of(node).filter(|host| !self.state.lost.contains(host))
     }
 
     /// Whether this node has served during the recovery, is still needed, and does not answer.
-    pub fn is_missed(self, node: &PodName) -> bool {
+    pub fn is_missed(self, node: &NodeName) -> bool {
         self.is_unresponsive(node)
             && self.surviving_host(node).is_some_and(|host| self.state.served.contains(&host))
     }
 
-    pub fn is_unresponsive(self, node: &PodName) -> bool {
+    pub fn is_unresponsive(self, node: &NodeName) -> bool {
         self.inventory().answer(node).is_some_and(|answer| self.input.fresh(answer).is_err())
     }
 
     /// Whether this node answers, and gets another release in its next restart.
-    pub fn gets_new_release(self, node: &PodName) -> bool {
+    pub fn gets_new_release(self, node: &NodeName) -> bool {
         lacks_release(self.input, self.state.new_release, node)
     }
 }
@@ -84,7 +84,11 @@ pub(super) fn placement<'a>(input: &'a PlanInput<'_>) -> Option<&'a Placement> {
     input.inventory.answers().find_map(|node| node.details.as_ref()?.placement.as_deref())
 }
 
-pub(super) fn lacks_release(input: &PlanInput<'_>, target: Option<Target>, node: &PodName) -> bool {
+pub(super) fn lacks_release(
+    input: &PlanInput<'_>,
+    target: Option<Target>,
+    node: &NodeName,
+) -> bool {
     input
         .node(node)
         .zip(target)

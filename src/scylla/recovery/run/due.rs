@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     crd::{DueCommand, DueKind, PERSON},
-    observation::PodName,
+    observation::NodeName,
     plan::{blocker::Blocker, step_failure::StepFailure},
     scylla::{
         input::{Draft, PlanInput},
@@ -30,7 +30,7 @@ pub(super) fn instance<'a>(input: &'a PlanInput<'_>, pod: &str) -> Option<&'a In
 /// Fails until the PVCs of this pod are read.
 pub(super) fn known_instance<'a>(
     input: &'a PlanInput<'_>,
-    pod: &PodName,
+    pod: &NodeName,
 ) -> Result<&'a Instance, Wait> {
     instance(input, &pod.name).ok_or_else(|| running(format!("read the PVCs of {pod}")))
 }
@@ -38,7 +38,7 @@ pub(super) fn known_instance<'a>(
 /// Also fails while this lost pod cannot end, because its Kubernetes node does not answer.
 pub(super) fn fenced_instance<'a>(
     input: &'a PlanInput<'_>,
-    pod: &PodName,
+    pod: &NodeName,
 ) -> Result<&'a Instance, Wait> {
     match fence(input, &pod.name) {
         Some(command) if command.kind == DueKind::DeleteNode => {

@@ -2,7 +2,7 @@
 
 use super::due;
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     plan::finding::RefusalCode,
     scylla::{
         input::PlanInput,
@@ -20,7 +20,7 @@ const PATH: &str = "/etc/scylla/scylla.yaml";
 /// the file that all pods get.
 pub(super) fn refusals(
     input: &PlanInput<'_>,
-    survivor: &PodName,
+    survivor: &NodeName,
     cause: &str,
 ) -> Vec<RecoveryReason> {
     let layouts = input.inventory.layouts().into_iter().flat_map(|all| &all.pods);
@@ -41,7 +41,7 @@ pub(super) fn refusals(
     refusals
 }
 
-fn steps(input: &PlanInput<'_>, layout: &Layout, survivor: &PodName, cause: &str) -> Vec<String> {
+fn steps(input: &PlanInput<'_>, layout: &Layout, survivor: &NodeName, cause: &str) -> Vec<String> {
     // A script may write the file, and then would fail at a mount, or give each pod its own values.
     let server = layout.next.as_ref().ok();
     let server = server.filter(|server| !server.has_command && layout.file == FileSource::Image);

@@ -1,7 +1,7 @@
 //! Refuses pods whose next image does not fit the recovery.
 
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     plan::finding::RefusalCode,
     scylla::{
         cluster::way, input::PlanInput, recovery::version_upgrade, release::Release, upgrade,
@@ -11,7 +11,7 @@ use crate::{
 
 /// Whether the replacement pod gets a later patch level. A node in recovery mode starts that without
 /// a majority.
-pub(super) fn gets_patch(input: &PlanInput<'_>, name: &PodName) -> bool {
+pub(super) fn gets_patch(input: &PlanInput<'_>, name: &NodeName) -> bool {
     let instance = input.inventory.instance(name).filter(|instance| instance.image.changes);
     let next = instance.and_then(|instance| instance.image.next_target());
     let running = input.node(name).and_then(|node| node.facts.version.parse::<Release>().ok());
@@ -25,7 +25,7 @@ pub(super) fn gets_patch(input: &PlanInput<'_>, name: &PodName) -> bool {
 pub(super) fn of_pod(
     input: &PlanInput<'_>,
     target: Option<Target>,
-    name: &PodName,
+    name: &NodeName,
 ) -> Option<(RefusalCode, String)> {
     let instance = input.inventory.instance(name)?;
     let running: Release = input.node(name)?.facts.version.parse().ok()?;
@@ -72,7 +72,7 @@ pub(super) fn of_pod(
 pub(super) fn of_owner(
     input: &PlanInput<'_>,
     target: Target,
-    name: &PodName,
+    name: &NodeName,
 ) -> Option<(RefusalCode, String)> {
     let instance = input.inventory.instance(name)?;
     let running: Release = input.node(name)?.facts.version.parse().ok()?;

@@ -3,7 +3,7 @@
 
 use super::{context::Context, waits};
 use crate::{
-    observation::{NodeFacts as _, PodName},
+    observation::{NodeFacts as _, NodeName},
     plan::{blocker::Blocker, finding::RefusalCode},
     scylla::{
         input::PlanInput,
@@ -57,7 +57,7 @@ pub(super) fn refusal(input: &PlanInput<'_>, step: &RecoveryStep, node: &str) ->
 }
 
 /// Returns the fix for a survivor whose start fails each time.
-pub(super) fn failed_start(context: Context<'_>, node: &PodName) -> Option<Blocker> {
+pub(super) fn failed_start(context: Context<'_>, node: &NodeName) -> Option<Blocker> {
     let recovery = context.state;
     let error = start_error(context.inventory().inspection(node)?)?;
 
@@ -84,7 +84,7 @@ pub(super) fn failed_start(context: Context<'_>, node: &PodName) -> Option<Block
 }
 
 /// Whether the last start of this survivor has found neither a group id nor `recovery_leader`.
-pub(super) fn has_lacked_key(context: Context<'_>, node: &PodName) -> bool {
+pub(super) fn has_lacked_key(context: Context<'_>, node: &NodeName) -> bool {
     let error = context.inventory().inspection(node).and_then(|seen| seen.last_error.as_ref());
     error.is_some_and(|error| error.contains(NO_GROUP))
 }

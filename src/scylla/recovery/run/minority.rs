@@ -4,7 +4,7 @@
 use super::{context::Context, due, file, rescue::ASKS_WITHIN, seeds};
 use crate::{
     crd::{DueCommand, DueKind},
-    observation::{PodName, PodState},
+    observation::{NodeName, PodState},
     plan::finding::RefusalCode,
     scylla::{
         cluster::layout_reasons::LayoutReason,
@@ -67,12 +67,12 @@ fn of_scylla_operator(input: &PlanInput<'_>, pod: &str) -> RecoveryReason {
 fn of_order(input: &PlanInput<'_>, situation: &Situation<'_>) -> Option<RecoveryReason> {
     let (lost, pods) = (situation.names_of_the_lost(), || input.inventory.names());
 
-    let awaits_creation = |pod: &&PodName| {
+    let awaits_creation = |pod: &&NodeName| {
         let is_ordered = input.set_of(pod).is_some_and(|set| !set.parallel);
         let is_due = !situation.has_begun_with_leader() || input.pod(pod).is_none();
         is_ordered && is_due && lost.contains(&pod.name)
     };
-    let holds_back = |other: &PodName, pod: &PodName| {
+    let holds_back = |other: &NodeName, pod: &NodeName| {
         let is_unready = input.inventory.readiness(other).is_some_and(Result::is_err);
         other.rack == pod.rack
             && other.ordinal < pod.ordinal

@@ -2,7 +2,7 @@
 
 use super::{context, due, file, images, seeds};
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     plan::finding::RefusalCode,
     scylla::{
         cluster::layout_reasons::{self, LayoutReason},
@@ -92,26 +92,26 @@ impl<'a> Restarts<'a> {
         }
     }
 
-    fn survives(&self, name: &PodName) -> bool {
+    fn survives(&self, name: &NodeName) -> bool {
         let node = self.input.fresh_node(name);
         node.is_some_and(|node| !self.situation.lost.contains(&node.facts.host_id))
     }
 
     /// Whether the pod is known, and its StatefulSet has seen its last change.
-    fn is_settled(&self, name: &PodName) -> bool {
+    fn is_settled(&self, name: &NodeName) -> bool {
         self.input.pod(name).is_some() && self.input.set_of(name).is_some_and(|set| set.settled)
     }
 
     /// Whether the template of this survivor can be judged now.
-    fn has_template(&self, name: &PodName) -> bool {
+    fn has_template(&self, name: &NodeName) -> bool {
         self.situation.supervisor.has_templates && self.survives(name) && self.is_settled(name)
     }
 
-    fn gets_patch(&self, name: &PodName) -> bool {
+    fn gets_patch(&self, name: &NodeName) -> bool {
         !self.is_led && images::gets_patch(self.input, name)
     }
 
-    fn wrong_image(&self, name: &PodName) -> Option<(RefusalCode, String)> {
+    fn wrong_image(&self, name: &NodeName) -> Option<(RefusalCode, String)> {
         if !self.has_template(name) || self.gets_patch(name) {
             return None;
         }
@@ -119,7 +119,7 @@ impl<'a> Restarts<'a> {
         images::of_pod(self.input, self.new_release, name)
     }
 
-    fn pod(&self, name: &PodName) -> RestartedPod {
+    fn pod(&self, name: &NodeName) -> RestartedPod {
         let input = self.input;
         let instance = input.inventory.instance(name);
         let known = input.set_of(name).zip(input.pod(name));
@@ -188,7 +188,7 @@ fn of_layouts(
     input: &PlanInput<'_>,
     situation: &Situation<'_>,
     is_led: bool,
-    survivor: Option<&PodName>,
+    survivor: Option<&NodeName>,
 ) -> Vec<RecoveryReason> {
     let sets = input.known_sets();
     let mut refusals = refusal::replaced(

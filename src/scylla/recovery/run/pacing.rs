@@ -3,7 +3,7 @@
 
 use super::{context::Context, progress, waits::running};
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     plan::{RECONCILE_EVERY, blocker::Blocker},
     scylla::{input::PlanInput, upgrade::Wait},
     stored::journal::{Action, Advance, DatabaseTask},
@@ -23,7 +23,7 @@ pub(super) const ASK_AGAIN_AFTER: SignedDuration = SignedDuration::from_secs(3);
 /// For each question about a load, the nodes walk through the folders of their snapshots.
 const ASK_FOR_LOAD_AFTER: SignedDuration = SignedDuration::from_secs(10);
 
-pub(super) fn action(node: &PodName, task: &DatabaseTask) -> Action {
+pub(super) fn action(node: &NodeName, task: &DatabaseTask) -> Action {
     Action::RecoverDatabase { node: node.clone(), task: task.clone() }
 }
 
@@ -43,7 +43,7 @@ pub(super) fn pause(
 /// Returns the action for a task, unless its last attempt may still show an effect.
 pub(super) fn paced(
     context: Context<'_>,
-    node: &PodName,
+    node: &NodeName,
     task: &DatabaseTask,
     advance: Option<&Advance>,
 ) -> Result<Action, Wait> {
@@ -79,7 +79,7 @@ pub(super) fn paced(
 
 /// Whether the node reports that no host is leaving and no repair runs. A request to remove a host
 /// was then refused, or has never reached the node.
-fn is_idle(input: &PlanInput<'_>, name: &PodName) -> bool {
+fn is_idle(input: &PlanInput<'_>, name: &NodeName) -> bool {
     let node = input.fresh_node(name);
     node.is_some_and(|node| node.under_way.is_empty())
 }

@@ -2,7 +2,7 @@
 
 use super::context::Context;
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     stored::{
         journal::{DatabaseTask, LastTask},
         table_name::TableName,
@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 
 /// Returns the next tables of a repair. Without the REST API a person may have to run each task, so the
 /// repair then stays whole.
-pub(super) fn by_table(context: Context<'_>, node: &PodName, tablets: bool) -> DatabaseTask {
+pub(super) fn by_table(context: Context<'_>, node: &NodeName, tablets: bool) -> DatabaseTask {
     let whole = DatabaseTask::Repair { tablets };
 
     let answer = context.input.inventory.node(node);

@@ -6,14 +6,14 @@ use super::{
     waits::{self, by_a_person},
 };
 use crate::{
-    observation::{HostId, PodName},
+    observation::{HostId, NodeName},
     scylla::upgrade::Wait,
     stored::{journal::DatabaseTask, names::Pvc},
 };
 use k8s_openapi::jiff::SignedDuration;
 
 /// Fails until the node may be told which host it replaces.
-pub(super) fn before_key(context: Context<'_>, node: &PodName) -> Result<(), Wait> {
+pub(super) fn before_key(context: Context<'_>, node: &NodeName) -> Result<(), Wait> {
     let supervisor = context.supervisor(node);
 
     if !supervisor.keeps_places {
@@ -30,7 +30,7 @@ pub(super) fn before_key(context: Context<'_>, node: &PodName) -> Result<(), Wai
 /// Returns the task that gives this pod a new node.
 pub(super) fn in_pod(
     context: Context<'_>,
-    node: &PodName,
+    node: &NodeName,
     host: HostId,
 ) -> Result<DatabaseTask, Wait> {
     let pvcs = pvcs_to_delete(context, node)?;
@@ -47,7 +47,7 @@ pub(super) fn in_pod(
 }
 
 /// Returns the approved PVCs of a lost pod, unless they are gone. Fails if a person must act first.
-fn pvcs_to_delete(context: Context<'_>, pod: &PodName) -> Result<Vec<Pvc>, Wait> {
+fn pvcs_to_delete(context: Context<'_>, pod: &NodeName) -> Result<Vec<Pvc>, Wait> {
     let Context { input, state } = context;
     let instance = due::fenced_instance(input, pod)?;
     let mut fates = state.led.iter().flat_map(|led| led.fates.values());

@@ -4,7 +4,7 @@
 use super::{absent, context::Context, interrupted, pacing};
 use crate::{
     crd::RecoveryMode,
-    observation::{HostId, PodName},
+    observation::{HostId, NodeName},
     plan::blocker::Blocker,
     scylla::{
         input::{Draft, PlanInput},
@@ -49,7 +49,7 @@ pub(super) fn plan(context: Context<'_>, declared: &BTreeSet<Uuid>, mut waiting:
     let Context { input, state } = context;
 
     let is_absent =
-        |node: &&PodName| input.node(node).is_none() && context.surviving_host(node).is_some();
+        |node: &&NodeName| input.node(node).is_none() && context.surviving_host(node).is_some();
     let (Some(node), Some(led)) = (state.without_group.iter().find(is_absent), &state.led) else {
         return waiting;
     };
@@ -127,7 +127,7 @@ fn begin(context: Context<'_>, begun: LastTask) -> Draft {
     plan
 }
 
-fn remedy(context: Context<'_>, leader: HostId, node: &PodName) -> Option<DatabaseTask> {
+fn remedy(context: Context<'_>, leader: HostId, node: &NodeName) -> Option<DatabaseTask> {
     let Context { input, state } = context;
     let supervisor = context.supervisor(node);
 
@@ -162,7 +162,7 @@ fn remedy(context: Context<'_>, leader: HostId, node: &PodName) -> Option<Databa
 }
 
 /// Whether an unresponsive survivor needs a restart to get the key that this task has put back.
-fn needs_start(context: Context<'_>, node: &PodName, repair: &LastTask) -> bool {
+fn needs_start(context: Context<'_>, node: &NodeName, repair: &LastTask) -> bool {
     let input = context.input;
     if !context.supervisor(node).retries_starts {
         let seen = context.inventory().inspection(node);

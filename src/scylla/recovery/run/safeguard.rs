@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     crd::{DueCommand, DueKind},
-    observation::PodName,
+    observation::NodeName,
     scylla::{
         facts::placement::keyspace_of,
         input::PlanInput,
@@ -26,7 +26,7 @@ const NEEDS_EXEC: &str = "only the snapshot has some rows, and the operator may 
                           status.recovery.due. spec.recovery.skipSnapshot gives these rows up";
 
 /// Returns the action for a request of the step with the snapshots.
-pub(super) fn action(context: Context<'_>, node: &PodName, request: &Request) -> Option<Action> {
+pub(super) fn action(context: Context<'_>, node: &NodeName, request: &Request) -> Option<Action> {
     let state = context.state;
 
     let task = match request {
@@ -65,7 +65,7 @@ pub(super) fn unloaded_keyspaces(state: &RecoveryState) -> BTreeSet<String> {
 /// asks whether that is done.
 pub(super) fn awaiting_load(
     context: Context<'_>,
-    node: &PodName,
+    node: &NodeName,
     task: &DatabaseTask,
 ) -> Option<Wait> {
     let input = context.input;

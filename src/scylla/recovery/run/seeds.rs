@@ -2,7 +2,7 @@
 
 use super::due;
 use crate::{
-    observation::{PodName, PodState},
+    observation::{NodeName, PodState},
     plan::finding::RefusalCode,
     scylla::{
         facts::node::Facts,
@@ -27,7 +27,7 @@ pub(super) fn refusals(
 ) -> Vec<RecoveryReason> {
     let answering: BTreeSet<_> = situation.answers().map(|facts| facts.host_id).collect();
     let is_lost =
-        |pod: &PodName| input.state.host_of(pod).is_none_or(|host| !answering.contains(&host.0));
+        |pod: &NodeName| input.state.host_of(pod).is_none_or(|host| !answering.contains(&host.0));
     let survivors: Vec<_> = input.inventory.names().filter(|pod| !is_lost(pod)).collect();
     let Some(survivor) = survivors.first() else { return Vec::new() };
 
@@ -84,7 +84,7 @@ pub(super) fn refusals(
     refusals
 }
 
-fn without_address(input: &PlanInput<'_>, name: &PodName, instance: &Instance) -> RecoveryReason {
+fn without_address(input: &PlanInput<'_>, name: &NodeName, instance: &Instance) -> RecoveryReason {
     let message = format!(
         "The only survivor would not start again: scylla-operator takes the address of this lost \
          pod as its seed, and the pod has none, or loses it with its Node. Give up its data, so \
@@ -98,8 +98,8 @@ fn without_address(input: &PlanInput<'_>, name: &PodName, instance: &Instance) -
 /// while the shared `scylla.yaml` names a host to replace.
 fn change_template(
     input: &PlanInput<'_>,
-    seed: &PodName,
-    survivor: &PodName,
+    seed: &NodeName,
+    survivor: &NodeName,
 ) -> Option<Vec<String>> {
     let (sets, namespace) = (&input.request.stateful_sets, due::namespace(input));
     let service = seed_service(sets.get(seed.rack)?);

@@ -5,7 +5,7 @@ use super::{
     due, minority, obstacles, rescue,
 };
 use crate::{
-    observation::{HostId, PodName},
+    observation::{HostId, NodeName},
     scylla::{
         cluster::view::View,
         consent::Consent,
@@ -120,7 +120,7 @@ fn configurations(input: &PlanInput<'_>) -> BTreeMap<String, Arc<Configuration>>
 }
 
 fn restart_hazards(input: &PlanInput<'_>) -> BTreeMap<String, &'static str> {
-    let hazard = |name: &PodName| match input.inventory {
+    let hazard = |name: &NodeName| match input.inventory {
         Inventory::Servers(_) => hazard_of_server(input, name),
         Inventory::Pods(_) => hazard_of_pod(input, name),
     };
@@ -128,7 +128,7 @@ fn restart_hazards(input: &PlanInput<'_>) -> BTreeMap<String, &'static str> {
     input.inventory.names().filter_map(|name| Some((name.name.clone(), hazard(name)?))).collect()
 }
 
-fn hazard_of_pod(input: &PlanInput<'_>, name: &PodName) -> Option<&'static str> {
+fn hazard_of_pod(input: &PlanInput<'_>, name: &NodeName) -> Option<&'static str> {
     let instance = input.inventory.instance(name)?;
 
     let is_current =
@@ -147,7 +147,7 @@ fn hazard_of_pod(input: &PlanInput<'_>, name: &PodName) -> Option<&'static str> 
         .then_some("it may be its own seed, which does not start during a replacement")
 }
 
-fn hazard_of_server(input: &PlanInput<'_>, name: &PodName) -> Option<&'static str> {
+fn hazard_of_server(input: &PlanInput<'_>, name: &NodeName) -> Option<&'static str> {
     let inspection = input.inventory.inspection(name)?;
     if inspection.file().is_some_and(|file| file.invalid_line.is_some()) {
         return Some("its scylla.yaml is no valid YAML");

@@ -2,7 +2,7 @@
 
 use super::context::Context;
 use crate::{
-    observation::{HostId, PodName},
+    observation::{HostId, NodeName},
     plan::finding::RefusalCode,
     scylla::recovery::refusal::RecoveryReason,
     text::listed,
@@ -25,7 +25,7 @@ pub(super) fn has_further_loss(context: Context<'_>) -> bool {
 }
 
 /// Describes the wait for these unresponsive survivors, none of which is down.
-pub(super) fn awaited(context: Context<'_>, nodes: &[&PodName]) -> String {
+pub(super) fn awaited(context: Context<'_>, nodes: &[&NodeName]) -> String {
     let input = context.input;
     let names: Vec<_> = nodes.iter().map(|node| &node.name).collect();
     let error = nodes.iter().find_map(|node| input.fresh(input.inventory.answer(node)?).err());
@@ -42,7 +42,7 @@ pub(super) fn awaited(context: Context<'_>, nodes: &[&PodName]) -> String {
 pub(super) fn instead_of(context: Context<'_>, refusals: &[RecoveryReason]) -> Option<String> {
     let inventory = context.input.inventory;
     let is_missed =
-        |node: &&PodName| context.is_unresponsive(node) && context.surviving_host(node).is_some();
+        |node: &&NodeName| context.is_unresponsive(node) && context.surviving_host(node).is_some();
     let missed: Vec<_> = inventory.names().filter(is_missed).collect();
 
     let is_of_unresponsive_node = |refusal: &RecoveryReason| {

@@ -2,7 +2,7 @@
 
 use crate::{
     crd::DueCommand,
-    observation::PodName,
+    observation::NodeName,
     plan::{blocker::Blocker, finding::RefusalCode, step_failure::StepFailure},
     scylla::upgrade::Wait,
 };
@@ -35,7 +35,7 @@ pub(super) fn failed(step_failure: StepFailure) -> Wait {
     Wait::on(Blocker::RecoveryStepFailed { step_failure })
 }
 
-pub(super) fn would_not_start(node: &PodName, why: String) -> Blocker {
+pub(super) fn would_not_start(node: &NodeName, why: String) -> Blocker {
     Blocker::RecoveryRefused {
         code: RefusalCode::WouldNotStart,
         nodes: vec![node.to_string()],

@@ -1,7 +1,7 @@
 //! Says which machines an observation must have inspected. Each inspection costs a session.
 
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     plan::blocker::Blocker,
     scylla::{
         input::PlanInput,
@@ -28,7 +28,7 @@ pub(crate) const INSPECT_EVERY: SignedDuration = SignedDuration::from_secs(5);
 pub(crate) const READ_AFTER: SignedDuration = SignedDuration::from_secs(1);
 
 /// Fails unless this very observation has inspected these machines.
-pub(crate) fn require(context: Context<'_>, nodes: BTreeSet<PodName>) -> Result<(), Wait> {
+pub(crate) fn require(context: Context<'_>, nodes: BTreeSet<NodeName>) -> Result<(), Wait> {
     if nodes.iter().any(|node| context.inventory().is_outdated(node, SignedDuration::ZERO)) {
         return Err(Wait::inspecting(nodes));
     }
@@ -37,7 +37,7 @@ pub(crate) fn require(context: Context<'_>, nodes: BTreeSet<PodName>) -> Result<
 }
 
 /// Also fails if the `scylla.yaml` of one of them cannot be read.
-pub(crate) fn require_files(context: Context<'_>, nodes: BTreeSet<PodName>) -> Result<(), Wait> {
+pub(crate) fn require_files(context: Context<'_>, nodes: BTreeSet<NodeName>) -> Result<(), Wait> {
     require(context, nodes.clone())?;
 
     let reasons: Vec<_> = nodes.iter().filter_map(|node| silence(context, node)).collect();
@@ -50,7 +50,7 @@ pub(crate) fn require_files(context: Context<'_>, nodes: BTreeSet<PodName>) -> R
 }
 
 /// Returns the fault of a machine that cannot be reached, if its node does not answer either.
-fn silence(context: Context<'_>, node: &PodName) -> Option<(String, ServerReason)> {
+fn silence(context: Context<'_>, node: &NodeName) -> Option<(String, ServerReason)> {
     let error = context.inventory().inspection(node)?.fault.clone()?;
     let answers = context.facts().any(|facts| context.node(facts.host_id) == Some(node));
 
@@ -63,7 +63,7 @@ fn silence(context: Context<'_>, node: &PodName) -> Option<(String, ServerReason
 
 /// Fails unless this very observation has the configuration of these nodes, as far as the platform
 /// can read one.
-pub(crate) fn reread(input: &PlanInput<'_>, nodes: BTreeSet<PodName>) -> Result<(), Wait> {
+pub(crate) fn reread(input: &PlanInput<'_>, nodes: BTreeSet<NodeName>) -> Result<(), Wait> {
     let inventory = input.inventory;
     if nodes.iter().any(|node| inventory.is_outdated(node, SignedDuration::ZERO)) {
         return Err(Wait::inspecting(nodes));
@@ -82,7 +82,7 @@ pub(crate) fn before_stop(
     job: &Job,
     roll: &Roll,
     batch: &Batch,
-) -> BTreeSet<PodName> {
+) -> BTreeSet<NodeName> {
     let is_irreversible = job.goal != Goal::Restart && roll.ends_with(batch);
     if is_irreversible {
         return context.all_nodes();
@@ -102,7 +102,7 @@ pub(crate) fn before_stop(
 }
 
 /// Returns the nodes that answer, although their machine was last seen in a stop or a start.
-pub(crate) fn busy(context: Context<'_>) -> impl Iterator<Item = &PodName> {
+pub(crate) fn busy(context: Context<'_>) -> impl Iterator<Item = &NodeName> {
     context.answering().map(|(name, _)| name).filter(move |name| {
         let inspection = context.inventory().inspection(name);
         inspection.is_some_and(|inspection| inspection.service == Some(Service::Busy))

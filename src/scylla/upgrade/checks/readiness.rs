@@ -1,7 +1,7 @@
 //! Demands that pods are Ready. `OnDelete` switches off the same checks of Kubernetes.
 
 use crate::{
-    observation::{HostId, PodName, PodState},
+    observation::{HostId, NodeName, PodState},
     scylla::{
         coverage::Check,
         upgrade::{
@@ -23,7 +23,7 @@ pub(crate) fn failure(context: Context<'_>, host: Uuid) -> Option<&str> {
     failure_of_pod(context, context.node(host)?)
 }
 
-fn failure_of_pod<'a>(context: Context<'a>, name: &PodName) -> Option<&'a str> {
+fn failure_of_pod<'a>(context: Context<'a>, name: &NodeName) -> Option<&'a str> {
     if !context.covers(Check::Readiness) {
         return None;
     }
@@ -39,7 +39,7 @@ fn failure_of_pod<'a>(context: Context<'a>, name: &PodName) -> Option<&'a str> {
 
 /// Whether the server of this pod has failed, or its container cannot start. One that only starts
 /// slowly, or joins, has not.
-pub(crate) fn has_failed(context: Context<'_>, name: &PodName) -> bool {
+pub(crate) fn has_failed(context: Context<'_>, name: &NodeName) -> bool {
     let Some(pod) = context.input.pod(name).filter(|_| context.input.node(name).is_none()) else {
         return false;
     };
@@ -55,7 +55,7 @@ pub(crate) fn has_failed(context: Context<'_>, name: &PodName) -> bool {
 }
 
 /// Whether this pod has lost the volume of its member, so that no restart and no commit cures it.
-pub(crate) fn is_emptied(context: Context<'_>, name: &PodName) -> bool {
+pub(crate) fn is_emptied(context: Context<'_>, name: &NodeName) -> bool {
     let Some(view) = context.view.filter(|_| context.input.node(name).is_none()) else {
         return false;
     };
@@ -69,7 +69,7 @@ pub(crate) fn is_emptied(context: Context<'_>, name: &PodName) -> bool {
 }
 
 /// Returns the word for `--lost` that means the member of this emptied pod, unless several members may be meant.
-fn lost_name(context: Context<'_>, pod: &PodName) -> Option<String> {
+fn lost_name(context: Context<'_>, pod: &NodeName) -> Option<String> {
     let dead = context.view?.those(|member| member.state.is_dead());
 
     match dead[..] {
@@ -80,7 +80,7 @@ fn lost_name(context: Context<'_>, pod: &PodName) -> Option<String> {
 }
 
 /// Whether each member answers in another pod. The node of this pod has then left, or never joined.
-fn has_no_member(context: Context<'_>, name: &PodName) -> bool {
+fn has_no_member(context: Context<'_>, name: &NodeName) -> bool {
     let Some(view) = context.view.filter(|view| !view.members.is_empty()) else { return false };
 
     view.members.iter().all(|member| {
@@ -110,7 +110,7 @@ pub(crate) fn unready(context: Context<'_>) -> Vec<UnreadyPod> {
 }
 
 /// Whether Kubernetes creates the later pod only while the earlier one is Ready.
-pub(crate) fn holds_back(context: Context<'_>, earlier: &PodName, later: &PodName) -> bool {
+pub(crate) fn holds_back(context: Context<'_>, earlier: &NodeName, later: &NodeName) -> bool {
     // A StatefulSet that cannot be read may have the default policy.
     let is_ordered = !context.input.set_of(later).is_some_and(|set| set.parallel);
 
@@ -118,7 +118,7 @@ pub(crate) fn holds_back(context: Context<'_>, earlier: &PodName, later: &PodNam
 }
 
 /// Whether this pod is missing, and cannot come before an earlier one is Ready.
-pub(crate) fn awaits_predecessor(context: Context<'_>, name: &PodName) -> bool {
+pub(crate) fn awaits_predecessor(context: Context<'_>, name: &NodeName) -> bool {
     context.input.pod(name).is_none()
         && unready(context).iter().any(|pod| holds_back(context, &pod.name, name))
 }

@@ -2,7 +2,7 @@
 
 use super::Context;
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     plan::finding::Code,
     scylla::{
         facts::{
@@ -54,7 +54,7 @@ impl Context<'_> {
         let input = self.input;
         let Some(own) = self.node(facts.host_id) else { return false };
 
-        let runs_without = |name: &PodName| {
+        let runs_without = |name: &NodeName| {
             let template = input.pod(name).zip(input.set_of(name));
             template.is_some_and(|(pod, set)| pod.template_hash == set.template_hash)
                 && answers::of_present_pod(input, name)

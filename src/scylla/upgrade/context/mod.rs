@@ -9,7 +9,7 @@ use super::{
     roll::{self, Batch, options::RollOptions},
 };
 use crate::{
-    observation::{HostId, Pod, PodName},
+    observation::{HostId, NodeName, Pod},
     scylla::{
         cluster::{liveness::Liveness, view::View},
         coverage::{Check, Platform},
@@ -99,7 +99,7 @@ impl<'a> Context<'a> {
         self.input.inventory
     }
 
-    pub fn node(self, host: Uuid) -> Option<&'a PodName> {
+    pub fn node(self, host: Uuid) -> Option<&'a NodeName> {
         if let Some(name) = self.input.state.name_of(HostId(host)) {
             return Some(name);
         }
@@ -113,7 +113,7 @@ impl<'a> Context<'a> {
         self.input.pod(self.node(host)?)
     }
 
-    pub fn nodes(self, hosts: impl IntoIterator<Item = Uuid>) -> BTreeSet<PodName> {
+    pub fn nodes(self, hosts: impl IntoIterator<Item = Uuid>) -> BTreeSet<NodeName> {
         hosts.into_iter().filter_map(|host| self.node(host).cloned()).collect()
     }
 
@@ -121,7 +121,7 @@ impl<'a> Context<'a> {
         self.view.is_some_and(|view| view.views.liveness(host) == Liveness::Dead)
     }
 
-    pub fn all_nodes(self) -> BTreeSet<PodName> {
+    pub fn all_nodes(self) -> BTreeSet<NodeName> {
         self.input.inventory.names().cloned().collect()
     }
 
@@ -130,7 +130,7 @@ impl<'a> Context<'a> {
     }
 
     /// Returns the first host of a batch with its node, which gets the request.
-    pub fn first_of(self, batch: &Batch) -> Result<(Uuid, &'a PodName), Wait> {
+    pub fn first_of(self, batch: &Batch) -> Result<(Uuid, &'a NodeName), Wait> {
         let first = batch.first().and_then(|host| Some((*host, self.node(*host)?)));
         first.ok_or_else(|| Wait::held(PodReason::HostWithoutPod))
     }
@@ -177,7 +177,7 @@ impl<'a> Context<'a> {
     }
 
     /// Returns the recent answers of the nodes that the platform runs.
-    pub fn answering(self) -> impl Iterator<Item = (&'a PodName, &'a ScyllaNode)> {
+    pub fn answering(self) -> impl Iterator<Item = (&'a NodeName, &'a ScyllaNode)> {
         self.input.answering()
     }
 
@@ -227,7 +227,7 @@ impl<'a> Context<'a> {
 
     /// Returns the hosts of the roll that this action prepares or stops.
     pub fn hosts_of(self, roll: &Roll, action: &Action) -> Batch {
-        let is_meant = |name: &PodName| match action {
+        let is_meant = |name: &NodeName| match action {
             Action::Maintain { task: MaintenanceTask::Restart { nodes, .. }, .. } => {
                 nodes.contains_key(name)
             }

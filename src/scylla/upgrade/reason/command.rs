@@ -1,7 +1,7 @@
 //! The reasons that only `roll` and `upgrade` have.
 
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     scylla::{cluster::downgrade::Downgrade, findings::finding::Finding, release::Release},
     stored::{
         journal::MaintenanceTask,
@@ -19,7 +19,7 @@ pub(crate) enum CommandReason {
         error: String,
     },
     /// No node answers. This is one of them, with its error.
-    NoAnswer(Option<(PodName, String)>),
+    NoAnswer(Option<(NodeName, String)>),
     OwedRepair,
     /// Another roll has requested a stop that may still arrive.
     PendingStop,
@@ -58,7 +58,7 @@ pub(crate) enum CommandReason {
         node: String,
         advice: String,
     },
-    BusyServer(PodName),
+    BusyServer(NodeName),
     IgnoredStop {
         node: String,
         requests: u8,

@@ -12,7 +12,7 @@ pub(super) mod setting;
 pub(super) mod wait;
 
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     plan::blocker::Blocker,
     scylla::{release::Release, stop_check::verdict::StopReason},
     stored::{
@@ -82,7 +82,7 @@ pub(crate) enum PendingReason {
     ScyllaOperator,
     /// This node has begun the move of the schema in its start.
     LastStart(String),
-    PodForRepair(PodName),
+    PodForRepair(NodeName),
     StatefulSets,
     SystemConfig,
     FreeSpace,

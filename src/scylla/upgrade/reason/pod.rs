@@ -2,7 +2,7 @@
 
 use super::setting::SettingReason;
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     plan::finding::FindingSummary,
     scylla::{
         cluster::{downgrade::Downgrade, start::Violation},
@@ -16,29 +16,29 @@ use crate::{
 #[derive(Clone, Debug)]
 pub(crate) enum PodReason {
     HostWithoutPod,
-    Unreadable(PodName),
-    InTransit(PodName),
+    Unreadable(NodeName),
+    InTransit(NodeName),
     /// In bytes. An estimate follows from the capacity of the PVC.
     LittleSpace {
-        pod: PodName,
+        pod: NodeName,
         free: u64,
         needed: u64,
         is_estimate: bool,
     },
     UnknownSpace {
-        pod: PodName,
+        pod: NodeName,
         why: String,
     },
     /// `OrderedReady` would not recreate the `next` pod.
     UnreadyPredecessor {
         pod: UnreadyPod,
-        next: PodName,
+        next: NodeName,
     },
     Unready(UnreadyPod),
     /// This outdated pod cannot stop while a later one is `down`, which waits for it in turn.
     Deadlock {
         pod: UnreadyPod,
-        down: PodName,
+        down: NodeName,
     },
     /// This outdated pod has failed, and no known node runs in it.
     Stray {
@@ -50,7 +50,7 @@ pub(crate) enum PodReason {
 #[derive(Clone, Debug)]
 pub(crate) struct UnreadyPod {
     pub namespace: String,
-    pub name: PodName,
+    pub name: NodeName,
     pub why: String,
     /// Whether its server has failed, or its container cannot start.
     pub has_failed: bool,
@@ -68,8 +68,8 @@ pub(crate) enum SetupReason {
     NoReadinessGate,
     /// Our readiness gate keeps the `held` pod unready, so Kubernetes does not create the `missing` one.
     HeldBack {
-        held: PodName,
-        missing: PodName,
+        held: NodeName,
+        missing: NodeName,
     },
     NotOnDelete {
         namespace: String,

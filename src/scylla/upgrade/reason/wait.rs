@@ -3,7 +3,7 @@
 use super::{CheckReason, Reason};
 use crate::{
     crd::DueCommand,
-    observation::PodName,
+    observation::NodeName,
     plan::{blocker::Blocker, details::Needs},
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -38,11 +38,11 @@ impl Wait {
     }
 
     /// Waits for nothing but an observation with these machines.
-    pub fn inspecting(machines: BTreeSet<PodName>) -> Self {
+    pub fn inspecting(machines: BTreeSet<NodeName>) -> Self {
         Self::default().lasting(SignedDuration::ZERO).needing(machines)
     }
 
-    pub fn needing(mut self, machines: impl IntoIterator<Item = PodName>) -> Self {
+    pub fn needing(mut self, machines: impl IntoIterator<Item = NodeName>) -> Self {
         self.needs.machines.extend(machines);
         self
     }

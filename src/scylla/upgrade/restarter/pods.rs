@@ -3,7 +3,7 @@
 
 use super::{Restarter, preparation, restarts_first};
 use crate::{
-    observation::{PodName, PodState},
+    observation::{NodeName, PodState},
     plan::finding::Code,
     scylla::{
         facts::node::Facts,
@@ -103,7 +103,7 @@ impl Restarter for Eviction {
         }
 
         // A pod that has never joined gives no answer before the fix of an earlier one.
-        let is_excused = |name: &PodName| {
+        let is_excused = |name: &NodeName| {
             context.input.node(name).is_some() || readiness::awaits_predecessor(context, name)
         };
         if active.view.members.iter().all(|member| member.failure.is_none())
@@ -240,7 +240,7 @@ fn kept_gossip_key(context: Context<'_>) -> Option<SetupReason> {
 }
 
 /// A pod that cannot be read may be gone.
-fn is_in_transit(context: Context<'_>, name: &PodName) -> bool {
+fn is_in_transit(context: Context<'_>, name: &NodeName) -> bool {
     context.input.pod(name).is_none_or(|pod| pod.state != PodState::Running)
 }
 
@@ -295,7 +295,7 @@ fn permit(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
     readiness::of_others(active, batch)?;
 
     // A pod that cannot start has no node that a stop could disturb.
-    let is_moving = |name: &PodName| {
+    let is_moving = |name: &NodeName| {
         is_in_transit(context, name)
             && !readiness::has_failed(context, name)
             && !readiness::awaits_predecessor(context, name)

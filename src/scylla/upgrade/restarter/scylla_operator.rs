@@ -3,7 +3,7 @@
 
 use super::{Restarter, pods};
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     scylla::{
         input::{Draft, PlanInput},
         instance::Instance,
@@ -66,7 +66,7 @@ impl Restarter for ReadinessGate {
 /// Finds a missing pod that cannot return before this admission.
 fn held_back(context: Context<'_>, admission: &Action) -> Option<SetupReason> {
     let held = admission.pod()?;
-    let is_kept_out = |name: &PodName| {
+    let is_kept_out = |name: &NodeName| {
         context.input.pod(name).is_none() && readiness::holds_back(context, held, name)
     };
 
@@ -75,7 +75,7 @@ fn held_back(context: Context<'_>, admission: &Action) -> Option<SetupReason> {
 }
 
 /// Returns the action that opens the gate of this pod, if it is closed.
-fn admission(input: &PlanInput<'_>, node: &PodName) -> Option<Action> {
+fn admission(input: &PlanInput<'_>, node: &NodeName) -> Option<Action> {
     if input.inventory.instance(node)?.is_admitted != Some(false) {
         return None;
     }
@@ -85,7 +85,7 @@ fn admission(input: &PlanInput<'_>, node: &PodName) -> Option<Action> {
 }
 
 /// Returns the release of a pod. Its node's word beats the tag of its image.
-pub(crate) fn release(input: &PlanInput<'_>, pod: &PodName) -> Option<Target> {
+pub(crate) fn release(input: &PlanInput<'_>, pod: &NodeName) -> Option<Target> {
     let tag = input.inventory.instance(pod)?.image.target();
 
     match answers::running_release(input, pod) {
@@ -104,7 +104,7 @@ pub(crate) fn admit(input: &PlanInput<'_>, plan: &mut Draft) {
         return;
     }
 
-    let release = |pod: &PodName| release(input, pod).map(Target::release);
+    let release = |pod: &NodeName| release(input, pod).map(Target::release);
     let mut releases: Vec<_> = instances().filter_map(|(pod, _)| release(pod)).collect();
 
     // A missing pod may be the last one with the former release.
@@ -120,13 +120,13 @@ pub(crate) fn admit(input: &PlanInput<'_>, plan: &mut Draft) {
     // answer may come if no node at all can be read.
     let awaits_answers =
         input.inventory.answers().next().is_some() && input.state.active_recovery().is_none();
-    let is_unheard = |pod: &PodName| {
+    let is_unheard = |pod: &NodeName| {
         awaits_answers
             && answers::of_present_pod(input, pod).is_none()
             && !input.inventory.refuses(pod)
     };
 
-    let is_held = |pod: &PodName, instance: &Instance| {
+    let is_held = |pod: &NodeName, instance: &Instance| {
         input.enabled_rollout().is_some()
             && instance.is_managed
             && (release(pod) > oldest || is_unheard(pod))

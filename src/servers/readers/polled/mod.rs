@@ -14,7 +14,7 @@ use crate::{
         },
         ssh::Ssh,
     },
-    observation::{HostId, Part, PodName},
+    observation::{HostId, NodeName, Part},
     scylla::{
         ScyllaNode,
         facts::{
@@ -90,12 +90,12 @@ pub(crate) struct PolledReader {
     shared: Shared,
     poll_every: Duration,
     polled_since: Instant,
-    nodes: BTreeMap<PodName, PolledNode>,
+    nodes: BTreeMap<NodeName, PolledNode>,
 
     gossip: GossipViews,
     copying: Copying,
     /// The servers whose `scylla.yaml` was reported as unreadable.
-    unreadable: BTreeSet<PodName>,
+    unreadable: BTreeSet<NodeName>,
 }
 
 impl PolledReader {
@@ -142,10 +142,10 @@ impl PolledReader {
             poll::machine(&self.shared, route.clone(), self.poll_every, stillness);
 
         let node = PolledNode { route, host, is_awaited: !is_lost_and_silent, refuses, follow };
-        self.nodes.insert(PodName::of_machine(&name), node);
+        self.nodes.insert(NodeName::of_server(&name), node);
     }
 
-    pub(super) fn route(&self, node: &PodName) -> Option<&Route> {
+    pub(super) fn route(&self, node: &NodeName) -> Option<&Route> {
         Some(&self.nodes.get(node)?.route)
     }
 
@@ -157,7 +157,7 @@ impl PolledReader {
         self.nodes.values().map(|node| node.host).collect()
     }
 
-    pub fn answer(&self, node: &PodName) -> Option<ScyllaNode> {
+    pub fn answer(&self, node: &NodeName) -> Option<ScyllaNode> {
         self.nodes.get(node)?.answer()
     }
 
@@ -166,7 +166,7 @@ impl PolledReader {
     }
 
     /// Whether the REST API of this node has answered its last poll.
-    pub fn has_rest(&self, node: &PodName) -> bool {
+    pub fn has_rest(&self, node: &NodeName) -> bool {
         self.nodes.get(node).is_some_and(PolledNode::has_rest)
     }
 
@@ -202,8 +202,8 @@ impl PolledReader {
         &mut self,
         connections: &Connections,
         journal: &RunJournal<LiveStorage>,
-        wanted: &BTreeSet<PodName>,
-    ) -> Vec<(PodName, Inspection)> {
+        wanted: &BTreeSet<NodeName>,
+    ) -> Vec<(NodeName, Inspection)> {
         let mut sessions = Vec::new();
         for (name, node) in self.nodes.iter().filter(|(name, _)| wanted.contains(name)) {
             let host = connections.host(&node.route);
@@ -285,7 +285,7 @@ impl PolledReader {
         for (host, addresses) in members {
             let Some(name) = addresses.first().map(ToString::to_string) else { continue };
 
-            if !polled.contains(&host) && !self.nodes.contains_key(&PodName::of_machine(&name)) {
+            if !polled.contains(&host) && !self.nodes.contains_key(&NodeName::of_server(&name)) {
                 let route = Route::to_machine(&name, self.usual_port(), self.ssh.as_ref());
                 self.poll(Member { name, route, host, stillness: None, is_lost_and_silent: false });
             }

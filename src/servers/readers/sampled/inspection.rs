@@ -3,7 +3,7 @@
 
 use super::SampledReader;
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     plan::details::Needs,
     scylla::{
         facts::gossip_key::GOSSIP_KEY,
@@ -29,7 +29,7 @@ impl SampledReader {
         journal: &RunJournal<LiveStorage>,
         restarts: &mut Restarts,
         needs: &Needs,
-    ) -> Vec<(PodName, Inspection)> {
+    ) -> Vec<(NodeName, Inspection)> {
         let restart_errors = restarts.take_errors();
         let nodes: BTreeSet<_> = needs.machines.iter().chain(restart_errors.keys()).collect();
 
@@ -93,27 +93,27 @@ struct Inspector<'a> {
     /// `None` once all nodes are done.
     roll: Option<&'a Roll>,
     restarts: &'a Restarts,
-    restart_errors: &'a BTreeMap<PodName, String>,
+    restart_errors: &'a BTreeMap<NodeName, String>,
     /// The settings whose running values are read.
     keys: BTreeSet<String>,
 }
 
 impl Inspector<'_> {
-    fn stage(&self, node: &PodName) -> Option<TurnStage> {
+    fn stage(&self, node: &NodeName) -> Option<TurnStage> {
         let host = self.reader.sample.hosts.get(node)?;
         let turn = self.roll?.turns.iter().find(|turn| turn.host == *host)?;
         Some(turn.stage)
     }
 
-    fn answers(&self, node: &PodName) -> bool {
+    fn answers(&self, node: &NodeName) -> bool {
         self.reader.sample.answer(node).is_some()
     }
 
-    fn is_serving(&self, node: &PodName) -> bool {
+    fn is_serving(&self, node: &NodeName) -> bool {
         self.answers(node) && self.stage(node) != Some(TurnStage::Restarting)
     }
 
-    async fn inspect(&self, node: &PodName) -> Inspection {
+    async fn inspect(&self, node: &NodeName) -> Inspection {
         let Some(route) = self.reader.route(node) else {
             return Inspection { fault: Some("it has no address".into()), ..Inspection::default() };
         };
@@ -159,7 +159,7 @@ impl Inspector<'_> {
     async fn add_details(
         &self,
         host: Host<'_>,
-        node: &PodName,
+        node: &NodeName,
         inspection: &mut Inspection,
     ) -> Result<(), String> {
         let Some((request, run)) = self.request.zip(self.run) else { return Ok(()) };
@@ -198,7 +198,7 @@ impl Inspector<'_> {
         }
     }
 
-    async fn add_packages(&self, host: Host<'_>, node: &PodName, inspection: &mut Inspection) {
+    async fn add_packages(&self, host: Host<'_>, node: &NodeName, inspection: &mut Inspection) {
         inspection.packages = self.reader.packages.get(node).cloned();
 
         if let Some((script, release)) = self.package_query()

@@ -6,7 +6,7 @@ pub(crate) mod sample;
 use crate::{
     client::{route::Route, scylla::sessions::Sessions},
     error::Error,
-    observation::{HostId, Part, PodName},
+    observation::{HostId, NodeName, Part},
     plan::details::Needs,
     scylla::{
         facts::{heartbeats::HeartbeatLog, node::Facts},
@@ -45,14 +45,14 @@ pub(crate) struct SampledReader {
     began: Instant,
 
     /// Each package manager is asked once in a run.
-    packages: BTreeMap<PodName, Arc<Packages>>,
+    packages: BTreeMap<NodeName, Arc<Packages>>,
     /// The servers that ssh is known to reach under their name.
-    identified: BTreeSet<PodName>,
-    heartbeats: BTreeMap<PodName, HeartbeatLog>,
+    identified: BTreeSet<NodeName>,
+    heartbeats: BTreeMap<NodeName, HeartbeatLog>,
 
     /// The measurements for the present observation.
-    traffic: BTreeMap<PodName, Result<Traffic, String>>,
-    checks: BTreeMap<PodName, Result<(), String>>,
+    traffic: BTreeMap<NodeName, Result<Traffic, String>>,
+    checks: BTreeMap<NodeName, Result<(), String>>,
 }
 
 impl SampledReader {
@@ -80,7 +80,7 @@ impl SampledReader {
         self.sampler.members()
     }
 
-    pub(super) fn route(&self, node: &PodName) -> Option<&Route> {
+    pub(super) fn route(&self, node: &NodeName) -> Option<&Route> {
         self.sample.routes.get(node)
     }
 
@@ -117,7 +117,7 @@ impl SampledReader {
         &self,
         connections: &Connections,
         restarts: &mut Restarts,
-        nodes: &BTreeSet<PodName>,
+        nodes: &BTreeSet<NodeName>,
         pause: Duration,
     ) {
         if restarts.is_empty() {

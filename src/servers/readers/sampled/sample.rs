@@ -3,7 +3,7 @@
 use crate::{
     client::route::Route,
     error::Error,
-    observation::{Part, PodName},
+    observation::{NodeName, Part},
     scylla::{
         ScyllaNode,
         facts::{
@@ -29,15 +29,15 @@ pub(crate) trait Sampler {
 }
 
 pub(crate) struct Sample {
-    pub nodes: BTreeMap<PodName, Part<ScyllaNode>>,
-    pub hosts: BTreeMap<PodName, Uuid>,
-    pub routes: BTreeMap<PodName, Route>,
+    pub nodes: BTreeMap<NodeName, Part<ScyllaNode>>,
+    pub hosts: BTreeMap<NodeName, Uuid>,
+    pub routes: BTreeMap<NodeName, Route>,
     pub commands: CommandSettings,
     pub is_brief: bool,
 }
 
 impl Sample {
-    pub(super) fn answer(&self, node: &PodName) -> Option<&ScyllaNode> {
+    pub(super) fn answer(&self, node: &NodeName) -> Option<&ScyllaNode> {
         self.nodes.get(node)?.known()
     }
 }
@@ -46,7 +46,7 @@ impl Sample {
 pub(crate) fn answers(
     mut cluster: ClusterFacts,
     placement: Result<Placement, String>,
-) -> BTreeMap<PodName, Part<ScyllaNode>> {
+) -> BTreeMap<NodeName, Part<ScyllaNode>> {
     let mut failures = BTreeMap::new();
     for node in &cluster.nodes {
         if let Err(why) = &node.answer {
@@ -91,7 +91,7 @@ pub(crate) fn answers(
                 Part::Known { value, age: SignedDuration::ZERO }
             }
         };
-        answers.insert(PodName::of_machine(&node.name), answer);
+        answers.insert(NodeName::of_server(&node.name), answer);
     }
 
     answers

@@ -15,7 +15,7 @@ pub(crate) use snapshots::{SnapshotLoad, loaded_name, minority_tag, snapshot_tag
 
 use super::{Advance, Completion, Contradiction, LastTask, LeaderPlan, Mark, TableLoss};
 use crate::{
-    stored::names::{GroupId, HostId, PodName},
+    stored::names::{GroupId, HostId, NodeName},
     stored::request::Target,
 };
 use k8s_openapi::jiff::Timestamp;
@@ -43,9 +43,9 @@ pub(crate) struct RecoveryState {
     /// The last table that each repair has finished, by the mark of that repair.
     repaired: BTreeMap<Mark, String>,
     pub last: Option<LastTask>,
-    pub restarted: BTreeMap<PodName, String>,
+    pub restarted: BTreeMap<NodeName, String>,
     pub served: BTreeSet<HostId>,
-    pub without_group: BTreeSet<PodName>,
+    pub without_group: BTreeSet<NodeName>,
     pub advance: Option<Advance>,
     pub contradiction: Option<Contradiction>,
     pub retries: u32,

@@ -7,7 +7,7 @@ use group0_operator::testing::{
     crd::RecoveryMode,
     group0_node::{NodeView, ObservedNode},
     observation::{
-        GroupId, HostId, KubernetesNode, Part, PlanState, PodName, PodState, Position, Procedure,
+        GroupId, HostId, KubernetesNode, NodeName, Part, PlanState, PodState, Position, Procedure,
         StoredPlan, UpgradeState,
     },
     stored::journal::{
@@ -42,7 +42,7 @@ impl Choices {
         }
     }
 
-    fn lose(&mut self, case: &mut Case, name: &PodName) {
+    fn lose(&mut self, case: &mut Case, name: &NodeName) {
         let dead = host(name);
         let is_gone = self.or(true, &[false]);
         let kubernetes_node = self
@@ -83,7 +83,7 @@ impl Choices {
         }
     }
 
-    fn under_way(&mut self, case: &mut Case, lost: &BTreeSet<PodName>) {
+    fn under_way(&mut self, case: &mut Case, lost: &BTreeSet<NodeName>) {
         let survivors: BTreeSet<HostId> =
             case.seen.nodes.keys().filter(|name| !lost.contains(*name)).map(host).collect();
         let plan =
@@ -140,7 +140,7 @@ impl Choices {
         &mut self,
         case: &mut Case,
         plan: RecoveryPlan,
-        lost: &BTreeSet<PodName>,
+        lost: &BTreeSet<NodeName>,
         point: u16,
     ) -> Recovery {
         // The operator records these timestamps in order, so if one is set, the earlier ones must

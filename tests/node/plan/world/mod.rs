@@ -13,7 +13,7 @@ pub use parts::{host, known, new_node, new_pod, new_set, peer};
 use group0_operator::testing::{
     crd::{ClusterRef, Group0UpgradeSpec, Group0UpgradeStatus, Mode},
     group0_node::{NodeView, Observation, ObservedNode, Peer},
-    observation::{GroupId, HostId, Owner, Part, Pod, PodName, Procedure, Set},
+    observation::{GroupId, HostId, NodeName, Owner, Part, Pod, Procedure, Set},
     plan::Plan,
     reconcile::{audit::audit, status},
     stored::journal::{Action, FailedAction, Intent, Journal},
@@ -110,7 +110,7 @@ impl World {
             .enumerate()
             .flat_map(|(rack, count)| (0..*count).map(move |ordinal| (rack, ordinal)));
         let names: Vec<_> =
-            all.map(|(rack, ordinal)| PodName::new(rack, &set(rack), ordinal)).collect();
+            all.map(|(rack, ordinal)| NodeName::new(rack, &set(rack), ordinal)).collect();
         self.spec.cluster_ref.stateful_sets = (0..counts.len()).map(set).collect();
         self.seen.sets = counts
             .iter()
@@ -337,7 +337,7 @@ impl World {
         self.seen.sets.iter_mut().filter_map(known_mut).find(|set| set.name == name).unwrap()
     }
 
-    fn name(&self, name: &str) -> PodName {
+    fn name(&self, name: &str) -> NodeName {
         self.seen.nodes.keys().find(|known| known.name == name).unwrap().clone()
     }
 

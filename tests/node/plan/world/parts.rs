@@ -4,15 +4,15 @@ pub use group0_testkit::observed::{known, new_pod, new_set, peer};
 
 use group0_operator::testing::{
     group0_node::{ObservedNode, Peer},
-    observation::{HostId, PodName},
+    observation::{HostId, NodeName},
 };
 use group0_testkit::observed;
 use std::collections::BTreeMap;
 
-pub fn host(name: &PodName) -> HostId {
+pub fn host(name: &NodeName) -> HostId {
     HostId::of(u128::try_from(name.rack).unwrap() * 16 + u128::from(name.ordinal) + 1)
 }
 
-pub fn new_node(name: &PodName, peers: BTreeMap<HostId, Peer>) -> ObservedNode {
+pub fn new_node(name: &NodeName, peers: BTreeMap<HostId, Peer>) -> ObservedNode {
     observed::new_node(host(name), peers)
 }

@@ -5,7 +5,7 @@ use super::{World, known, new_node, new_pod, peer};
 use group0_core::recovery::{self, Mode, Record, View};
 use group0_operator::testing::{
     group0_node::{Group, ObservedNode},
-    observation::{GroupId, HostId, KubernetesNode, PodName, PodState, Procedure, UpgradeState},
+    observation::{GroupId, HostId, KubernetesNode, NodeName, PodState, Procedure, UpgradeState},
     stored::journal::{Action, Donor, Recovery, RecoveryStep},
 };
 use group0_testkit::observed;
@@ -165,7 +165,7 @@ impl World {
     }
 
     /// Deletes the volume of a lost pod, which is then recreated with a new host.
-    pub fn replace(&mut self, name: &PodName) {
+    pub fn replace(&mut self, name: &NodeName) {
         self.fresh(&name.name);
     }
 

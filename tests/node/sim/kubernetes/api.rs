@@ -7,7 +7,7 @@ use crate::process::Pid;
 use group0_operator::testing::{
     cli::simulation::Volumes,
     crd::{Group0UpgradeSpec, Group0UpgradeStatus},
-    observation::{Object, Part, Pod, PodName, Set},
+    observation::{NodeName, Object, Part, Pod, Set},
     plan::act::Stored,
 };
 use std::{
@@ -30,12 +30,12 @@ pub enum Request {
     /// Change a StatefulSet, if it is still in this version.
     ChangeSet { set: String, version: u64, change: SetChange },
     /// Write a pod without a change that matters, if it still has this UID.
-    Touch { pod: PodName, uid: String },
+    Touch { pod: NodeName, uid: String },
     /// Evict a pod, if it still has this UID and version and the budget allows it.
-    Evict { pod: PodName, uid: String, version: u64 },
+    Evict { pod: NodeName, uid: String, version: u64 },
     /// Delete the volume of a lost pod together with the pod, if the pod still has this UID.
     /// Kubernetes then creates a new volume and a new pod on another Kubernetes node.
-    Replace { pod: PodName, uid: String },
+    Replace { pod: NodeName, uid: String },
     /// Ask for the leader. If the lease has expired, the caller becomes the leader.
     Lease(Pid),
     /// A change by a person.
@@ -124,6 +124,6 @@ pub struct Observed {
     pub object: Object,
     pub sets: Vec<Part<Set>>,
     pub budgets: Part<Vec<String>>,
-    pub pods: BTreeMap<PodName, Part<Pod>>,
+    pub pods: BTreeMap<NodeName, Part<Pod>>,
     pub volumes: Volumes,
 }

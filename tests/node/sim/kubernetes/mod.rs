@@ -21,7 +21,7 @@ use api::{ManualChange, Observed, Reply, Request, SetChange};
 use group0_operator::testing::{
     cli::simulation::Volumes,
     crd::Group0Upgrade,
-    observation::{Owner, Part, PodName, Set},
+    observation::{NodeName, Owner, Part, Set},
 };
 use group0_testkit::{
     dice::Dice,
@@ -59,10 +59,10 @@ pub struct Kubernetes {
 }
 
 /// The names of the pods of this number of nodes, spread over this number of racks.
-pub fn names(nodes: usize, racks: usize) -> Vec<PodName> {
+pub fn names(nodes: usize, racks: usize) -> Vec<NodeName> {
     (0..nodes)
         .map(|pid| {
-            PodName::new(
+            NodeName::new(
                 pid % racks,
                 &set_name(pid % racks),
                 u32::try_from(pid / racks).unwrap_or_default(),

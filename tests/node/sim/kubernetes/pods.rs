@@ -8,7 +8,7 @@ use crate::{
 };
 use group0_operator::testing::{
     cli::simulation::BoundPvc,
-    observation::{KubernetesNode, Pod, PodName, PodState, Set},
+    observation::{KubernetesNode, NodeName, Pod, PodState, Set},
 };
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ const MAKING: Duration = Duration::from_millis(800);
 
 /// The place of one pod in its StatefulSet.
 pub struct Slot {
-    pub name: PodName,
+    pub name: NodeName,
     /// The pod, if it exists.
     pub pod: Past<Option<Pod>>,
     /// The time at which the pod will be created, if it will be.
@@ -41,7 +41,7 @@ pub struct Slot {
 
 impl Slot {
     /// A place without a pod.
-    pub fn new(name: PodName) -> Self {
+    pub fn new(name: NodeName) -> Self {
         Self {
             name,
             pod: Past::new(None),
@@ -113,7 +113,7 @@ impl Kubernetes {
 
     pub(super) fn scale_down(&mut self, now: Duration, pid: Pid, out: &mut Outbox) {
         if self.pods[pid].is_wanted(&self.sets) {
-            let PodName { rack, ordinal, .. } = self.pods[pid].name;
+            let NodeName { rack, ordinal, .. } = self.pods[pid].name;
 
             out.event("pod removed by a scale-down");
             self.change_set(now, rack, |set| set.replicas = ordinal);
@@ -306,7 +306,7 @@ impl Kubernetes {
     pub(super) fn replace(
         &mut self,
         now: Duration,
-        name: &PodName,
+        name: &NodeName,
         uid: &str,
         out: &mut Outbox,
     ) -> Reply {
@@ -333,7 +333,7 @@ impl Kubernetes {
         }
     }
 
-    fn find(&self, name: &PodName, uid: &str) -> Result<(Pid, &Pod), String> {
+    fn find(&self, name: &NodeName, uid: &str) -> Result<(Pid, &Pod), String> {
         let pid = self.pods.iter().position(|slot| slot.name == *name).ok_or("no such pod")?;
         let pod = self.pods[pid].pod.now().as_ref().ok_or("there is no such pod now")?;
         if pod.uid == uid {
@@ -343,7 +343,7 @@ impl Kubernetes {
         }
     }
 
-    pub(super) fn touch(&mut self, now: Duration, name: &PodName, uid: &str) -> Reply {
+    pub(super) fn touch(&mut self, now: Duration, name: &NodeName, uid: &str) -> Reply {
         match self.find(name, uid) {
             Ok((pid, _)) => {
                 self.change_pod(now, pid, |_| {});
@@ -356,7 +356,7 @@ impl Kubernetes {
     pub(super) fn evict(
         &mut self,
         moment: Moment<'_>,
-        name: &PodName,
+        name: &NodeName,
         uid: &str,
         version: u64,
         out: &mut Outbox,

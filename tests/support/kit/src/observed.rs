@@ -6,8 +6,8 @@ use group0_operator::testing::{
     crd::{ClusterRef, Dialect, Group0UpgradeSpec},
     group0_node::{Group, ObservedNode, Peer},
     observation::{
-        Environment, Evidence, GroupId, HostId, KubernetesNode, NodeView, Object, Observation,
-        Owner, Part, Pod, PodName, PodState, Procedure, Set, UpgradeState,
+        Environment, Evidence, GroupId, HostId, KubernetesNode, NodeName, NodeView, Object,
+        Observation, Owner, Part, Pod, PodState, Procedure, Set, UpgradeState,
     },
     plan::Plan,
     reconcile::database::Database,
@@ -112,7 +112,7 @@ pub fn scylla_spec() -> Group0UpgradeSpec {
 }
 
 /// Returns the observation of one StatefulSet with these nodes, and without a disruption budget.
-pub fn observation<N>(set: Set, nodes: BTreeMap<PodName, NodeView<N>>) -> Observation<N> {
+pub fn observation<N>(set: Set, nodes: BTreeMap<NodeName, NodeView<N>>) -> Observation<N> {
     let object = Object { uid: "own-uid".into(), generation: 1, ..Object::default() };
     let (sets, budgets) = (vec![known(set)], known(Vec::new()));
     Observation { object, sets, budgets, nodes, environment: Environment::default() }

@@ -4,7 +4,7 @@
 use super::Turn;
 use crate::{
     crd::Phase,
-    observation::{NodeFacts, PodName},
+    observation::{NodeFacts, NodeName},
     plan::finding::Code,
     scylla::{
         facts::{
@@ -272,7 +272,7 @@ impl Cluster<'_> {
 impl Cluster<'_> {
     /// Returns the first pod that still needs its node, with the PVCs that may be deleted. Pods may start only in
     /// the order of their ordinals. One that its StatefulSet no longer has needs nothing.
-    fn vacant_pod(&self) -> Option<(&PodName, &Vec<Pvc>)> {
+    fn vacant_pod(&self) -> Option<(&NodeName, &Vec<Pvc>)> {
         let mut pods =
             self.context.input.inventory.names().filter(|pod| self.members.node(pod).is_none());
         pods.find_map(|pod| Some((pod, self.work.pods.get(&pod.name)?)))
@@ -355,8 +355,8 @@ impl Cluster<'_> {
         Context { input: self.members, ..self.context }
     }
 
-    fn unrepaired(&self) -> impl Iterator<Item = &PodName> {
-        let is_open = |node: &&PodName| {
+    fn unrepaired(&self) -> impl Iterator<Item = &NodeName> {
+        let is_open = |node: &&NodeName| {
             self.work.repairs && !self.context.state.has(&Mark::repair(&node.name, false))
         };
         self.members.inventory.names().filter(is_open)
@@ -365,7 +365,7 @@ impl Cluster<'_> {
     fn repair_advance(&self) -> Option<Advance> {
         let count = match self.of_members().placement() {
             Some(placement) if self.absent.is_none() => {
-                let left = |node: &PodName| {
+                let left = |node: &NodeName| {
                     self.context
                         .state
                         .unrepaired(&node.name, false, placement.to_repair(false))

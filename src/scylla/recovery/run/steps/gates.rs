@@ -1,7 +1,7 @@
 //! The preconditions of the tasks of a plan. Each is checked before a repetition, too.
 
 use crate::{
-    observation::{HostId, PodName, Shared},
+    observation::{HostId, NodeName, Shared},
     plan::{blocker::Blocker, finding::RefusalCode, step_failure::StepFailure},
     scylla::{
         cluster::view::View,
@@ -47,7 +47,7 @@ pub(super) fn is_whole(context: Context<'_>) -> bool {
 /// Fails if a node might not start after this task, or if another writer would undo it.
 pub(super) fn before_change(
     context: Context<'_>,
-    node: &PodName,
+    node: &NodeName,
     task: &DatabaseTask,
 ) -> Result<(), Wait> {
     let leads_to_start = matches!(
@@ -77,7 +77,7 @@ pub(super) fn before_change(
 /// Fails until this very observation has the configuration of the survivors.
 pub(in crate::scylla::recovery::run) fn reread(context: Context<'_>) -> Result<(), Wait> {
     let input = context.input;
-    let is_needed = |node: &&PodName| {
+    let is_needed = |node: &&NodeName| {
         input.node(node).is_some() && (context.supervisor(node).can_inspect)(context.state, node)
     };
 
@@ -104,7 +104,7 @@ fn without_gossip_key(input: &PlanInput<'_>) -> Result<(), Wait> {
 
 /// Fails before a task after which a node depends on its key, once a tool that still syncs has reverted one. The
 /// kubelet may read the ConfigMap between the next revert and its repair.
-fn unsynced(context: Context<'_>, node: &PodName, task: &DatabaseTask) -> Result<(), Wait> {
+fn unsynced(context: Context<'_>, node: &NodeName, task: &DatabaseTask) -> Result<(), Wait> {
     let Context { input, state } = context;
 
     let writer = context.inventory().inspection(node).and_then(|seen| seen.file()?.shared.as_ref());
@@ -147,7 +147,7 @@ fn was_leader_reverted(Context { input, state }: Context<'_>) -> bool {
 /// gossip has brought it.
 pub(super) fn leader_address(
     context: Context<'_>,
-    node: &PodName,
+    node: &NodeName,
     task: &DatabaseTask,
 ) -> Result<Option<Action>, Wait> {
     let (DatabaseTask::Write { write: Write::ForgetMembership, .. }, Some(leader), Some(survivor)) =

@@ -3,7 +3,7 @@
 use super::gates;
 use crate::{
     crd::Phase,
-    observation::{HostId, PodName},
+    observation::{HostId, NodeName},
     plan::{blocker::Blocker, step_failure::StepFailure},
     scylla::{
         findings::finding::Remedy,
@@ -140,7 +140,7 @@ impl<'a> Planned<'a> {
         self.step.orders.iter().find(|order| !order.done && !is_joining(order))
     }
 
-    fn node(&self, order: &NodeRequest) -> Result<&'a PodName, Wait> {
+    fn node(&self, order: &NodeRequest) -> Result<&'a NodeName, Wait> {
         let node = self.context.input.inventory.names().find(|node| node.name == order.node);
 
         node.ok_or_else(|| match order.request {
@@ -149,7 +149,7 @@ impl<'a> Planned<'a> {
         })
     }
 
-    fn task(&self, node: &PodName, request: &Request) -> Result<DatabaseTask, Wait> {
+    fn task(&self, node: &NodeName, request: &Request) -> Result<DatabaseTask, Wait> {
         let Context { input, state } = self.context;
 
         let uid = match input.inventory.incarnation(node) {
@@ -174,7 +174,7 @@ impl<'a> Planned<'a> {
     }
 
     /// Checks what only this kind of task needs, and adds what the plan does not know.
-    fn prepared(&self, node: &PodName, task: DatabaseTask) -> Result<DatabaseTask, Wait> {
+    fn prepared(&self, node: &NodeName, task: DatabaseTask) -> Result<DatabaseTask, Wait> {
         let context = self.context;
         let supervisor = context.supervisor(node);
 
@@ -231,7 +231,7 @@ impl<'a> Planned<'a> {
     }
 
     /// Fails if several pods in a row have ignored that change.
-    fn limit_restarts(&self, node: &PodName, next: &str) -> Result<(), Wait> {
+    fn limit_restarts(&self, node: &NodeName, next: &str) -> Result<(), Wait> {
         let mut deleted = Vec::new();
         for mark in self.context.state.marks() {
             if let Mark::KeyRestart { pod, change, uid } = mark
@@ -248,7 +248,7 @@ impl<'a> Planned<'a> {
         Ok(())
     }
 
-    fn needs_person(&self, node: &PodName, task: &DatabaseTask) -> bool {
+    fn needs_person(&self, node: &NodeName, task: &DatabaseTask) -> bool {
         self.step.kind != StepKind::ReplaceHosts && self.context.needs_person(node, task)
     }
 
@@ -364,7 +364,7 @@ impl Planned<'_> {
     }
 
     /// Remembers the pods that a later observation must tell from their replacements.
-    fn note_restart(&self, node: &PodName, task: &DatabaseTask, state: &mut RecoveryState) {
+    fn note_restart(&self, node: &NodeName, task: &DatabaseTask, state: &mut RecoveryState) {
         if self.step.kind == StepKind::EndAuditWrites {
             let vitals = self.context.input.node(node).and_then(|it| it.samples.vitals.as_ref());
             let started = vitals.and_then(|vitals| vitals.started).unwrap_or_default().as_second();

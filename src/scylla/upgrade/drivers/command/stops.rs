@@ -1,7 +1,7 @@
 //! Sees each stop of a command to its end: it waits for the node, or reports its failure.
 
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     plan::details::{Needs, Notice},
     scylla::{
         cluster::view::View,
@@ -56,7 +56,7 @@ pub(crate) fn finish(context: Context<'_>, view: &View<'_>) -> Result<Option<Not
 }
 
 /// Guesses the machines that the next stop needs, which saves a reading.
-fn before_next_stop(active: ActiveRoll<'_>, plan: &Scope) -> BTreeSet<PodName> {
+fn before_next_stop(active: ActiveRoll<'_>, plan: &Scope) -> BTreeSet<NodeName> {
     let mut options = active.options.clone();
     if let Some(order) = plan.orders.values().next() {
         options.order.clone_from(order);

@@ -2,7 +2,7 @@
 
 use super::first_sight;
 use crate::{
-    observation::{PodName, PodState},
+    observation::{NodeName, PodState},
     scylla::{
         instance::{Configuration, Image},
         observation::answers,
@@ -33,7 +33,7 @@ pub(crate) struct Drift {
     pub outdated: Batch,
     pub current: Batch,
     /// The outdated pods in which no known member runs.
-    pub strays: BTreeSet<PodName>,
+    pub strays: BTreeSet<NodeName>,
     /// Whether any pod has another template than its StatefulSet.
     pub changes_template: bool,
     pub image: ImageChange,

@@ -2,7 +2,7 @@
 //! Only numbers and switches are compared, because `system.config` respells other values.
 
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     scylla::{
         instance::FileSource,
         observation::answers,
@@ -21,8 +21,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) fn compare(
     context: Context<'_>,
     history: &RolloutHistory,
-) -> Result<BTreeMap<PodName, BTreeSet<String>>, Wait> {
-    let is_due = |name: &PodName| {
+) -> Result<BTreeMap<NodeName, BTreeSet<String>>, Wait> {
+    let is_due = |name: &NodeName| {
         let is_unchecked = match history.loaded.get(name) {
             Some(loaded) if context.input.pod(name).is_some_and(|pod| pod.uid == loaded.pod) => {
                 loaded.is_unchecked

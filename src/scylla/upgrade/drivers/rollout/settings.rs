@@ -3,7 +3,7 @@
 
 use super::drift::{Drift, ImageChange};
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     plan::finding::Code,
     scylla::{
         cluster::view::View,
@@ -68,7 +68,7 @@ pub(crate) fn review(
 }
 
 /// Returns one outdated pod of each rack. It should be one that no earlier commit has changed.
-fn samples(context: Context<'_>, view: &View<'_>, drift: &Drift) -> BTreeSet<PodName> {
+fn samples(context: Context<'_>, view: &View<'_>, drift: &Drift) -> BTreeSet<NodeName> {
     let mut serving: Vec<_> =
         drift.outdated.iter().filter(|host| roll::process(view, **host).is_some()).collect();
     serving.sort_by_key(|host| {
@@ -85,7 +85,7 @@ fn fault(
     context: Context<'_>,
     drift: &Drift,
     history: &RolloutHistory,
-    pod: &PodName,
+    pod: &NodeName,
     server: &InEffect,
 ) -> Option<CommitReason> {
     if context.accepts(Risk::RiskySetting) {
@@ -174,7 +174,7 @@ pub(crate) fn compare(
     view: &View<'_>,
     drift: &Drift,
     history: &mut RolloutHistory,
-) -> BTreeSet<PodName> {
+) -> BTreeSet<NodeName> {
     let mut unread = BTreeSet::new();
 
     for turn in context.run.turns() {

@@ -3,7 +3,7 @@
 
 use super::drift::Drift;
 use crate::{
-    observation::PodName,
+    observation::NodeName,
     scylla::{
         instance::Image,
         upgrade::{
@@ -35,7 +35,7 @@ pub(crate) fn check(context: Context<'_>, drift: &Drift) -> Result<(), Wait> {
 
 /// Whether this pod would get a newer release, which no other pod is known to lack. Without an
 /// answer, only the images tell.
-fn ends_rollback(context: Context<'_>, name: &PodName) -> bool {
+fn ends_rollback(context: Context<'_>, name: &NodeName) -> bool {
     let inventory = context.inventory();
     let is_older = |image: &Image| match (image.target(), image.next_target()) {
         (Some(present), Some(next)) => present.release() < next.release(),

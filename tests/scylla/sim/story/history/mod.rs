@@ -21,7 +21,7 @@ use git::{Git, Release};
 use group0_operator::testing::{
     cli::simulation::Webhook,
     crd::Group0UpgradeStatus,
-    observation::PodName,
+    observation::NodeName,
     plan::act::Stored,
     reconcile::database::Observed,
     stored::journal::{Action, Failure},
@@ -55,7 +55,7 @@ pub struct Team {
     member_fault: (Option<&'static str>, Millis),
     /// The measurements that the next observation has.
     counted: Option<Duration>,
-    inspected: BTreeSet<PodName>,
+    inspected: BTreeSet<NodeName>,
 
     machines: Vec<Machine>,
     terminal: Terminal,

@@ -16,7 +16,7 @@ use crate::sim::{
 use futures::FutureExt as _;
 use group0_operator::testing::{
     cli::simulation,
-    observation::{HostId, PodName},
+    observation::{HostId, NodeName},
     reconcile::act::Platform as _,
     scylla::{
         instance::{Inspection, Service},
@@ -42,7 +42,7 @@ impl simulation::World for World<Upgrade> {
         self.pass(if pause < 100 { SECOND } else { pause.clamp(6 * SECOND, 30 * SECOND) });
     }
 
-    fn look(&mut self) -> BTreeMap<PodName, Server> {
+    fn look(&mut self) -> BTreeMap<NodeName, Server> {
         self.note_returns();
         let must_restart_first =
             self.survivors().any(|it| it.group().is_none() && it.machine.error.is_some());
@@ -67,7 +67,7 @@ impl simulation::World for World<Upgrade> {
             .collect()
     }
 
-    fn inspect(&self, node: &PodName) -> Inspection {
+    fn inspect(&self, node: &NodeName) -> Inspection {
         let of = node.ordinal as usize;
         let host @ Host { machine, .. } = &self.cluster.hosts[of];
         if self.is_lost(of) {

@@ -18,7 +18,7 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     cli::simulation,
-    observation::{HostId, PodName},
+    observation::{HostId, NodeName},
     reconcile::act::Platform as _,
     scylla::{
         instance::{Inspection, Service, StartFailure},
@@ -192,7 +192,7 @@ impl simulation::World for World<Team> {
         self.pass(if pause < 100 { SECOND } else { pause.clamp(10 * SECOND, 30 * SECOND) });
     }
 
-    fn look(&mut self) -> BTreeMap<PodName, Server> {
+    fn look(&mut self) -> BTreeMap<NodeName, Server> {
         let mut nodes = BTreeMap::new();
         for (of, host) in self.cluster.hosts.iter().enumerate() {
             let traffic = self.traffic(of, Duration::from_secs(10));
@@ -206,7 +206,7 @@ impl simulation::World for World<Team> {
         nodes
     }
 
-    fn inspect(&self, node: &PodName) -> Inspection {
+    fn inspect(&self, node: &NodeName) -> Inspection {
         let of = node.ordinal as usize;
         let machine = &self.story.machines[of];
         let Some(host) = self.cluster.hosts.get(of).filter(|_| !machine.refuses_ssh) else {

@@ -12,7 +12,7 @@ use crate::sim::{
     },
     world::World,
 };
-use group0_operator::testing::observation::PodName;
+use group0_operator::testing::observation::NodeName;
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
@@ -87,8 +87,8 @@ impl StatefulSet {
         self.has_rack && of == FOUNDERS
     }
 
-    pub fn name(&self, of: usize) -> PodName {
-        if self.is_in_rack(of) { PodName::new(1, RACK, 0) } else { pod_name(of) }
+    pub fn name(&self, of: usize) -> NodeName {
+        if self.is_in_rack(of) { NodeName::new(1, RACK, 0) } else { pod_name(of) }
     }
 
     pub fn number(&self, pod: &str) -> Option<usize> {
