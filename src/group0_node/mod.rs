@@ -1,5 +1,5 @@
-//! The dialect of `group0-node`: nodes with the Admin service, which move their schema to Raft after
-//! a rolling restart.
+//! Decides about a cluster of `group0-node`, without I/O. Its nodes upgrade their schema to Raft
+//! after a rolling restart.
 //!
 //! One of these modules chooses the next action:
 //!

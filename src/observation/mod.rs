@@ -3,7 +3,7 @@
 //!
 //! Each part of the observation is [`Part::Known`] with its age, or [`Part::Unknown`] with the
 //! reason. The planner treats an unknown part as unsafe. The facts of a node, `N`, are those of its
-//! dialect.
+//! database.
 
 mod environment;
 mod facts;

@@ -1,4 +1,4 @@
-//! The values that pass between the engine and a platform when it acts.
+//! The values that pass between a reconcile and a platform when it acts.
 
 use crate::{crd::Group0Upgrade, stored::journal::RecoveryPlan};
 

@@ -1,4 +1,4 @@
-//! The description of a cluster for people. Each dialect fills it from its own facts. The status is
+//! The description of a cluster for people. Each database fills it from its own facts. The status is
 //! rendered from it and from the plan, and conditions, metrics and the plugin from the status.
 
 use crate::{

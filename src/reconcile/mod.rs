@@ -1,8 +1,7 @@
-//! Runs the control loop for any dialect on any platform.
+//! Reconciles a `Group0Upgrade`, for any [`database`] on any platform.
 //!
-//! [`reconcile`] is one pass. Its [`decision`]s are pure: they [`plan`], [`audit`] the plan, and
-//! render the [`status`]. [`act`] carries the actions out. [`validate`] checks a file as the API
-//! server would.
+//! [`operator`] runs one pass. Its [`decision`]s are pure: they plan, [`audit`] the plan, and render the
+//! [`status`]. [`act`] carries the actions out, and [`outcomes`] records their results.
 
 pub mod act;
 pub mod audit;

@@ -1,10 +1,10 @@
-//! The dialect of ScyllaDB. Its nodes keep running while their topology moves to Raft, and they
-//! hold user data, so the operator repairs nothing without a person's approval.
+//! Decides about a ScyllaDB cluster, without I/O. Its nodes hold user data, so nothing is repaired
+//! without a person's approval.
 //!
-//! [`cluster`] makes one view from the answers of the nodes, and [`findings`] says what is wrong in it.
-//! [`readiness`], [`health`], the [`gate`] and [`recovery`] each ask these two. [`procedure`] runs and words
-//! their steps. A [`roll`] restarts nodes through the gate, and an [`upgrade`] joins rolls and the move.
-//! Only [`client`] does I/O.
+//! The [`planner`] takes a [`request`], an [`inventory`] and a [`state`]. [`cluster`] makes one view from
+//! the [`facts`] of the nodes, and [`findings`] says what is wrong in it. [`readiness`], [`health`] and
+//! the [`stop_check`] each ask these two. [`upgrade`] and [`recovery`] have the steps, [`procedure`] has
+//! their requests to a node, and the [`audit`] checks each action again.
 
 pub(crate) mod audit;
 mod canary;
