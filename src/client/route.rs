@@ -1,10 +1,7 @@
 //! Connects to the ports of a node: directly, through ssh, or by port-forwarding to the node's pod
 //! through the Kubernetes API server.
 
-pub use super::{
-    ssh::SshMachine,
-    tcp::{Duplex, Stream},
-};
+pub use super::{ssh::SshMachine, tcp::Stream};
 
 use super::{
     error::Error,

@@ -1,15 +1,11 @@
 //! The verdict on the readiness of a cluster.
 
-use crate::{
-    plan::{
-        finding::{FindingSummary, Outcome},
-        quorum::Quorum,
-    },
-    scylla::facts::node::Member,
+use crate::plan::{
+    finding::{FindingSummary, Outcome},
+    quorum::Quorum,
 };
-use uuid::Uuid;
 
-pub use crate::scylla::facts::answer::{Api, Node, ReadFailure, quoted};
+pub use crate::scylla::facts::answer::{Api, Node, ReadFailure};
 
 /// The next command that the user should run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,9 +29,4 @@ pub struct Verdict {
     pub next: Option<Next>,
     /// The voters of group 0. `None` if no node reports any, or if their majority is not known.
     pub quorum: Option<Quorum>,
-}
-
-/// Whether `member` shows that `host` has joined and is up.
-pub fn is_up(member: &Member, host: Uuid) -> bool {
-    member.host_id == Some(host) && member.up && member.status == "NORMAL"
 }

@@ -6,7 +6,7 @@ use crate::scylla::{
     release::{Behavior, Release},
 };
 
-pub use crate::scylla::facts::rehearsal::{QUESTIONS, Rehearsal};
+pub use crate::scylla::facts::rehearsal::Rehearsal;
 
 /// The role whose password ScyllaDB reads with consistency level QUORUM.
 const DEFAULT_SUPERUSER: &str = "cassandra";

@@ -12,7 +12,7 @@ use std::{
 };
 use uuid::Uuid;
 
-pub use crate::scylla::facts::details::{Details, QUESTIONS, suggest_recovery, tablets};
+pub use crate::scylla::facts::details::{Details, suggest_recovery};
 
 /// How far a survivor has come in a recovery by the state `recovery`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
