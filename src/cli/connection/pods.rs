@@ -111,9 +111,10 @@ struct Candidate {
 }
 
 impl Namespace {
-    /// Returns the `Group0Upgrade`s that the user may read.
-    pub(super) async fn upgrades(&self) -> Vec<Group0Upgrade> {
-        super::rollouts::list(&self.client, &self.name).await.unwrap_or_default()
+    /// Returns the `Group0Upgrade`s. A cluster without the CRD has none.
+    pub(super) async fn upgrades(&self) -> Result<Vec<Group0Upgrade>, String> {
+        let objects = rollouts::list(&self.client, &self.name).await;
+        objects.map_err(|why| format!("The Group0Upgrades cannot be listed: {why}"))
     }
 
     /// Connects as kubectl does with these options, or with the service account of this pod.

@@ -31,6 +31,7 @@ use crate::{
             answer::{Node, ReadFailure},
             cluster::Downtime,
             details::{Details, questions},
+            fact::Fact,
             node::Table,
             options::FileOptions,
             rehearsal,
@@ -288,10 +289,15 @@ impl Source {
         let journals = match &self.place {
             Place::Namespace(namespace) => namespace.upgrades().await,
             Place::Hosts(_) | Place::File(_) => {
-                Vec::from_iter(cluster.copies().last_recovery().await.map(Into::into))
+                Ok(Vec::from_iter(cluster.copies().last_recovery().await.map(Into::into)))
             }
         };
-        unloaded::add(&self.settings.access, cluster, &journals).await;
+        cluster.cluster_facts.unloaded = match journals {
+            Ok(journals) => {
+                Fact::Known(unloaded::find(&self.settings.access, cluster, &journals).await)
+            }
+            Err(why) => Fact::Unread { why },
+        };
     }
 
     /// Saves the facts, if a file was named.

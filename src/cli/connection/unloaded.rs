@@ -16,13 +16,18 @@ pub(super) fn is_possible(cluster: &Cluster) -> bool {
 }
 
 /// `objects` may also belong to other clusters, whose snapshots have other names.
-pub(super) async fn add(access: &Access, cluster: &mut Cluster, objects: &[Group0Upgrade]) {
+pub(super) async fn find(
+    access: &Access,
+    cluster: &Cluster,
+    objects: &[Group0Upgrade],
+) -> Vec<Unloaded> {
     let states = objects
         .iter()
         .filter_map(|object| object.status.as_ref()?.journal.as_ref()?.recovery_state());
     let loads: Vec<_> =
         states.flat_map(|state| state.loads()).filter(|load| !load.is_done).collect();
 
+    let mut found = Vec::new();
     for SnapshotLoad { snapshot, tables, .. } in loads {
         let mut unloaded = Unloaded { snapshot, ..Unloaded::default() };
 
@@ -45,7 +50,9 @@ pub(super) async fn add(access: &Access, cluster: &mut Cluster, objects: &[Group
         }
 
         if !unloaded.tables.is_empty() {
-            cluster.cluster_facts.unloaded.push(unloaded);
+            found.push(unloaded);
         }
     }
+
+    found
 }

@@ -11,7 +11,11 @@ use super::{
     connection::source::{Purpose, Source},
     terminal::{self, Layout, Output, Screen},
 };
-use crate::{error::Error, plan::finding::Severity, scylla::health::Status};
+use crate::{
+    error::Error,
+    plan::finding::Severity,
+    scylla::{facts::fact::Fact, health::Status},
+};
 use args::{HealthArguments, HealthOptions, RemoveArguments, StopArguments};
 use gate::Question;
 use judged::Judged;
@@ -59,7 +63,7 @@ pub(crate) async fn show(
 
         // A watch shows only the rows that are missing, and remembers them between two lists.
         for cluster in clusters.iter_mut().filter(|_| options.watch) {
-            let known = unloaded.entry(cluster.title()).or_insert_with(Vec::new);
+            let known = unloaded.entry(cluster.title()).or_insert(Fact::Absent);
             if source.lists_snapshots {
                 known.clone_from(&cluster.cluster_facts.unloaded);
                 listed_at = Some(Instant::now());

@@ -12,7 +12,11 @@ use crate::{
     local::set::LocalSet,
     scylla::{
         eviction::Grant,
-        facts::{cluster::ClusterFacts, details::Details, placement::Placement},
+        facts::{
+            cluster::{ClusterFacts, Unloaded},
+            details::Details,
+            placement::Placement,
+        },
         recovery::refusal::RecoveryReason,
     },
     servers::journal::record::Record,
@@ -50,6 +54,7 @@ fn today() -> Names {
     trace::<OpenRun>("openRun", &mut names);
 
     trace::<ClusterFacts>("facts.survey", &mut names);
+    trace::<Unloaded>("facts.survey.unloaded", &mut names);
     trace::<Details>("facts.details", &mut names);
     trace::<Placement>("facts.placement", &mut names);
     trace::<RecoveryReason>("facts.obstacles", &mut names);

@@ -50,8 +50,8 @@ pub(crate) struct ClusterFacts {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub snapshots: BTreeMap<Uuid, BTreeMap<String, u64>>,
     /// The rows that only a snapshot has. Read only for `health`.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub unloaded: Vec<Unloaded>,
+    #[serde(skip_serializing_if = "Fact::is_absent")]
+    pub unloaded: Fact<Vec<Unloaded>>,
     /// The facts that Kubernetes has about each pod, by its name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub pods: BTreeMap<String, super::pod::PodFacts>,

@@ -151,6 +151,9 @@ impl Cluster<'_> {
         if let Some(error) = self.cluster_facts.disks.failure() {
             errors.insert("full disks", error.into());
         }
+        if let Some(error) = self.cluster_facts.unloaded.failure() {
+            errors.insert("rows that only a snapshot has", error.into());
+        }
         if errors.is_empty() || self.reference.is_group0_node() {
             return None;
         }

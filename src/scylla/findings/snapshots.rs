@@ -18,7 +18,8 @@ fn is_ours(name: &str) -> bool {
 pub(super) fn unloaded(cluster_facts: &ClusterFacts) -> Vec<Finding> {
     let mut findings = Vec::new();
 
-    for Unloaded { snapshot, tables, nodes } in &cluster_facts.unloaded {
+    for Unloaded { snapshot, tables, nodes } in cluster_facts.unloaded.known().into_iter().flatten()
+    {
         let tables: Vec<_> = tables.iter().cloned().collect();
         let message = format!(
             "A recovery has dropped the last replica of some rows of {}. Only the snapshot \

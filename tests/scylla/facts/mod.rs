@@ -55,6 +55,22 @@ fn a_cluster_is_not_healthy_while_only_a_snapshot_has_rows() {
 }
 
 #[test]
+fn health_says_if_it_could_not_look_for_rows_in_a_snapshot() {
+    let facts = include_str!("recovery-left-rows-to-load.json");
+    let mut saved: Value = serde_json::from_str(facts).unwrap();
+    saved["clusters"][0]["survey"]["unloaded"] = serde_json::json!({"unread": "forbidden"});
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, saved.to_string()).unwrap();
+
+    let mut line = Command::new(env!("CARGO_BIN_EXE_group0-operator"));
+    let output = line.args(["health", "-o", "json", "--from"]).arg(file.path()).output().unwrap();
+    let text = str::from_utf8(&output.stdout).unwrap();
+
+    assert!(text.contains("not covered: rows that only a snapshot has"), "{text}");
+    assert!(text.contains("forbidden"), "{text}");
+}
+
+#[test]
 fn a_node_that_still_streams_for_its_decommission_stays_a_survivor() {
     let (code, text) = judged("recovery-plan", "decommission-streaming-quorum-lost");
 
