@@ -3,7 +3,7 @@
 use super::{
     connection::{
         args::CheckArguments,
-        source::{Cluster, Purpose, Source},
+        source::{ClusterReading, Purpose, Source},
     },
     terminal::{self, WIDTH},
 };
@@ -29,7 +29,7 @@ pub(super) fn connections(source: &Source, hooks: Hooks, events: Events) -> Conn
 /// Begins to poll the members of this cluster.
 pub(super) fn poll(
     source: &Source,
-    cluster: Cluster,
+    cluster: ClusterReading,
     connections: &Connections,
     journal: &RunJournal<LiveStorage>,
 ) -> PolledReader {
@@ -69,7 +69,7 @@ pub(super) async fn read(
     stored: Option<&RecoveryJournal>,
     save: Option<&Path>,
     lost: BTreeSet<Uuid>,
-) -> Result<(Source, Cluster), Error> {
+) -> Result<(Source, ClusterReading), Error> {
     let mut source = Source::of(arguments).await?.saving(arguments.save.as_deref().or(save))?;
     source.lost = lost;
 
@@ -102,7 +102,7 @@ pub(super) async fn read(
 /// Quotes the log of a server that has ended, and returns the next steps.
 async fn ended_server(
     source: &Source,
-    cluster: &Cluster,
+    cluster: &ClusterReading,
     hooks: &Hooks,
     recovery: Option<&RecoveryState>,
 ) -> Option<String> {

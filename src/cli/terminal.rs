@@ -34,7 +34,7 @@ pub(crate) fn table(rows: &[Vec<String>], width: usize) -> String {
     aligned(rows).iter().map(|line| wrapped(line, "", "    ", width)).collect()
 }
 
-/// Lists what a rollout guards. The cure of a gap follows it on a line of its own.
+/// Lists what a rollout guards. The fix of a gap follows it on a line of its own.
 pub(crate) fn protection(entries: &[Protection], width: usize) -> String {
     const MARGIN: &str = "           ";
 

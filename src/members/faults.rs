@@ -1,4 +1,4 @@
-//! Finds the members that have lost their pod or their volume, and words the cure.
+//! Finds the members that have lost their pod or their volume, and words the fix.
 
 use super::{Census, runbook};
 use crate::{
@@ -25,7 +25,7 @@ const UNLISTED: &str = "StatefulSetUnlisted";
 
 impl<N: NodeFacts> Census<'_, N> {
     /// Returns the fault of the first member that no restart of a pod brings back. A missing pod
-    /// comes first, because its return may restore the majority that each other cure needs.
+    /// comes first, because its return may restore the majority that each other fix needs.
     pub fn homeless(&self, lacks_quorum: bool) -> Option<MemberFinding> {
         let silent = self.members.iter().filter(|(_, member)| !member.answers);
         let mut faults: Vec<_> =

@@ -1,10 +1,10 @@
-//! The facts that a node of every dialect reports.
+//! The facts that a node of every database reports.
 
 use group0_types::HostId;
 use k8s_openapi::jiff::SignedDuration;
 use std::time::Duration;
 
-/// The answer of a node, as far as the rules for all dialects need it.
+/// The answer of a node, as far as the rules for all databases need it.
 pub trait NodeFacts: Clone + Send + Sync + 'static {
     /// Its host id.
     fn host(&self) -> HostId;

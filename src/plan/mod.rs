@@ -68,9 +68,9 @@ pub struct Report {
     pub outlook: Vec<String>,
     /// The plan for the recovery of a ScyllaDB cluster, if there is one.
     pub database_recovery: Option<DatabaseRecoveryReport>,
-    /// The health of group 0, if the dialect judges it.
+    /// The health of group 0, if the database judges it.
     pub health: Option<HealthStatus>,
-    /// The paths of the fields that the spec sets, but that mean nothing for its dialect.
+    /// The paths of the fields that the spec sets, but that mean nothing for its database.
     pub without_effect: Vec<&'static str>,
     /// The other tools that write objects of the present or the last procedure.
     pub other_writers: Vec<crate::crd::OtherWriter>,

@@ -2,7 +2,7 @@
 
 use crate::crd::{ClusterRef, Group0UpgradeSpec, RecoveryStatus};
 
-/// The names, limits and sentences that differ between dialects.
+/// The names, limits and sentences that differ between databases.
 pub(crate) struct Profile {
     /// The name of the software.
     pub software: &'static str,

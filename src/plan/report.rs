@@ -18,7 +18,7 @@ pub struct ClusterReport {
     pub(crate) remote: BTreeMap<HostId, String>,
     /// The number of nodes that have done the present part of the upgrade.
     pub(crate) done: usize,
-    /// The releases of the nodes, if the dialect has any.
+    /// The releases of the nodes, if the database has any.
     pub(crate) release: Option<String>,
     /// The revision with which the user has marked all pods.
     pub(crate) revision: Option<String>,
@@ -29,7 +29,7 @@ pub struct ClusterReport {
     pub(crate) is_flagged: bool,
     /// Whether a node is down, or does not serve clients.
     pub(crate) is_degraded: bool,
-    /// Whether no node would accept a schema change now. `None` if the dialect does not judge that.
+    /// Whether no node would accept a schema change now. `None` if the database does not judge that.
     pub(crate) refuses_schema_changes: Option<bool>,
     /// When the rolling restart should be over.
     pub(crate) eta: Option<Timestamp>,

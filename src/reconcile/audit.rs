@@ -1,5 +1,5 @@
 //! Checks each plan before the operator carries it out. The operator does not carry out a plan that
-//! breaks a rule of this audit, or of its dialect's.
+//! breaks a rule of this audit, or of its database's.
 //!
 //! An audit reads the observation, the journal and the actions. It does not rely on the planner's
 //! conclusions, so it can also detect mistakes in them.

@@ -133,7 +133,7 @@ impl Database for Pods {
     }
 }
 
-/// Returns what platforms and commands need to know of a dialect.
+/// Returns what platforms and commands need to know of a database.
 pub(crate) const fn profile(dialect: Dialect) -> &'static Profile {
     match dialect {
         Dialect::Group0 => &group0_node::PROFILE,

@@ -140,7 +140,7 @@ checks! {
         ),
         Yes, Yes, Yes,
     ],
-    StopCheck, "votes and replicas before each stop": [Yes, Yes, Yes, FOREIGN_STOP],
+    Quorums, "votes and replicas before each stop": [Yes, Yes, Yes, FOREIGN_STOP],
     Repairs, "running repairs": [
         Yes, Yes, Needless("the preconditions of the move name them"), FOREIGN_STOP,
     ],

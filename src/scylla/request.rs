@@ -103,7 +103,7 @@ pub(crate) struct Request {
     pub levels: Vec<Consistency>,
     /// The keyspaces that may become unavailable.
     pub ignored: Vec<String>,
-    /// The findings that the restarts are meant to cure.
+    /// The findings that the restarts are meant to fix.
     pub allowed: Vec<Code>,
     pub is_parallel: bool,
     pub pause: Option<SignedDuration>,
@@ -158,7 +158,7 @@ impl Request {
         self.undoes.unwrap_or(if self.is_upgrade { Origin::Upgrade } else { Origin::Roll })
     }
 
-    /// Drops the pauses and the counts of clients, if the run is urgent. The gate stays as it is.
+    /// Drops the pauses and the counts of clients, if the run is urgent. The pre-stop check stays as it is.
     pub fn with_urgency(mut self) -> Self {
         if self.accepted.contains(&Risk::Urgent) {
             self.pause = Some(SignedDuration::ZERO);

@@ -190,7 +190,8 @@ impl Lock {
     pub async fn is_held(&self) -> bool {
         // A server that has just died must not delay the write, so one answer is enough.
         let mut answers = FuturesUnordered::new();
-        for lease in self.leases.values().cloned() {
+        for lease in self.leases.values() {
+            let lease = lease.clone();
             answers.push(tokio::spawn(async move { renew(&lease).await }));
         }
 

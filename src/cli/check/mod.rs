@@ -10,7 +10,7 @@ pub mod report;
 use super::{
     connection::{
         args::CheckArguments,
-        source::{Cluster, Purpose, Source},
+        source::{ClusterReading, Purpose, Source},
     },
     terminal::{Output, text_width},
 };
@@ -47,7 +47,7 @@ async fn reports(mut source: Source) -> Result<Vec<CheckReport>, Error> {
     let clusters = source.read(Purpose::Check).await?;
     let webhook = source.webhook().await;
 
-    let report = |Cluster { found, cluster_facts, .. }: &Cluster| {
+    let report = |ClusterReading { found, cluster_facts, .. }: &ClusterReading| {
         let health = assess(cluster_facts, None, STUCK_AFTER);
         let api_port = source.settings.access.api_port;
         let mut report =

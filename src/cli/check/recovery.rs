@@ -4,7 +4,7 @@
 use super::{args::RecoveryPlanArguments, json, print, report::title};
 use crate::{
     cli::{
-        connection::source::{Cluster, Purpose, Source},
+        connection::source::{ClusterReading, Purpose, Source},
         recover::situation,
         terminal::{self, Output, WIDTH},
     },
@@ -72,7 +72,7 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
 }
 
 fn planned(
-    cluster: &Cluster,
+    cluster: &ClusterReading,
     situation: &Situation<'_>,
     plan: &RecoveryPlan,
     commands: &Commands,
@@ -103,7 +103,7 @@ fn planned(
 }
 
 fn refused(
-    cluster: &Cluster,
+    cluster: &ClusterReading,
     situation: &Situation<'_>,
     refusals: &[RecoveryReason],
     commands: &Commands,

@@ -3,7 +3,7 @@
 use super::{
     args::{CQL_PORT, CheckArguments},
     settings::Settings,
-    source::Cluster,
+    source::ClusterReading,
 };
 use crate::{
     crd::ScyllaAccess,
@@ -50,7 +50,7 @@ pub(super) fn options(arguments: &CheckArguments) -> String {
 pub(super) fn of(
     settings: &Settings,
     own_options: Option<String>,
-    Cluster { found, cluster_facts, .. }: &Cluster,
+    ClusterReading { found, cluster_facts, .. }: &ClusterReading,
 ) -> Commands {
     let absolute = |path: &PathBuf| std::path::absolute(path).unwrap_or_else(|_| path.clone());
     let access = &settings.access;

@@ -36,8 +36,8 @@ const FORMAT: u32 = 1;
 const FILE_BYTES_MAX: u64 = 512 << 20;
 
 /// Everything that was read of one cluster.
-pub(crate) struct Cluster {
-    /// The ways to its nodes. The nodes themselves are in `survey`.
+pub(crate) struct ClusterReading {
+    /// The ways to its nodes. The nodes themselves are in `cluster_facts`.
     pub found: Found,
     pub cluster_facts: ClusterFacts,
     pub details: BTreeMap<Uuid, Details>,
@@ -47,7 +47,7 @@ pub(crate) struct Cluster {
     pub stillness: BTreeMap<Uuid, Stillness>,
 }
 
-impl Cluster {
+impl ClusterReading {
     pub(super) fn new(found: Found, cluster_facts: ClusterFacts) -> Self {
         Self {
             found,
@@ -116,9 +116,9 @@ pub(super) fn check_place(path: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-pub(super) fn write(path: &Path, clusters: &[Cluster]) -> Result<(), Error> {
-    let saved =
-        clusters.iter().map(|Cluster { found, cluster_facts, details, placement, .. }| Saved {
+pub(super) fn write(path: &Path, clusters: &[ClusterReading]) -> Result<(), Error> {
+    let saved = clusters.iter().map(
+        |ClusterReading { found, cluster_facts, details, placement, .. }| Saved {
             cluster_facts: Cow::Borrowed(cluster_facts),
             details: Cow::Borrowed(details),
             placement: Cow::Borrowed(placement),
@@ -130,7 +130,8 @@ pub(super) fn write(path: &Path, clusters: &[Cluster]) -> Result<(), Error> {
                 }
             },
             config_maps: found.config_maps.clone(),
-        });
+        },
+    );
     let file = File { group0_facts: FORMAT, clusters: saved.collect::<Vec<_>>() };
     let written = serde_json::to_string(&file).map_err(io::Error::from);
     let written = written.and_then(|text| fs::write(path, text + "\n"));
@@ -138,7 +139,7 @@ pub(super) fn write(path: &Path, clusters: &[Cluster]) -> Result<(), Error> {
 }
 
 /// Reads a file, which may be compressed with gzip.
-pub(super) fn read(path: &Path) -> Result<Vec<Cluster>, Error> {
+pub(super) fn read(path: &Path) -> Result<Vec<ClusterReading>, Error> {
     let all = |reader: &mut dyn Read| {
         let mut bytes = Vec::new();
         let read = reader.take(FILE_BYTES_MAX).read_to_end(&mut bytes);
@@ -173,7 +174,7 @@ pub(super) fn read(path: &Path) -> Result<Vec<Cluster>, Error> {
 }
 
 impl Saved<'_> {
-    fn into_cluster(self) -> Cluster {
+    fn into_cluster(self) -> ClusterReading {
         let shell = self.pods.map_or(Shell::Machine, |(namespace, container)| Shell::Pod {
             namespace,
             container,
@@ -190,7 +191,7 @@ impl Saved<'_> {
             complete(activity, placement);
         }
 
-        Cluster {
+        ClusterReading {
             found: Found { obstacles, shell, config_maps, ..Found::of_machines(Vec::new()) },
             cluster_facts,
             details,

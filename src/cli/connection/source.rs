@@ -52,7 +52,7 @@ use std::{
 };
 use uuid::Uuid;
 
-pub(crate) use super::saved::Cluster;
+pub(crate) use super::saved::ClusterReading;
 pub(crate) use crate::client::scylla::reading::Purpose;
 
 /// Where the nodes are.
@@ -195,17 +195,17 @@ impl Source {
     }
 
     /// Returns the writer of commands for the nodes of this cluster.
-    pub fn commands(&self, cluster: &Cluster) -> Commands {
+    pub fn commands(&self, cluster: &ClusterReading) -> Commands {
         commands::of(&self.settings, self.own_options.clone(), cluster)
     }
 
-    pub async fn read(&mut self, purpose: Purpose) -> Result<Vec<Cluster>, Error> {
+    pub async fn read(&mut self, purpose: Purpose) -> Result<Vec<ClusterReading>, Error> {
         let mut clusters = self.read_once(purpose).await?;
         if let Some(settings) = Box::pin(self.fallback_after(&clusters)).await? {
             self.settings = settings;
             clusters = self.read_once(purpose).await?;
         }
-        for Cluster { found, cluster_facts, .. } in &clusters {
+        for ClusterReading { found, cluster_facts, .. } in &clusters {
             // The report on a node that cannot be read has its failure of ssh already.
             let partly =
                 cluster_facts.nodes.iter().filter(|it| it.answer.is_ok() && it.api.mode.is_none());
@@ -218,7 +218,10 @@ impl Source {
     }
 
     /// Returns the settings of the user's cqlshrc, if they could help after this reading.
-    async fn fallback_after(&mut self, clusters: &[Cluster]) -> Result<Option<Settings>, Error> {
+    async fn fallback_after(
+        &mut self,
+        clusters: &[ClusterReading],
+    ) -> Result<Option<Settings>, Error> {
         let nodes = || clusters.iter().flat_map(|cluster| &cluster.cluster_facts.nodes);
         let Place::Hosts(hosts) = &self.place else { return Ok(None) };
         if nodes().any(|node| node.answer.is_ok()) {
@@ -236,7 +239,10 @@ impl Source {
     }
 
     /// Adds the space on the machines, or in the pods, as far as a command can run there.
-    pub async fn add_volumes(&self, Cluster { found, cluster_facts, .. }: &mut Cluster) {
+    pub async fn add_volumes(
+        &self,
+        ClusterReading { found, cluster_facts, .. }: &mut ClusterReading,
+    ) {
         let read = async |node: &Node| {
             Some((
                 node.answer.as_ref().ok()?.host_id,
@@ -255,7 +261,7 @@ impl Source {
     /// the long absences that systemd remembers.
     async fn add_files(
         &self,
-        Cluster { found, cluster_facts, .. }: &mut Cluster,
+        ClusterReading { found, cluster_facts, .. }: &mut ClusterReading,
     ) -> BTreeMap<Uuid, Downtime> {
         let mut downtimes = BTreeMap::new();
         let hooks = Hooks { only_reads: true, ..Hooks::default() };
@@ -281,7 +287,7 @@ impl Source {
         downtimes
     }
 
-    async fn add_unloaded(&self, cluster: &mut Cluster) {
+    async fn add_unloaded(&self, cluster: &mut ClusterReading) {
         if !unloaded::is_possible(cluster) {
             return;
         }
@@ -301,11 +307,11 @@ impl Source {
     }
 
     /// Saves the facts, if a file was named.
-    pub fn write(&self, clusters: &[Cluster]) -> Result<(), Error> {
+    pub fn write(&self, clusters: &[ClusterReading]) -> Result<(), Error> {
         self.save.as_deref().map_or(Ok(()), |path| saved::write(path, clusters))
     }
 
-    async fn read_once(&self, purpose: Purpose) -> Result<Vec<Cluster>, Error> {
+    async fn read_once(&self, purpose: Purpose) -> Result<Vec<ClusterReading>, Error> {
         let depth = match (&self.place, purpose) {
             (Place::Hosts(_), Purpose::Health) if self.save.is_none() => Depth::Views,
             (Place::Hosts(_), Purpose::StopCheck | Purpose::Return) if self.save.is_none() => {
@@ -330,7 +336,7 @@ impl Source {
             cluster_facts.pods = std::mem::take(&mut found.pods);
             let stillness = sampler.stillness();
             let wanted = Wanted {
-                // A file must serve every command, and the gate reads most.
+                // A file must serve every command, and the pre-stop check reads most.
                 purpose: if self.save.is_some() { Purpose::StopCheck } else { purpose },
                 gap: self.gap,
                 stuck_after: self.stuck_after,
@@ -339,7 +345,8 @@ impl Source {
             let placement =
                 Box::pin(sampler.complete(&mut cluster_facts, &found.routes, wanted)).await;
             let has_silent_node = cluster_facts.nodes.iter().any(|it| it.answer.is_err());
-            let mut cluster = Cluster { stillness, ..Cluster::new(found, cluster_facts) };
+            let mut cluster =
+                ClusterReading { stillness, ..ClusterReading::new(found, cluster_facts) };
             cluster.placement = placement.unwrap_or(cluster.placement);
             if purpose == Purpose::Health || (purpose == Purpose::Check && has_silent_node) {
                 cluster.cluster_facts.runs = Box::pin(cluster.copies().open_runs()).await;
@@ -367,7 +374,7 @@ impl Source {
 /// The operations are read again, because only now they include the grace periods of the tables.
 async fn add_downtimes(
     sampler: &Sampler<'_>,
-    Cluster { found, cluster_facts, .. }: &mut Cluster,
+    ClusterReading { found, cluster_facts, .. }: &mut ClusterReading,
     downtimes: BTreeMap<Uuid, Downtime>,
 ) {
     let furthest = cluster_facts.furthest().map(|(host, _)| host);
@@ -378,7 +385,10 @@ async fn add_downtimes(
 }
 
 /// Adds the snapshots of each ScyllaDB node that lists them in time.
-async fn add_snapshots(access: &Access, Cluster { found, cluster_facts, .. }: &mut Cluster) {
+async fn add_snapshots(
+    access: &Access,
+    ClusterReading { found, cluster_facts, .. }: &mut ClusterReading,
+) {
     let read = async |node: &Node| {
         let facts = node.answer.as_ref().ok().filter(|facts| !facts.is_group0_node())?;
         let snapshots = access.snapshots(found.routes.get(&node.name)?).await.ok()?;
@@ -392,8 +402,8 @@ async fn add_snapshots(access: &Access, Cluster { found, cluster_facts, .. }: &m
 
 /// Reads what only a recovery needs from the nodes that have answered. With a login, also tests
 /// whether the role could run the statements of a plan.
-async fn add_details(access: &Access, cluster: &mut Cluster) {
-    let Cluster { found, cluster_facts, details, .. } = cluster;
+async fn add_details(access: &Access, cluster: &mut ClusterReading) {
+    let ClusterReading { found, cluster_facts, details, .. } = cluster;
     let read = async |node: &Node| {
         let route = found.routes.get(&node.name).filter(|_| node.answer.is_ok())?;
         let read = async {

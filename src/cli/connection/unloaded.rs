@@ -1,7 +1,7 @@
 //! Finds the rows that only a snapshot has. The journal of the last recovery names their tables, and the
 //! nodes show whether those were loaded since.
 
-use super::source::Cluster;
+use super::source::ClusterReading;
 use crate::{
     client::scylla::ask::Access,
     crd::Group0Upgrade,
@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// Whether a node has the snapshot of a recovery. Only then is a journal worth its reading.
-pub(super) fn is_possible(cluster: &Cluster) -> bool {
+pub(super) fn is_possible(cluster: &ClusterReading) -> bool {
     let start = snapshot_name("before-");
     cluster.cluster_facts.snapshots.values().flatten().any(|(name, _)| name.starts_with(&start))
 }
@@ -18,7 +18,7 @@ pub(super) fn is_possible(cluster: &Cluster) -> bool {
 /// `objects` may also belong to other clusters, whose snapshots have other names.
 pub(super) async fn find(
     access: &Access,
-    cluster: &Cluster,
+    cluster: &ClusterReading,
     objects: &[Group0Upgrade],
 ) -> Vec<Unloaded> {
     let states = objects

@@ -5,7 +5,7 @@ use crate::{
     cli::{
         connection::{
             chosen::{in_place, named},
-            source::{Cluster, Purpose, Source},
+            source::{ClusterReading, Purpose, Source},
         },
         options::stop_check::StopCheckOptions,
         terminal::{self, Output, text_width, wrapped},
@@ -123,7 +123,7 @@ impl Question<'_> {
     }
 
     /// Answers for the one cluster that has the nodes.
-    async fn judge(self, clusters: &[Cluster], source: &Source) -> Result<Answer, Error> {
+    async fn judge(self, clusters: &[ClusterReading], source: &Source) -> Result<Answer, Error> {
         let (mut answers, mut mistake) = (Vec::new(), None);
         for cluster in clusters {
             let Some(view) = cluster.view() else {

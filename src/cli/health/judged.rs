@@ -2,7 +2,7 @@
 
 use super::args::HealthOptions;
 use crate::{
-    cli::{connection::source::Cluster, options::commands},
+    cli::{connection::source::ClusterReading, options::commands},
     plan::finding::Code,
     scylla::{
         cluster::way::Way,
@@ -15,14 +15,18 @@ use crate::{
 };
 
 pub(super) struct Judged<'a> {
-    pub cluster: &'a Cluster,
+    pub cluster: &'a ClusterReading,
     pub health: Health,
     commands: Commands,
     ignored: &'a [Code],
 }
 
 impl<'a> Judged<'a> {
-    pub fn new(cluster: &'a Cluster, commands: Commands, options: &'a HealthOptions) -> Self {
+    pub fn new(
+        cluster: &'a ClusterReading,
+        commands: Commands,
+        options: &'a HealthOptions,
+    ) -> Self {
         let mut health =
             assess(&cluster.cluster_facts, cluster.placement.as_ref().ok(), options.stuck_after());
         // A problem makes requests fail, and already denies that the cluster is healthy.

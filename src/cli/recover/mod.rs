@@ -1,5 +1,5 @@
 //! `recover` runs the operator's recovery on a ScyllaDB cluster on servers, with a person at the
-//! terminal. It opens the journal, has the plan reviewed, and drives the engine.
+//! terminal. It opens the journal, has the plan reviewed, and drives the reconcile.
 
 pub(super) mod dialogue;
 pub(super) mod object;
@@ -12,7 +12,7 @@ pub(super) mod version_upgrade;
 mod views;
 
 use super::{
-    connection::source::{Cluster, Source},
+    connection::source::{ClusterReading, Source},
     driver::{
         abandon::abandon,
         console::Console,
@@ -57,7 +57,7 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
 struct Run<'a> {
     arguments: &'a RecoverArguments,
     source: Source,
-    cluster: Cluster,
+    cluster: ClusterReading,
     journal_store: JournalStore<LiveStorage>,
     /// The journal of the last recovery, which may have ended.
     stored: Option<RecoveryJournal>,

@@ -1,4 +1,4 @@
-//! The person's side of `recover`: what each plan of the engine shows, and when the command ends.
+//! The person's side of `recover`: what each plan of the reconcile shows, and when the command ends.
 
 use super::{
     dialogue::{self, Answer, Dialogue, Terms},

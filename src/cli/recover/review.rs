@@ -1,13 +1,13 @@
-//! Judges a recovery once before the engine runs it. A refusal then comes at once, and each route
+//! Judges a recovery once before the reconcile runs it. A refusal then comes at once, and each route
 //! that the plan needs is tried before the question.
 //!
-//! So it asks the planner itself, with the first reading. The engine plans only under the lock, and stores
+//! So it asks the planner itself, with the first reading. The reconcile plans only under the lock, and stores
 //! its result, which would replace the journal of the last recovery even after a refusal.
 
 use super::{situation, space, version_upgrade};
 use crate::{
     cli::{
-        connection::source::{Cluster, Source},
+        connection::source::{ClusterReading, Source},
         driver::end::{NOT_NEEDED, RECOVERY_REFUSED},
         options::recover::{LITTLE_SPACE, Lost, NO_SNAPSHOT, RecoverArguments},
     },
@@ -53,7 +53,7 @@ pub(super) struct Review<'a> {
     pub stored: Option<&'a RecoveryJournal>,
 }
 
-/// A recovery that the engine may run.
+/// A recovery that the reconcile may run.
 pub(super) struct Reviewed {
     pub lost: BTreeSet<Uuid>,
     pub to_replace: BTreeSet<Uuid>,
@@ -64,7 +64,7 @@ pub(super) struct Reviewed {
 
 impl Review<'_> {
     /// The inner error ends the command, and has been explained.
-    pub async fn of(&self, cluster: &mut Cluster) -> Result<Result<Reviewed, End>, Error> {
+    pub async fn of(&self, cluster: &mut ClusterReading) -> Result<Result<Reviewed, End>, Error> {
         let situation = self.situation(cluster)?;
         let is_continued = situation.begun.is_some();
 
@@ -114,7 +114,7 @@ impl Review<'_> {
         Ok(Ok(reviewed))
     }
 
-    fn situation<'a>(&self, cluster: &'a Cluster) -> Result<Situation<'a>, Error> {
+    fn situation<'a>(&self, cluster: &'a ClusterReading) -> Result<Situation<'a>, Error> {
         let arguments = self.arguments;
         let begun = self.stored.and_then(RecoveryJournal::active);
 
@@ -169,7 +169,7 @@ impl Review<'_> {
     /// Says how the plan is carried out, or why it cannot be.
     async fn routes(
         &self,
-        cluster: &mut Cluster,
+        cluster: &mut ClusterReading,
         plan: &RecoveryPlan,
         new_release: Option<Target>,
     ) -> Result<Section, Section> {
@@ -224,7 +224,7 @@ impl Review<'_> {
     }
 
     /// Prints a refusal. If no recovery is needed, also prints what the last one has left to do.
-    fn refuse(&self, cluster: &Cluster, objections: &[RecoveryReason]) -> End {
+    fn refuse(&self, cluster: &ClusterReading, objections: &[RecoveryReason]) -> End {
         let commands = self.source.commands(cluster);
         self.events.emit(Event::Refused {
             text: situation::refusal_text(objections, &commands),

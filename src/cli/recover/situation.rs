@@ -2,7 +2,7 @@
 
 use crate::{
     cli::{
-        connection::source::Cluster,
+        connection::source::ClusterReading,
         options::recover::Lost,
         terminal::{self, WIDTH},
     },
@@ -20,7 +20,7 @@ use crate::{
 use std::{collections::BTreeSet, sync::Arc};
 use uuid::Uuid;
 
-pub(in crate::cli) fn of<'a>(cluster: &'a Cluster, lost: Option<&Lost>) -> Situation<'a> {
+pub(in crate::cli) fn of<'a>(cluster: &'a ClusterReading, lost: Option<&Lost>) -> Situation<'a> {
     let cluster_facts = &cluster.cluster_facts;
     let supervisor = match cluster.found.shell {
         Shell::Machine => &SERVICE_MANAGER,

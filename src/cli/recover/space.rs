@@ -2,7 +2,7 @@
 //! snapshots, and for the vnodes of the removed hosts.
 
 use crate::{
-    cli::connection::source::{Cluster, Source},
+    cli::connection::source::{ClusterReading, Source},
     scylla::{
         procedure::request::Request,
         recovery::{RecoveryPlan, safety_snapshot},
@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 /// Returns sentences for the plan, or a refusal. Only the removals that are still to come count.
 pub(crate) async fn of_removals(
     source: &Source,
-    cluster: &mut Cluster,
+    cluster: &mut ClusterReading,
     plan: &RecoveryPlan,
     accepts_little_space: bool,
 ) -> Result<Vec<String>, Section> {
@@ -53,7 +53,7 @@ pub(crate) async fn of_removals(
 }
 
 /// Names the survivors whose snapshots can outgrow their disks. That takes days, so it refuses nothing.
-fn of_snapshots(cluster: &Cluster, plan: &RecoveryPlan) -> Option<String> {
+fn of_snapshots(cluster: &ClusterReading, plan: &RecoveryPlan) -> Option<String> {
     let cluster_facts = &cluster.cluster_facts;
     let is_tight = |name: &&String| {
         let node = cluster_facts.nodes.iter().find(|node| node.name == **name);

@@ -1,7 +1,7 @@
 //! Completes the first reading with the views that only `nodetool` gives.
 
 use crate::{
-    cli::connection::source::Cluster,
+    cli::connection::source::ClusterReading,
     client::scylla::ask::Access,
     scylla::facts::answer::Node,
     servers::{
@@ -13,7 +13,7 @@ use crate::{
 use futures::future::join_all;
 
 /// Says why a node gives none.
-pub(super) async fn add(access: &Access, hooks: &Hooks, cluster: &mut Cluster) {
+pub(super) async fn add(access: &Access, hooks: &Hooks, cluster: &mut ClusterReading) {
     if cluster.cluster_facts.nodes.iter().all(|node| node.answer.is_ok()) {
         return;
     }

@@ -1,12 +1,12 @@
 //! `roll` restarts the nodes of a ScyllaDB cluster on servers. It turns its options into a request
-//! for the engine.
+//! for the reconcile.
 
 mod reader;
 
 use super::{
     connection::{
         chosen,
-        source::{Cluster, Source},
+        source::{ClusterReading, Source},
         ssh::Warnings,
     },
     driver::{
@@ -209,7 +209,7 @@ async fn first(
 async fn check_keys(
     arguments: &RollArguments,
     source: &Source,
-    cluster: &Cluster,
+    cluster: &ClusterReading,
     view: &View<'_>,
 ) -> Result<(), Error> {
     if arguments.set.is_empty() || !source.is_live() {

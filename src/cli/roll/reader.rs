@@ -3,7 +3,7 @@
 use crate::{
     cli::connection::{
         args::{GAP, Host},
-        source::{Cluster, Purpose, Source},
+        source::{ClusterReading, Purpose, Source},
     },
     client::route::Route,
     error::Error,
@@ -35,7 +35,7 @@ impl MemberReader {
     }
 
     /// Fails unless a node answers.
-    pub async fn first(&mut self, given: &[Host]) -> Result<Cluster, Error> {
+    pub async fn first(&mut self, given: &[Host]) -> Result<ClusterReading, Error> {
         let mut cluster = self.cluster(Purpose::Return).await?;
 
         // A mistyped address of another cluster must not lead to the cluster of this journal.
@@ -58,8 +58,9 @@ impl MemberReader {
         Err(Error::mistake(printable(&text)))
     }
 
-    async fn cluster(&mut self, purpose: Purpose) -> Result<Cluster, Error> {
-        let Ok([cluster]) = <[Cluster; 1]>::try_from(Box::pin(self.source.read(purpose)).await?)
+    async fn cluster(&mut self, purpose: Purpose) -> Result<ClusterReading, Error> {
+        let Ok([cluster]) =
+            <[ClusterReading; 1]>::try_from(Box::pin(self.source.read(purpose)).await?)
         else {
             return Err(Error::mistake("the file must have the facts of exactly one cluster"));
         };
@@ -75,7 +76,10 @@ impl MemberReader {
         Ok(cluster)
     }
 
-    fn remember(&mut self, Cluster { cluster_facts, found, .. }: &Cluster) -> Result<(), Error> {
+    fn remember(
+        &mut self,
+        ClusterReading { cluster_facts, found, .. }: &ClusterReading,
+    ) -> Result<(), Error> {
         let has_member = cluster_facts.facts().any(|node| self.members.contains_key(&node.host_id));
         if !self.members.is_empty() && !has_member {
             return Err(Error::mistake(
@@ -109,7 +113,7 @@ impl MemberReader {
         self.source.ask_at(hosts.collect());
     }
 
-    pub fn to_sample(&self, cluster: Cluster, is_brief: bool) -> Sample {
+    pub fn to_sample(&self, cluster: ClusterReading, is_brief: bool) -> Sample {
         let mut hosts = BTreeMap::new();
         let mut routes = BTreeMap::new();
         for node in &cluster.cluster_facts.nodes {

@@ -4,7 +4,7 @@
 pub(super) mod args;
 
 use super::{
-    connection::source::{Cluster, Purpose, Source},
+    connection::source::{ClusterReading, Purpose, Source},
     terminal,
 };
 use crate::{
@@ -72,7 +72,7 @@ fn say(text: String) {
 }
 
 /// Returns the cluster that has these nodes, or else the only one.
-async fn read(source: &mut Source, nodes: &[String]) -> Result<Cluster, String> {
+async fn read(source: &mut Source, nodes: &[String]) -> Result<ClusterReading, String> {
     let mut clusters = source.read(Purpose::Recovery).await.map_err(|why| why.to_string())?;
     let names = clusters.iter().flat_map(|cluster| cluster.found.routes.keys().cloned());
     let known = listed(&names.collect::<Vec<_>>());
@@ -87,7 +87,7 @@ async fn read(source: &mut Source, nodes: &[String]) -> Result<Cluster, String> 
     }
 }
 
-fn transfer(source: &Source, cluster: &Cluster, accepts_deleted_rows: bool) -> Transfer {
+fn transfer(source: &Source, cluster: &ClusterReading, accepts_deleted_rows: bool) -> Transfer {
     Transfer {
         access: Arc::new(source.settings.access.clone()),
         container: cluster.found.container.clone(),
@@ -96,13 +96,13 @@ fn transfer(source: &Source, cluster: &Cluster, accepts_deleted_rows: bool) -> T
     }
 }
 
-fn routes(cluster: &Cluster, is_wanted: impl Fn(&Node) -> bool) -> Vec<Route> {
+fn routes(cluster: &ClusterReading, is_wanted: impl Fn(&Node) -> bool) -> Vec<Route> {
     let nodes = cluster.cluster_facts.nodes.iter().filter(|node| is_wanted(node));
     nodes.filter_map(|node| cluster.found.routes.get(&node.name).cloned()).collect()
 }
 
 /// Fails if no node answers, and says why.
-fn answering(cluster: &Cluster) -> Result<Vec<Route>, String> {
+fn answering(cluster: &ClusterReading) -> Result<Vec<Route>, String> {
     let routes = routes(cluster, |node| node.answer.is_ok());
 
     match cluster.cluster_facts.nodes.first().map(|node| (&node.name, &node.answer)) {

@@ -3,7 +3,7 @@
 
 use crate::{
     cli::{
-        connection::source::Cluster,
+        connection::source::ClusterReading,
         driver::{console::Console, drive, end::FORBIDDEN, topology::TopologyUpgrade},
         options::roll::Options,
         servers::{connections, demand_hosts, poll, read},
@@ -67,7 +67,7 @@ fn is_under_way(stored: &RecoveryJournal) -> bool {
 }
 
 /// Returns why the upgrade cannot be requested from here. Only a node's own REST API shows its repairs.
-fn missing_rest(cluster: &Cluster, has_ssh: bool) -> Option<String> {
+fn missing_rest(cluster: &ClusterReading, has_ssh: bool) -> Option<String> {
     let mut without_rest = Vec::new();
     for node in &cluster.cluster_facts.nodes {
         let Ok(facts) = &node.answer else { continue };

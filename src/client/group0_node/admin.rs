@@ -62,7 +62,7 @@ impl Admin {
     }
 
     /// Carries out an action that is a request to this node. Refuses an action for a platform, or
-    /// for another dialect.
+    /// for another database.
     pub async fn perform(&self, action: &Action, order: &Order) -> Result<(), Failure> {
         match action {
             Action::ClaimEpoch { .. } => self.claim_epoch(order.epoch).await,

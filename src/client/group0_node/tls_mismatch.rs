@@ -15,7 +15,7 @@ const HTTP2_PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const TLS_ALERT: u8 = 0x15;
 const HTTP2_FRAME: u8 = 0;
 
-/// Returns the mismatch with its cure, if the node's answer proves one.
+/// Returns the mismatch with its fix, if the node's answer proves one.
 pub(super) async fn find(address: SocketAddr, uses_tls: bool) -> Option<&'static str> {
     match timeout(PROBE_MAX, first_byte(address)).await.ok()?.ok()? {
         TLS_ALERT if !uses_tls => Some(

@@ -146,7 +146,7 @@ impl PodStop<'_> {
     }
 
     /// Stops a pod that is not Ready, and so counts for no budget. By default, a budget that is used
-    /// up holds even such a pod, and with it the cure. `RollingUpdate` would delete it.
+    /// up holds even such a pod, and with it the fix. `RollingUpdate` would delete it.
     ///
     /// The API server asks the webhooks before the budget, so those still decide.
     pub async fn evict_unready(&self) -> Result<(), Failure> {

@@ -1,4 +1,4 @@
-//! Keeps one follower for the node of each pod, in every dialect.
+//! Keeps one follower for the node of each pod, in every database.
 
 use super::reader::{Cached, Member};
 use crate::{

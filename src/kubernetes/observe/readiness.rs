@@ -45,7 +45,7 @@ pub(crate) fn of(pod: Option<&Pod>, now: Timestamp) -> Result<(), String> {
         return Err(format!("the readiness gate {gate} is closed"));
     }
 
-    // Our gate opens after the trial, so the trial must not wait for it.
+    // Our gate opens after the bake time, so the bake time must not wait for it.
     if closed == [GATE] && has_condition(pod, "ContainersReady") {
         return Ok(());
     }

@@ -16,7 +16,7 @@ pub(super) struct GrantStore {
     name: String,
 }
 
-/// One version of the ledger.
+/// One version of the rollout history.
 pub(super) struct Page {
     lease: Lease,
     pub grants: Vec<Grant>,

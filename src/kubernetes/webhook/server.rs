@@ -58,7 +58,7 @@ pub(in crate::kubernetes) async fn serve(
     let tls = watch::Sender::new(None);
     let sets_changed = Notify::new();
     let routes = Router::new()
-        .route(&format!("{}{{secret}}", WEBHOOK_PATH), post(eviction))
+        .route(&format!("{WEBHOOK_PATH}{{secret}}"), post(eviction))
         .route_layer(middleware::from_fn_with_state(webhook.clone(), authenticate))
         .layer(DefaultBodyLimit::max(REVIEW_BYTES_MAX))
         .with_state(webhook.clone());

@@ -1,4 +1,4 @@
-//! Checks each stop of a roll. It counts the answers of the nodes, and asks neither the gate nor the states
+//! Checks each stop of a roll. It counts the answers of the nodes, and asks neither the pre-stop check nor the states
 //! of the members.
 
 use crate::{

@@ -123,9 +123,9 @@ impl Cluster<'_> {
 
     fn of_cause(&self, cause: Cause, members: &[&Member]) -> Option<Finding> {
         // While a run replaces or removes the lost hosts, no node shows the recovery any more.
-        let is_lost = matches!(cause, Cause::Excluded | Cause::LeftBehind);
+        let is_given_up = matches!(cause, Cause::Excluded | Cause::LeftBehind);
         let is_recovering =
-            (is_lost && self.cluster_facts.has_open_recovery()) || self.is_recovering();
+            (is_given_up && self.cluster_facts.has_open_recovery()) || self.is_recovering();
         let if_lost = self.if_lost(members, is_recovering);
 
         let (message, remedy): (&str, &str) = match cause {
@@ -202,7 +202,7 @@ impl Cluster<'_> {
                 ),
             ),
         };
-        if is_lost || cause == Cause::Replaced {
+        if is_given_up || cause == Cause::Replaced {
             return Some(Finding::of_members(Code::Excluded, members, message)?.remedy(remedy));
         }
 

@@ -111,7 +111,7 @@ fn remind_of_sync(pods: &Pods, report: &mut Report) {
 }
 
 /// With the Raft flag in the file, any round of restarts begins the schema's move. So a person is asked for
-/// it only once no obstacle is left whose cure could be such a round.
+/// it only once no obstacle is left whose fix could be such a round.
 fn may_change(key: GossipKey, blockers: &[Blocker]) -> bool {
     let is_formality = |why: &Blocker| {
         matches!(

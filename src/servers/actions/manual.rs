@@ -64,7 +64,7 @@ fn new_node(replacement: &Replacement) -> Vec<String> {
             lines.extend([format!("  dc={data_center}"), format!("  rack={rack}")]);
         }
         None => {
-            lines.push("  the dc and the rack of the lost node, which no survivor lists".into())
+            lines.push("  the dc and the rack of the lost node, which no survivor lists".into());
         }
     }
 

@@ -152,7 +152,7 @@ impl SurvivorCheck<'_> {
     ) -> Vec<Result<String, String>> {
         let mut results = Vec::new();
         for kind in kinds {
-            results.push(read_in_time(self.of(kind)).await);
+            results.push(read_in_time(Box::pin(self.of(kind))).await);
         }
 
         if let Some((target, installer)) = upgrade

@@ -47,7 +47,7 @@ impl From<RecoveryJournal> for Group0Upgrade {
         let cluster =
             ClusterRef { dialect: Dialect::ScyllaDb, ..ClusterRef::new(vec![NAME.into()]) };
         let spec =
-            Group0UpgradeSpec { recovery, approved_run_id, ..Group0UpgradeSpec::new_for(cluster) };
+            Group0UpgradeSpec { approved_run_id, recovery, ..Group0UpgradeSpec::new_for(cluster) };
 
         let mut object = Self::new(NAME, spec);
         if let Some(state) = &state {

@@ -49,10 +49,10 @@ pub(crate) struct RolloutHistory {
     /// The hash of each rack's file in the last reconcile.
     pub files: Vec<String>,
     pub loaded: BTreeMap<NodeName, Loaded>,
-    /// The hosts that the last run has left failed or on trial, until they have a turn in this one.
+    /// The hosts that the last run has left failed or in their bake time, until they have a turn in this one.
     pub suspects: BTreeSet<Uuid>,
     pub has_checked_settings: bool,
-    /// The generation of the spec. A new one gives a halted pod another trial.
+    /// The generation of the spec. A new one gives a halted pod another bake time.
     pub generation: i64,
     pub ended: Option<Ended>,
     /// The release of this run, if changed pods have reported it, and no image names it.

@@ -227,7 +227,7 @@ impl RunState {
         }
 
         if let Some(stored) = &mut journal.rollout {
-            // A stored job has no trial, because each command measures anew.
+            // A stored job has no bake time, because each command measures anew.
             stored.bake_time = job.as_mut().and_then(|job| job.canary.bake_time.take());
             stored.job = job;
             stored.clients = clients.stored();

@@ -58,11 +58,11 @@ pub fn list(layout: Layout) -> String {
     markdown::rendered(&text, layout)
 }
 
-/// Each dialect with its value of `--dialect`.
+/// Each database with its value of `--dialect`.
 pub(super) const DIALECTS: [(Dialect, &str); 2] =
     [(Dialect::ScyllaDb, "scylladb"), (Dialect::Group0, "group0")];
 
-/// Whether the clusters of this dialect have a reason, a finding or a step of this name.
+/// Whether the clusters of this database have a reason, a finding or a step of this name.
 fn has_topic(dialect: Dialect, name: &str) -> bool {
     let is_scyllas = scylla::is_own_reason(name);
     match dialect {
@@ -73,7 +73,7 @@ fn has_topic(dialect: Dialect, name: &str) -> bool {
     }
 }
 
-/// Returns the command that explains a topic for a cluster of this dialect.
+/// Returns the command that explains a topic for a cluster of this database.
 pub(super) fn command(topic: &str, dialect: Dialect) -> String {
     let is_ambiguous = DIALECTS.iter().any(|(it, _)| *it != dialect && has_topic(*it, topic));
     let value = DIALECTS.iter().find(|(it, _)| is_ambiguous && *it == dialect);
@@ -81,7 +81,7 @@ pub(super) fn command(topic: &str, dialect: Dialect) -> String {
     format!("{NAME} explain {}{option}", crate::text::shell_word(topic))
 }
 
-/// Explains a topic for the clusters of one dialect. Without a dialect, a topic that both have
+/// Explains a topic for the clusters of one database. Without a database, a topic that both have
 /// leads to no runbook, because the wrong one would do harm. An error says that there is no such
 /// topic, and which one may be meant.
 pub(super) fn explain_for(

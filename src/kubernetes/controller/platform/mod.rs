@@ -115,7 +115,7 @@ impl KubernetesPlatform {
         self.scylla.reaches_pod_ips = false;
     }
 
-    /// Makes this the object of the next observation, and returns it as the engine must see it.
+    /// Makes this the object of the next observation, and returns it as the reconcile must see it.
     pub(crate) fn serve(&mut self, object: Option<Group0Upgrade>) -> Option<Stored> {
         // An object that is being deleted stays until its finalizers are removed. The operator does
         // nothing more for it.
@@ -154,7 +154,7 @@ impl KubernetesPlatform {
     /// Takes the measurements of a rollout for the next observation.
     pub(crate) async fn measure(&mut self, needs: &Needs) {
         if let Some(cached) = &self.cached
-            && self.object.as_ref().is_some_and(|object| object.wants_rollouts())
+            && self.object.as_ref().is_some_and(Group0Upgrade::wants_rollouts)
         {
             Box::pin(self.scylla.measure(cached, needs)).await;
         }

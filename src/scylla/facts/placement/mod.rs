@@ -194,8 +194,8 @@ impl Placement {
 
     /// Returns what a repair of tablets, or of vnodes, goes through: tables, and whole keyspaces whose
     /// tables are not known. A table that shares the tablets of another is repaired with it.
-    pub(crate) fn to_repair(&self, tablets: bool) -> BTreeSet<String> {
-        if tablets {
+    pub(crate) fn to_repair(&self, of_tablets: bool) -> BTreeSet<String> {
+        if of_tablets {
             let tables = self.tables.iter().filter(|table| table.base.is_none());
             return tables.map(|table| format!("{}.{}", table.keyspace, table.name)).collect();
         }

@@ -47,7 +47,7 @@ pub(crate) fn is_check_due(active: ActiveRoll<'_>, turn: &Turn) -> bool {
     has_baked && matches!(clients::judge(active, turn), Ok(None))
 }
 
-/// Returns the trial that a node must still pass.
+/// Returns the bake time that a node must still pass.
 pub(crate) fn of(active: ActiveRoll<'_>, turn: &Turn) -> Result<Option<ReturnReason>, HaltReason> {
     // The user's check runs last, and may take so long that the verdict before it is outdated.
     match own_check(active.context, turn.host) {

@@ -220,7 +220,7 @@ fn request_count(active: ActiveRoll<'_>, needs: &mut Needs) {
     let length = active.job.canary.next_count(&counts, pace(active), active.context.now());
     needs.traffic = Some(length.unsigned_abs());
 
-    // The latency is read once for the baseline, and once for each node on trial.
+    // The latency is read once for the baseline, and once for each node in its bake time.
     if verdict(active).is_none() {
         let is_baseline = !has_begun(active) || is_baseline_late(active);
         let timed = counts.iter().filter(|count| is_baseline || count.role == Role::Baking);

@@ -22,7 +22,7 @@ pub(crate) fn has_gone(active: ActiveRoll<'_>, turn: &Turn) -> bool {
 }
 
 /// Records the process that has returned. A successor takes its place if a person is known to have
-/// started that: in a new pod, or by systemd after its trial.
+/// started that: in a new pod, or by systemd after its bake time.
 pub(crate) fn record_process(active: ActiveRoll<'_>, turn: &mut Turn) {
     let context = active.context;
     let Some(process) = active.process(turn.host) else {
@@ -36,7 +36,7 @@ pub(crate) fn record_process(active: ActiveRoll<'_>, turn: &mut Turn) {
     if let Some(since) = crash_free_since(context, turn) {
         is_orderly = turn.back_at.or(turn.requested_at).is_none_or(|at| since <= at);
 
-        // A reboot erases the crashes, so the node repeats its trial.
+        // A reboot erases the crashes, so the node repeats its bake time.
         if !is_orderly && turn.stage == TurnStage::Done && has_gone(active, turn) {
             turn.watch_again(context.now());
         }
@@ -52,7 +52,7 @@ pub(crate) fn record_process(active: ActiveRoll<'_>, turn: &mut Turn) {
     }
 }
 
-/// Returns the time since which the machine rules a crash out. No restart is excused during a trial
+/// Returns the time since which the machine rules a crash out. No restart is excused during a bake time
 /// that this process has watched.
 fn crash_free_since(context: Context<'_>, turn: &Turn) -> Option<Timestamp> {
     if context.run.approved_plan.is_some() && turn.stage != TurnStage::Done {

@@ -34,7 +34,7 @@ pub(crate) fn are_at_stake(context: Context<'_>, goal: Goal) -> bool {
 }
 
 /// Returns a higher replication, if a stop of this roll would lock users out although all nodes are
-/// up. While that is unknown, the gate permits no stop.
+/// up. While that is unknown, the pre-stop check permits no stop.
 pub(crate) fn needed_replication(context: Context<'_>, goal: Goal) -> Option<Replication> {
     let view = context.view?;
     let is_whole =

@@ -109,7 +109,7 @@ fn other_packages(context: Context<'_>, job: &Job, facts: &Facts) -> Option<Serv
 
 /// Finds a node whose snapshot has grown until its disk is nearly full.
 fn filled_disk(context: Context<'_>, job: &Job, facts: &Facts) -> Option<ServerReason> {
-    // The cure of a node that is down comes first.
+    // The fix of a node that is down comes first.
     if !job.snapshots.contains(&facts.host_id)
         || context.accepts(Risk::LittleSpace)
         || !context.every_member_answers()

@@ -103,7 +103,7 @@ fn after_restart(active: ActiveRoll<'_>, turn: &Turn) -> Effect {
     match bake_time::of(active, turn) {
         Err(fault) => effect.fault = Some(fault),
         Ok(None) if crashes::has_gone(active, turn) => {
-            effect.bake_time = Some(ReturnReason::Inspection)
+            effect.bake_time = Some(ReturnReason::Inspection);
         }
         Ok(lack) => effect.bake_time = lack,
     }

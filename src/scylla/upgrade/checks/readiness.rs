@@ -54,7 +54,7 @@ pub(crate) fn has_failed(context: Context<'_>, name: &NodeName) -> bool {
     }
 }
 
-/// Whether this pod has lost the volume of its member, so that no restart and no commit cures it.
+/// Whether this pod has lost the volume of its member, so that no restart and no commit fixes it.
 pub(crate) fn is_emptied(context: Context<'_>, name: &NodeName) -> bool {
     let Some(view) = context.view.filter(|_| context.input.node(name).is_none()) else {
         return false;
@@ -123,7 +123,7 @@ pub(crate) fn awaits_predecessor(context: Context<'_>, name: &NodeName) -> bool 
         && unready(context).iter().any(|pod| holds_back(context, &pod.name, name))
 }
 
-/// Returns what a pod on trial lacks. Fails once its node has served for too long without that.
+/// Returns what a pod in its bake time lacks. Fails once its node has served for too long without that.
 pub(crate) fn judge(
     active: ActiveRoll<'_>,
     turn: &Turn,

@@ -46,7 +46,7 @@ pub(crate) fn clear(active: ActiveRoll<'_>, next: Next) -> Result<Cleared, Wait>
 }
 
 fn before_change(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
-    // A rollback is the cure, and a request that may still arrive must be seen to its end.
+    // A rollback is the fix, and a request that may still arrive must be seen to its end.
     if active.context.is_rollback() || active.roll.has(TurnStage::Restarting) {
         return Ok(());
     }

@@ -1,4 +1,4 @@
-//! The roll as a step. The mandate names its nodes, and the restarter stops them.
+//! The roll as a step. The approval policy names its nodes, and the restarter stops them.
 
 use super::step::Step;
 use crate::{
@@ -105,7 +105,7 @@ impl<'a> Restarts<'a> {
         options
     }
 
-    /// Returns the options for a preview, which ignores what the steps before an install will cure.
+    /// Returns the options for a preview, which ignores what the steps before an install will fix.
     fn preview_options(&self) -> RollOptions {
         let mut options = self.options.clone();
         if self.job.installs() {

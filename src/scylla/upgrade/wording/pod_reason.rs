@@ -96,7 +96,7 @@ pub(super) fn of_unready(pod: &UnreadyPod) -> String {
     )
 }
 
-/// Names a cause of a failed start that no commit cures. The object knows for certain only the
+/// Names a cause of a failed start that no commit fixes. The object knows for certain only the
 /// former members that it has seen in their pods.
 const fn departure(pod: &UnreadyPod) -> &'static str {
     if pod.has_no_member {

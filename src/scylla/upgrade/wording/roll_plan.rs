@@ -279,14 +279,14 @@ fn after_restart(options: &RollOptions, request: &Request) -> Vec<Entry> {
     entries
 }
 
-/// Describes what the gate keeps working, and what it leaves out.
+/// Describes what the pre-stop check keeps working, and what it leaves out.
 pub(crate) fn promise(active: ActiveRoll<'_>, order: &[Batch]) -> Section {
     let ActiveRoll { context, view, options, .. } = active;
     let knows_space = view.members.iter().all(|member| {
         context.inspection(member.host_id).is_some_and(|inspection| inspection.free_bytes.is_some())
     });
 
-    // The gate names the nodes that stay during the first stop. The short plan speaks of all stops.
+    // The pre-stop check names the nodes that stay during the first stop. The short plan speaks of all stops.
     let warnings =
         order.iter().take(1).flat_map(|batch| options.stop_check(view, &[]).stop(batch).warnings);
     let entries = warnings.map(|Warning { code, message }| {

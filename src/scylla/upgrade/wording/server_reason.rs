@@ -205,7 +205,7 @@ fn of_key(key: &SigningKey) -> String {
     )
 }
 
-/// Returns the commands that cure the fault on its machine.
+/// Returns the commands that fix the fault on its machine.
 fn commands(reason: &ServerReason) -> Vec<String> {
     let (ServerReason::CannotInstall { remedy, .. }
     | ServerReason::NoFormerPackages { remedy, .. }) = reason

@@ -99,7 +99,7 @@ const fn needs_nodes(reason: &Reason) -> bool {
     matches!(reason, Reason::StopCheck { .. } | Reason::Blocker(Blocker::ClusterNotReady { .. }))
 }
 
-/// Names a pod that `OrderedReady` holds back. The gate and the findings only know that its node is
+/// Names a pod that `OrderedReady` holds back. The pre-stop check and the findings only know that its node is
 /// down.
 fn unborn_pod(input: &PlanInput<'_>) -> Option<String> {
     let pods = || input.inventory.names();

@@ -32,7 +32,7 @@ pub(crate) fn word(wait: Wait, waits: bool) -> Worded {
                 );
             }
             Reason::Pending(PendingReason::ClientCount) => {
-                notices.push(Notice::Returning(Vec::new()))
+                notices.push(Notice::Returning(Vec::new()));
             }
             Reason::Pending(event @ PendingReason::FailingClients(_)) => {
                 let way = Audience::Terminal.accept(Risk::Urgent);
@@ -41,7 +41,7 @@ pub(crate) fn word(wait: Wait, waits: bool) -> Worded {
                 notices.push(Notice::Returning(vec![text]));
             }
             Reason::Pending(event) => {
-                notices.push(Notice::Returning(pending_reason::texts(&event)))
+                notices.push(Notice::Returning(pending_reason::texts(&event)));
             }
             Reason::StopCheck { reason, .. } => {
                 let text = if waits { reason.while_waiting() } else { reason.message };

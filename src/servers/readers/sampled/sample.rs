@@ -1,4 +1,4 @@
-//! One reading of all nodes, and its form for the engine.
+//! One reading of all nodes, and its form for the reconcile.
 
 use crate::{
     client::route::Route,

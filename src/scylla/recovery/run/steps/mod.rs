@@ -42,7 +42,7 @@ impl Turn {
         Some(Self { step: step.name(), next, state })
     }
 
-    /// Returns the plan, and the command for which it waits. The engine stores the journal before it acts.
+    /// Returns the plan, and the command for which it waits. The reconcile stores the journal before it acts.
     fn into_plan(self, input: &PlanInput<'_>) -> (Draft, Option<DueCommand>) {
         let due = self.next.as_ref().err().and_then(|wait| wait.due.as_deref().cloned());
 

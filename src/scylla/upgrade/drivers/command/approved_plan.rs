@@ -1,4 +1,4 @@
-//! The mandate of a command: the person approves its whole plan, before any step acts.
+//! The approval policy of a command: the person approves its whole plan, before any step acts.
 
 use super::rollback;
 use crate::{
@@ -40,7 +40,7 @@ impl ApprovalPolicy for ApprovedPlan {
         true
     }
 
-    /// A plain roll changes no schema. The gate gives its user the statement.
+    /// A plain roll changes no schema. The pre-stop check gives its user the statement.
     fn may_replicate_auth(&self, _: Context<'_>, goal: Goal) -> bool {
         goal != Goal::Restart
     }

@@ -1,4 +1,4 @@
-//! The mandate of a move: `spec.approvedRunID` approves each of its writes.
+//! The approval policy of a move: `spec.approvedRunID` approves each of its writes.
 
 use crate::{
     plan::{

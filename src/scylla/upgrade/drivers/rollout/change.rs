@@ -100,7 +100,7 @@ fn is_awaiting_test(context: Context<'_>, job: &Job) -> bool {
 }
 
 /// Keeps the next pod from stopping once a changed one has shown that the change ends gossip. After
-/// the trial of that pod, the next reconcile begins a move.
+/// the bake time of that pod, the next reconcile begins a move.
 fn before_move(context: Context<'_>, drift: &Drift) -> Option<Wait> {
     let is_baking = |turn: &Turn| matches!(turn.stage, TurnStage::Restarting | TurnStage::Failed);
     if drift.is_managed
@@ -110,7 +110,7 @@ fn before_move(context: Context<'_>, drift: &Drift) -> Option<Wait> {
         return None;
     }
 
-    // A move brings no image, and cures no failed pod.
+    // A move brings no image, and fixes no failed pod.
     if drift.image != ImageChange::Same || context.run.turns().any(|turn| turn.is_suspect) {
         return Some(Wait::refused(CommitReason::EndsGossip(context.gossip_key())));
     }

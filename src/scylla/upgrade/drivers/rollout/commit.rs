@@ -1,4 +1,4 @@
-//! The mandate of a change: a commit approves its own rollout, as far as a revert can undo that.
+//! The approval policy of a change: a commit approves its own rollout, as far as a revert can undo that.
 
 use crate::{
     plan::blocker::Approval,
@@ -40,7 +40,7 @@ impl ApprovalPolicy for Commit {
         }
     }
 
-    /// The commit may be the cure of the cluster, so only the gate judges that.
+    /// The commit may fix the cluster, so only the pre-stop check judges that.
     fn preconditions(&self, _: Context<'_>) -> Result<(), Wait> {
         Ok(())
     }
@@ -91,7 +91,7 @@ impl ApprovalPolicy for Commit {
     }
 }
 
-/// Returns the ledger as the last reconcile has left it.
+/// Returns the rollout history as the last reconcile has left it.
 fn history(context: Context<'_>) -> Option<&RolloutHistory> {
     context.input.state.rollout.as_ref()
 }

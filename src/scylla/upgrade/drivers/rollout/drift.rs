@@ -157,7 +157,7 @@ pub(crate) fn read(context: Context<'_>, history: &mut RolloutHistory) -> Result
     Ok(drift)
 }
 
-/// Whether a commit changes only keys that each server ignores. The ledger has the keys of all racks
+/// Whether a commit changes only keys that each server ignores. The rollout history has the keys of all racks
 /// together, so it shows that only if they share their file.
 fn has_same_effect(
     context: Context<'_>,

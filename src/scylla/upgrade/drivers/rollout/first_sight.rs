@@ -1,4 +1,4 @@
-//! Finds out whether a server has read the present `scylla.yaml`, if the ledger can only guess that.
+//! Finds out whether a server has read the present `scylla.yaml`, if the rollout history can only guess that.
 //! Only numbers and switches are compared, because `system.config` respells other values.
 
 use crate::{

@@ -34,7 +34,7 @@ fn touched(context: Context<'_>) -> Vec<&Turn> {
     context.run.turns().filter(|turn| turn.is_touched()).collect()
 }
 
-/// Returns the hosts that have failed, or are on trial.
+/// Returns the hosts that have failed, or are in their bake time.
 fn suspects(context: Context<'_>, history: &RolloutHistory) -> Batch {
     let unproven = touched(context).into_iter().filter(|turn| turn.stage != TurnStage::Done);
     unproven.map(|turn| turn.host).chain(history.suspects.clone()).collect()

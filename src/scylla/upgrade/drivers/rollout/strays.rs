@@ -24,7 +24,7 @@ pub(crate) fn check(context: Context<'_>, drift: &Drift) -> Result<(), Wait> {
         |pod: &&UnreadyPod| pod.has_failed && !pod.is_emptied && drift.strays.contains(&pod.name);
     let Some(stray) = pods.iter().find(is_stray) else { return Ok(()) };
 
-    // The rollout first cures a pod behind which this one would not return.
+    // The rollout first fixes a pod behind which this one would not return.
     if pods.iter().any(|pod| readiness::holds_back(context, &pod.name, &stray.name)) {
         return Ok(());
     }

@@ -63,7 +63,7 @@ pub(crate) fn update(
     }
 }
 
-/// The last node with the former release may be down. Its pod or the ledger then shows that release.
+/// The last node with the former release may be down. Its pod or the rollout history then shows that release.
 fn has_older_node(context: Context<'_>, history: &RolloutHistory, target: Target) -> bool {
     let mut releases: Vec<_> = context.releases().collect();
     for (name, instance) in context.inventory().instances() {
@@ -77,13 +77,13 @@ fn has_older_node(context: Context<'_>, history: &RolloutHistory, target: Target
     releases.into_iter().any(|release| !target.is(release) && release < target.release())
 }
 
-/// Returns the hosts that have the change, and may still need a trial.
+/// Returns the hosts that have the change, and may still need a bake time.
 fn changed_by_others(view: &View<'_>, drift: &Drift, job: &Job) -> Batch {
     if !drift.is_managed && job.undoes.is_some() {
         return Batch::new();
     }
 
-    // A join may take longer than any trial.
+    // A join may take longer than any bake time.
     let mut changed = &drift.current - &job.early;
     if job.canary.has_baseline() {
         changed.retain(|host| roll::process(view, *host).is_some());
@@ -110,7 +110,7 @@ fn needs_new_eviction(context: Context<'_>, drift: &Drift, turn: &Turn) -> bool 
     is_overdue || (is_baking_in_vain && !drift.is_managed)
 }
 
-/// Puts each pod on trial that has got the change before its turn. A trial would end the count of
+/// Puts each pod into its bake time that has got the change before its turn. A bake time would end the count of
 /// the baseline, so until then such a pod loses its turn instead. Returns the latter.
 fn begin_baking(
     context: Context<'_>,
