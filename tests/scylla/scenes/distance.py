@@ -46,7 +46,7 @@ def forward(listener: socket.socket, address: tuple[str, int]) -> None:
 def main() -> None:
     replay = scaled.ScaledReplay(scaled.healthy(NET, 60, 100))
     for address, port in replay.wanted_ports():
-        in_thread(forward, socket.create_server((address, CQL if port == Port.CQL else REST)), (address, port))
+        in_thread(forward, socket.create_server((address, CQL if port == Port.CQL else REST)), (address, port.value))
 
     for tables in 200, 2000:
         replay.gossip_hit_rates(tables)
