@@ -101,20 +101,15 @@ def peak_megabytes(pid: int) -> float:
     return int(Path(f"/proc/{pid}/status").read_text().partition("VmHWM:")[2].split()[0]) / 1024
 
 
-def watch(box: Sandbox, release: Release, server: Server, count: int) -> None:
-    process = release.start().process
+def watch(box: Sandbox, pid: int, server: Server, count: int) -> None:
     # The operator calls a cluster idle after a calm minute.
     time.sleep(100)
-    used, before = processor_seconds(process.pid), server.totals()
+    used, before = processor_seconds(pid), server.totals()
     time.sleep(WATCH_SECONDS)
     requests, size = ((end - start) / WATCH_SECONDS / count for start, end in zip(before, server.totals(), strict=True))
     health = box.call("GET", "group0upgrades/db").get("status", {}).get("health", {}).get("status")
-    print(f"watching: {size / 1e3:.1f} KB and {requests:.1f} requests a second and node, {peak_megabytes(process.pid):.0f} MB, "
-          f"{(processor_seconds(process.pid) - used) / WATCH_SECONDS:.2f} cores; the cluster is {health}", flush=True)
-    process.kill()
-    process.wait()
-    release.replicas.clear()
-    box.plane.call("DELETE", box.path(f"leases/{box.name}", release.namespace))
+    print(f"watching: {size / 1e3:.1f} KB and {requests:.1f} requests a second and node, {peak_megabytes(pid):.0f} MB, "
+          f"{(processor_seconds(pid) - used) / WATCH_SECONDS:.2f} cores; the cluster is {health}", flush=True)
 
 
 def evict(release: Release) -> tuple[float, float, float]:
@@ -157,8 +152,16 @@ def main(program: str, count: int = 200, tablets: int = 200_000, tables: int = 0
         git.replicas = count if tables else 3
         git.sync()
         box.until("all pods", lambda: box.call("GET", "statefulsets/db")["status"].get("readyReplicas") == git.replicas)
+
+        # The admission policy refuses each eviction until a leader has written the status.
+        leader = release.start().process
+        box.until("the status", lambda: box.call("GET", "group0upgrades/db").get("status", {}).get("admission"), 600)
         if tables:
-            watch(box, release, server, count)
+            watch(box, leader.pid, server, count)
+        leader.kill()
+        leader.wait()
+        release.replicas.clear()
+        box.plane.call("DELETE", box.path(f"leases/{box.name}", release.namespace))
         hold_lease(box, release.namespace)
 
         # The replay encodes each answer once. Other processes cause that, so that the measured replica starts cold.
