@@ -6,7 +6,10 @@ use crate::{
         cluster::view::View,
         facts::{answer::ReadFailure, cluster::Downtime},
         release::Release,
-        upgrade::reason::returning::{ReturnReason, Returning},
+        upgrade::reason::{
+            ReleaseChange,
+            returning::{ReturnReason, Returning},
+        },
     },
     stored::{
         journal::{Roll, Turn, TurnStage},
@@ -55,6 +58,18 @@ pub(crate) struct HaltReason {
     /// The journal keeps it for people.
     pub why: String,
     pub alarm: Option<Risk>,
+}
+
+impl HaltReason {
+    /// A restart on a server has started packages that somebody had installed before.
+    pub fn of_changed_release(ReleaseChange { expected, running }: ReleaseChange) -> Self {
+        let why = format!(
+            "its restart has changed its release from {expected} to {running}. Go on with \
+             `upgrade --to {running}`, or back with `upgrade --rollback`"
+        );
+
+        Self { why, alarm: None }
+    }
 }
 
 /// The evidence on whether one node has the change of its roll.

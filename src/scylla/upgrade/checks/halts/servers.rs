@@ -4,7 +4,6 @@ use crate::{
     scylla::upgrade::{
         checks::{clients, effect},
         context::ActiveRoll,
-        reason::ReleaseChange,
         roll::{self, HaltReason},
     },
     stored::{
@@ -18,13 +17,7 @@ pub(super) fn release_fault(active: ActiveRoll<'_>, turn: &Turn) -> Option<HaltR
         return downgrade_by_others(active, turn);
     }
 
-    let ReleaseChange { expected, running } = effect::changed_release(active, turn)?;
-    let why = format!(
-        "its restart has changed its release from {expected} to {running}. Go on with \
-             `upgrade --to {running}`, or back with `upgrade --rollback`"
-    );
-
-    Some(HaltReason { why, alarm: None })
+    effect::changed_release(active, turn).map(HaltReason::of_changed_release)
 }
 
 /// The person runs the command again, which gives each failed node one chance.
