@@ -67,6 +67,7 @@ pages! {
     // The search for a topic prefers the runbooks above.
     "README",
     "contributing/releasing",
+    "contributing/stages",
     "contributing/testing",
     "scylladb/concepts",
     "node/clients",
