@@ -14,6 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub fn imports(folder: &str, files: &BTreeMap<String, String>) -> Vec<String> {
     let modules: BTreeMap<Vec<String>, Code> = files
         .iter()
+        .filter(|(path, _)| !is_test(path))
         .filter_map(|(path, text)| {
             Some((module(path.strip_prefix("src/")?), Code::of_product(text)))
         })

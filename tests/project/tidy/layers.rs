@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 
 /// The layers, from the bottom. Two folders of the same layer do not know each other.
 const LAYERS: [&[&str]; 12] = [
-    &["error", "signals", "text", "unique"],
-    &["stored"],
+    &["error", "text", "unique"],
+    &["signals", "stored"],
     &["crd"],
     &["observation"],
     &["plan"],
