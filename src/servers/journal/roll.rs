@@ -320,10 +320,8 @@ impl RollJournal {
             return None;
         }
 
-        if !run.is_open {
-            next = next.without_commands();
-        }
-        (next != *self).then_some(next)
+        // An unchanged journal counts, too: after a crash, the record may still lack it.
+        Some(if run.is_open { next } else { next.without_commands() })
     }
 
     /// Sets the `former` run aside, if this approved one interrupts it.

@@ -99,6 +99,10 @@ impl simulation::World for World<Upgrade> {
         let of = action.pod().unwrap().ordinal as usize;
         self.story.actions += 1;
         trace::line(|| format!("action {} {action:?}", self.now));
+        if self.is_ahead_of_record() {
+            self.cluster.harm.push(format!("the record lacks the journal before: {action}"));
+        }
+
         match action {
             Action::RemoveForcedGossip { .. } => self.configure(of, GOSSIP_KEY, None),
             Action::EnableRaftSchema { .. } => self.configure(of, RAFT_KEY, Some(&"true".into())),
@@ -165,6 +169,15 @@ impl simulation::World for World<Upgrade> {
 impl World<Upgrade> {
     pub(super) fn crashed_at(&self, host: &Host) -> Option<Timestamp> {
         host.machine.crashed_at.map(|at| self.now() - SignedDuration::from_millis(self.now - at))
+    }
+
+    /// Whether the servers have an earlier state of the open roll than the local file.
+    fn is_ahead_of_record(&self) -> bool {
+        let (local, entry) = (&self.story.journal, &self.story.record["runs"]["roll"]);
+        let is_recorded = local["isOpen"] == true && local["record"]["run"] == entry["mark"]["run"];
+        let mut recorded = entry["journal"].as_object().into_iter().flatten();
+
+        is_recorded && recorded.any(|(key, value)| local[key] != *value)
     }
 
     /// Never returns if the program is killed after this write.
