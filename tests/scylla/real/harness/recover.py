@@ -150,9 +150,22 @@ def recover(user: User, loss: Loss, kills: str | None = None, hooks: list[str] |
         user.say(f"killed the {kills} at {len(seen)} steps")
     else:
         assert starts(loss) - started == len(loss.survivors), "one restart each"
-    assert all((it.folder / "scylla.yaml").read_text() == it.written for it in loss.survivors), "each file is as before"
+    for survivor in loss.survivors:
+        expect_former_file(survivor, loss)
     verify(user, loss, json.loads(journal.read_text())["status"]["journal"]["databaseRecovery"]["loss"])
     assert user.run("recover", "--journal", str(journal)).returncode == 1, "a second run has nothing to do"
+
+
+def expect_former_file(survivor: Node, loss: Loss) -> None:
+    """Only the seeds may differ, and only if they named a lost node."""
+    text = (survivor.folder / "scylla.yaml").read_text()
+    seeds = re.compile(r'^ +- seeds: "(.*)"$', re.M)
+    assert seeds.sub("", text) == seeds.sub("", survivor.written), "the file is as before"
+
+    if text != survivor.written:
+        lost = {node.address for node in loss.lost}
+        [before], [after] = seeds.findall(survivor.written), seeds.findall(text)
+        assert lost & set(before.split(",")) and not lost & set(after.split(",")), (before, after)
 
 
 def is_recognised(user: User, loss: Loss) -> None:
