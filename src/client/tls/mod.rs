@@ -19,6 +19,7 @@ use tokio_rustls::{
         crypto::ring, pki_types::ServerName, sign::SingleCertAndKey,
     },
 };
+pub(crate) use verify::verifier_of_own_certificate;
 use verify::{Trust, Verifier};
 
 const GIVE_CERTIFICATE: &str = "give --cert and --key, or add tls.crt and tls.key to the Secret \

@@ -15,7 +15,7 @@ use tokio_rustls::rustls::{
         danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
         verify_server_cert_signed_by_trust_anchor,
     },
-    crypto::{WebPkiSupportedAlgorithms, verify_tls13_signature_with_raw_key},
+    crypto::{WebPkiSupportedAlgorithms, ring, verify_tls13_signature_with_raw_key},
     pki_types::{
         CertificateDer, ServerName, SignatureVerificationAlgorithm, SubjectPublicKeyInfoDer,
         UnixTime,
@@ -186,6 +186,23 @@ fn covers(presented: &str, wanted: &ServerName<'_>) -> bool {
         ServerName::IpAddress(address) => presented.parse() == Ok(IpAddr::from(*address)),
         _ => false,
     }
+}
+
+/// Returns a verifier for a server with this name, if one of the trusted certificates could be its own.
+pub(crate) fn verifier_of_own_certificate(
+    trusted: &[Vec<u8>],
+    name: &ServerName<'static>,
+) -> Option<Arc<dyn ServerCertVerifier>> {
+    let certificates = trusted.iter().cloned().map(CertificateDer::from).collect();
+    let algorithms = ring::default_provider().signature_verification_algorithms;
+    let trust = Trust::new(certificates, algorithms, Checks::All).ok()?;
+
+    let has_name =
+        |own: X509Certificate<'_>| names_in(&own, false).iter().any(|it| covers(it, name));
+    if !trust.parsed().any(has_name) {
+        return None;
+    }
+    Some(Arc::new(Verifier::new(Arc::new(trust), vec![name.clone()])))
 }
 
 impl Verifier {

@@ -1,5 +1,6 @@
 //! Chooses the API server, the user and the proxy as kubectl does.
 
+use super::kubeconfig_file;
 use crate::{
     error::{Error, error_text},
     text::shell_word,
@@ -10,7 +11,11 @@ use kube::{
     Config,
     config::{KubeConfigOptions, Kubeconfig},
 };
-use std::{env, net::IpAddr, path::PathBuf};
+use std::{
+    env, fs,
+    net::IpAddr,
+    path::{Path, PathBuf},
+};
 
 /// The options that have the same meaning for kubectl.
 #[derive(Clone, Debug, Default)]
@@ -34,11 +39,10 @@ impl Choice {
         let paths = self.kubeconfig.clone().map_or(paths, |path| vec![path]);
         let mut all: Option<Kubeconfig> = None;
         for path in paths {
-            let more = Kubeconfig::read_from(&path);
-            let merged = more.and_then(|more| all.take().unwrap_or_default().merge(more));
-            all = Some(
-                merged.map_err(|error| format!("{}: {}", path.display(), error_text(&error)))?,
-            );
+            let merged = kubeconfig_file::read(&path).and_then(|more| {
+                all.take().unwrap_or_default().merge(more).map_err(|error| error_text(&error))
+            });
+            all = Some(merged.map_err(|error| format!("{}: {error}", path.display()))?);
         }
         Ok(all)
     }
@@ -80,6 +84,12 @@ impl Choice {
             named.filter(|it| !it.is_empty()).or_else(|| proxy(&config.cluster_url, variable));
         let proxy = proxy.map(|it| it.parse().map_err(|_| "the address of the proxy is no URL"));
         config.proxy_url = proxy.transpose()?;
+
+        // kube 5 would send the line break of this file. After the answer 401, it is read again.
+        if let Some(path) = config.auth_info.token_file.take_if(|path| Path::new(path).exists()) {
+            let token = fs::read_to_string(&path).map_err(|error| format!("{path}: {error}"))?;
+            config.auth_info.token = Some(token.trim().into());
+        }
         Ok(config)
     }
 

@@ -4,8 +4,7 @@
 //! the answer 401, and so renews certificates and revoked tokens. It also repeats a read that the server
 //! has asked it to repeat. These clients do the same.
 
-use super::kubeconfig::Choice;
-use crate::error::error_text;
+use super::{kubeconfig::Choice, self_signed};
 use hyper::{Method, Request, Response, StatusCode, header::RETRY_AFTER};
 use kube::{Client, Config, client::Body};
 use std::{
@@ -61,7 +60,7 @@ impl ApiServer {
         server.config.read_timeout = answer_max;
         server.config.reset_reader_on_write = true;
 
-        let client = Client::try_from(server.config.clone()).map_err(|error| error_text(&error))?;
+        let client = self_signed::client(server.config.clone())?;
         let current = Arc::new(Mutex::new(Current { client, renewed_at: None }));
         let server = Arc::new(server);
 
@@ -130,7 +129,7 @@ impl ApiServer {
             config.auth_info = stored.auth_info;
         }
 
-        if let Ok(Ok(client)) = spawn_blocking(|| Client::try_from(config)).await {
+        if let Ok(Ok(client)) = spawn_blocking(|| self_signed::client(config)).await {
             current.client = client;
         }
         current.renewed_at = Some(Instant::now());
