@@ -9,17 +9,31 @@ use group0_api::{
     convert::{self, InvalidField, host, hosts},
     v1,
 };
-use k8s_openapi::jiff::Timestamp;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 
-/// Converts a status that arrived at `now` by the operator's clock.
-pub fn observed_node(status: &v1::Status, now: Timestamp) -> Result<ObservedNode, String> {
+/// Returns the smallest offset of the node's clock that this answer proves. The node has read its clock
+/// at some moment between the request and the answer.
+pub fn clock_offset(
+    status: &v1::Status,
+    asked_at: Timestamp,
+    answered_at: Timestamp,
+) -> Result<SignedDuration, String> {
+    let clock = time(status.clock_micros)?;
+    Ok(clock.duration_since(clock.min(answered_at).max(asked_at)))
+}
+
+/// Converts a status of a node whose clock has this offset.
+pub fn observed_node(
+    status: &v1::Status,
+    clock_offset: SignedDuration,
+) -> Result<ObservedNode, String> {
     Ok(ObservedNode {
         sequence: status.sequence,
         host: host("host_id", &status.host_id).map_err(text)?,
         generation: status.generation,
         release: status.release.clone(),
-        clock_offset: time(status.clock_micros)?.duration_since(now),
+        clock_offset,
         ready: unless(status.ready, &status.not_ready_reason),
         bootstrapped: unless(status.bootstrapped, &status.boot_waiting),
         flag: status.flag == Some(true),
@@ -109,7 +123,7 @@ mod tests {
     #[test]
     fn an_invalid_status_field_is_named() {
         let status = v1::Status { host_id: "nobody".into(), ..v1::Status::default() };
-        let why = observed_node(&status, Timestamp::UNIX_EPOCH).unwrap_err();
+        let why = observed_node(&status, SignedDuration::ZERO).unwrap_err();
         assert_eq!(why, "its status cannot be read: host_id 'nobody' is no UUID");
         let procedure = v1::Procedure { phase: 77, ..v1::Procedure::default() };
         let status = v1::Status {
@@ -117,8 +131,19 @@ mod tests {
             procedure: Some(procedure),
             ..v1::Status::default()
         };
-        let why = observed_node(&status, Timestamp::UNIX_EPOCH).unwrap_err();
+        let why = observed_node(&status, SignedDuration::ZERO).unwrap_err();
         assert_eq!(why, "its status cannot be read: phase '77' is not known to this release");
+    }
+
+    #[test]
+    fn a_slow_answer_is_no_wrong_clock() {
+        let at = |second| Timestamp::from_second(second).unwrap();
+        let offset = |second: i64| {
+            let status = v1::Status { clock_micros: second * 1_000_000, ..v1::Status::default() };
+            clock_offset(&status, at(10), at(14)).unwrap().as_secs()
+        };
+
+        assert_eq!([7, 10, 14, 16].map(offset), [-3, 0, 0, 2]);
     }
 
     #[test]
@@ -133,7 +158,7 @@ mod tests {
                 disk_free_bytes: free,
                 ..v1::Status::default()
             };
-            assert_eq!(observed_node(&status, Timestamp::UNIX_EPOCH).unwrap().disk_free, free);
+            assert_eq!(observed_node(&status, SignedDuration::ZERO).unwrap().disk_free, free);
         }
     }
 }

@@ -6,7 +6,7 @@
 
 use super::{
     admin::{Admin, ErrorText},
-    status::observed_node,
+    status::{clock_offset, observed_node},
     tls_mismatch,
 };
 use crate::{
@@ -15,7 +15,7 @@ use crate::{
     group0_node::node::ObservedNode,
 };
 use group0_api::{tls::Client, v1::Status};
-use k8s_openapi::jiff::Timestamp;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{net::SocketAddr, sync::Arc, time::Duration};
 use tokio::{
     sync::Notify,
@@ -76,6 +76,7 @@ impl Follower {
 
         let mut ask = interval(Dialect::Group0.poll_every());
         ask.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let (_, mut offset) = with_clock_offset(&admin).await?;
         loop {
             let status = tokio::select! {
                 message = stream.message() => match message {
@@ -83,10 +84,23 @@ impl Follower {
                     Ok(None) => return Err("the node closed its status stream".into()),
                     Err(status) => return Err(status.message().to_owned()),
                 },
-                _ = ask.tick() => admin.status().await?,
+                _ = ask.tick() => {
+                    let (status, measured) = with_clock_offset(&admin).await?;
+                    offset = measured;
+                    status
+                }
             };
-            self.status_sender.received(observed_node(&status, Timestamp::now())?);
+            self.status_sender.received(observed_node(&status, offset)?);
             *pause = FIRST_PAUSE;
         }
     }
+}
+
+/// Only an answer shows the clock: a message of the stream may have waited for any time.
+async fn with_clock_offset(admin: &Admin) -> Result<(Status, SignedDuration), ErrorText> {
+    let asked_at = Timestamp::now();
+    let status = admin.status().await?;
+
+    let offset = clock_offset(&status, asked_at, Timestamp::now())?;
+    Ok((status, offset))
 }

@@ -14,7 +14,10 @@ use crate::{
     scylla::eviction::Grant,
 };
 use futures::future::join_all;
-use k8s_openapi::{api::core::v1::Pod, jiff::Timestamp};
+use k8s_openapi::{
+    api::core::v1::Pod,
+    jiff::{SignedDuration, Timestamp},
+};
 use kube::{Api, ResourceExt as _, api::ListParams};
 use std::{collections::BTreeMap, net::SocketAddr, time::Duration};
 
@@ -82,7 +85,9 @@ impl Webhook {
                 let address = SocketAddr::new(pod::address(pod)?, cluster.admin_port);
                 let status =
                     Admin::connect(address, NODE_MAX, tls).await.ok()?.status().await.ok()?;
-                Some((pod.name_any(), observed_node(&status, Timestamp::now()).ok()?))
+
+                // No eviction depends on a clock.
+                Some((pod.name_any(), observed_node(&status, SignedDuration::ZERO).ok()?))
             });
         }
 

@@ -15,7 +15,7 @@ use crate::{
 };
 use group0_core::io::{AdminReply, AdminRequest, CallError};
 use group0_operator::testing::{
-    client::group0_node::status::observed_node,
+    client::group0_node::status::{clock_offset, observed_node},
     crd::Phase,
     observation::NodeName,
     plan::{Plan, blocker::Blocker},
@@ -274,7 +274,8 @@ impl OperatorProcess {
                 if message.release == NEWER {
                     (message.state, message.upgrade_state) = (i32::MAX, "dancing".into());
                 }
-                let is_new = observed_node(&message, wall)
+                let is_new = clock_offset(&message, wall, wall)
+                    .and_then(|offset| observed_node(&message, offset))
                     .map(|status| lock(&life.mailbox).store_status(node, status, moment.now));
                 match is_new {
                     Ok(true) if !life.has_acted => {
