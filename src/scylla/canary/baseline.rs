@@ -54,7 +54,11 @@ pub(super) fn add(
         duration = duration.max(pace.unit() * 4);
     }
     if bake_time.counted_at.duration_since(bake_time.began_at) < duration {
-        return Verdict::Wait("their requests are counted before the next change".into());
+        return Verdict::Wait(format!(
+            "their requests are counted before the next change, for about {} min in all. {}",
+            duration.as_secs().unsigned_abs().div_ceil(60),
+            super::verdict::WITHOUT_CLIENTS
+        ));
     }
 
     if let Some((text, harm)) = early_harm {

@@ -2,7 +2,7 @@
 
 use super::{
     sample::{Comparison, DataCenter, Reading, Role, Sample, Subject, Symptom},
-    share::{Share, of_millionths, to_millionths},
+    share::{Share, of_millionths, to_millionths, whole},
     sum::Sum,
 };
 use crate::{
@@ -105,6 +105,17 @@ impl Sample<'_> {
         } else {
             Reading::TooFewRequests
         }
+    }
+
+    /// Estimates how many more requests rule a harmful rise out, if their share of errors stays.
+    pub fn missing_requests(&self, subject: &Subject<'_>) -> Option<u64> {
+        let failed = subject.counts.now.failed();
+        let harmful = self.expected(subject).ratio() + HARMFUL_RISE;
+
+        // The evidence grows in proportion to the requests.
+        let of_one_request = Share::new(failed.ratio(), 1.0).evidence_against(harmful);
+        let needed = (EVIDENCE_AGAINST_HARM / of_one_request).min(REQUESTS_MAX);
+        (needed > failed.whole).then(|| whole(needed - failed.whole).max(1))
     }
 
     /// Returns the share that the subject would have now without the change, plus the accepted

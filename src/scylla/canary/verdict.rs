@@ -12,6 +12,8 @@ use std::collections::BTreeSet;
 /// be two bursts.
 const SIGHTINGS: u32 = 3;
 
+pub(super) const WITHOUT_CLIENTS: &str = "To go on without this wait, accept the risk `urgent`";
+
 /// The longest wait for one verdict.
 const WAIT_MAX: SignedDuration = SignedDuration::from_hours(4);
 
@@ -122,7 +124,12 @@ impl Evaluation {
             self.harm.unjudged.insert(subject.data_center.name.into());
             self.failure.get_or_insert(text);
         } else {
-            self.missing_evidence.get_or_insert(text);
+            // A rounded figure keeps a terminal from printing each count.
+            let missing = sample.missing_requests(subject).map_or(String::new(), |count| {
+                let step = if count < 200 { 50 } else { 500 };
+                format!(", which needs about {} more", count.next_multiple_of(step))
+            });
+            self.missing_evidence.get_or_insert(format!("{text}{missing}. {WITHOUT_CLIENTS}"));
         }
     }
 
