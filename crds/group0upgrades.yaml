@@ -1232,6 +1232,37 @@ spec:
                       maxLength: 64
                       nullable: true
                       type: string
+                    diagnostics:
+                      description: |-
+                        What Kubernetes and the log say about a node that has not served for ten seconds, the worst
+                        first. At most ten nodes have this field.
+                      items:
+                        description: >-
+                          A line that Kubernetes, systemd or the server has reported about a node that
+                          does not serve.
+                        properties:
+                          level:
+                            description: How much the line proves.
+                            enum:
+                            - Fault
+                            - Error
+                            - Info
+                            type: string
+                          message:
+                            description: The line, without text that looks like a secret.
+                            maxLength: 320
+                            type: string
+                          source:
+                            description: The origin of the line, such as "scheduler" or "log".
+                            maxLength: 32
+                            type: string
+                        required:
+                        - level
+                        - message
+                        - source
+                        type: object
+                      maxItems: 8
+                      type: array
                     doesNotSee:
                       description: "The host ids of peers that the node sees down: the first ten, then \"and N more\"."
                       items:

@@ -21,7 +21,7 @@ use crate::{
     crd,
     error::Error,
     kubernetes::{self, RunArguments},
-    text::manual,
+    text::{kubectl::completed, manual},
 };
 use clap::CommandFactory as _;
 use clap_complete::CompleteEnv;
@@ -86,7 +86,7 @@ pub fn main() -> ExitCode {
 /// Reports an error with the name of the program, and returns the exit code.
 fn end(program: &str, result: Result<ExitCode, Error>) -> ExitCode {
     result.unwrap_or_else(|error| {
-        eprintln!("{program}: {error}");
+        eprintln!("{program}: {}", completed(&error.to_string()));
         ExitCode::from(error.exit_code())
     })
 }

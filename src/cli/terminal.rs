@@ -1,8 +1,8 @@
 //! Text for terminals: lines of a limited width, colours, and a screen that is drawn again in place.
 
 use crate::{
-    crd::Protection,
-    text::{aligned, outline::Line, printable},
+    crd::{Diagnostic, Protection},
+    text::{aligned, kubectl, outline::Line, printable},
 };
 use clap::ValueEnum;
 use console::{Term, truncate_str};
@@ -26,12 +26,23 @@ pub fn wrapped(text: &str, first: &str, rest: &str, width: usize) -> String {
         // People copy words: host ids, flags and paths.
         .break_words(false)
         .word_splitter(textwrap::WordSplitter::NoHyphenation);
-    textwrap::fill(&printable(text), options) + "\n"
+    textwrap::fill(&printable(&kubectl::completed(text)), options) + "\n"
 }
 
 /// Aligns rows. One that is too long goes on in the next line.
 pub(crate) fn table(rows: &[Vec<String>], width: usize) -> String {
     aligned(rows).iter().map(|line| wrapped(line, "", "    ", width)).collect()
+}
+
+/// Quotes the diagnostics of one node.
+pub(crate) fn diagnostics<'a>(
+    lines: impl Iterator<Item = &'a Diagnostic>,
+    margin: &str,
+    width: usize,
+) -> String {
+    let first = format!("{margin}  > ");
+    let rest = format!("{margin}    ");
+    lines.map(|line| wrapped(&line.to_string(), &first, &rest, width)).collect()
 }
 
 /// Lists what a rollout guards. The fix of a gap follows it on a line of its own.
@@ -73,7 +84,8 @@ pub(crate) fn plan(lines: &[Line], margin: &str, width: usize) -> String {
         Line::Text(text) | Line::Item(text) => wrapped(text, &bullet, &under_bullet, width),
         Line::Command(text) if text.is_empty() => "\n".to_owned(),
         Line::Command(text) => {
-            format!("{}  {}\n", under_number.as_ref().unwrap_or(&under_bullet), printable(text))
+            let command = printable(&kubectl::completed(text));
+            format!("{}  {command}\n", under_number.as_ref().unwrap_or(&under_bullet))
         }
     };
     lines.iter().map(shown).collect()

@@ -7,6 +7,7 @@
 
 mod admission;
 mod approvals;
+mod diagnostic;
 mod eviction;
 mod generate;
 mod members;
@@ -21,6 +22,7 @@ mod status;
 mod status_parts;
 
 pub use admission::{Admission, ProtectedSet};
+pub use diagnostic::{Diagnostic, Level};
 pub use eviction::{Consistency, EvictionSpec};
 pub(crate) use generate::definition;
 pub use generate::{FILE_NAME, yaml};

@@ -101,6 +101,11 @@ pub struct NodeStatus {
     /// Since when the upgrade procedure has been in this step.
     #[schemars(with = "Option<TimeSchema>")]
     pub since: Option<Time>,
+    /// What Kubernetes and the log say about a node that has not served for ten seconds, the worst
+    /// first. At most ten nodes have this field.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 8))]
+    pub diagnostics: Vec<super::Diagnostic>,
     /// How often the operator has retried the node's upgrade procedure in this run.
     #[serde(default)]
     pub attempts: u32,

@@ -18,7 +18,6 @@ pub(super) fn defended(input: &PlanInput<'_>, mut plan: Plan) -> Plan {
         return plan;
     }
     let mut repairs = restart::templates(input, true);
-    let is_pending = !repairs.is_empty();
     repairs.retain(|it| matches!(it, Action::SetTemplate { set, .. } if environment.sets_against_flag.contains(set)));
     if !repairs.is_empty() && forming::has_begun(&input.with(&plan.journal)) {
         let phase = if forming::has_begun(input) { plan.report.phase } else { Phase::Rolling };
@@ -40,6 +39,7 @@ pub(super) fn defended(input: &PlanInput<'_>, mut plan: Plan) -> Plan {
     {
         plan.journal.open_count(action);
     }
+    let is_opposed = !environment.sets_against_flag.is_empty();
     let is_synced = environment.shared.iter().any(|it| it.switches().is_some());
     let advise = |need: Need<'_>| {
         writers::of(&environment.shared, need, input.journal.completed_at, input.now)
@@ -48,7 +48,7 @@ pub(super) fn defended(input: &PlanInput<'_>, mut plan: Plan) -> Plan {
         Phase::Complete => {
             advise(Need::Resumption(&format!(", once its source does not set {FLAG} to false")))
         }
-        Phase::Preflight | Phase::Rolling if is_pending || is_synced => {
+        Phase::Preflight | Phase::Rolling if is_opposed || is_synced => {
             advise(Need::Change(&format!("leave {FLAG} out of the pod template")))
         }
         _ => Vec::new(),

@@ -1,7 +1,10 @@
 //! The facts around a cluster that only Kubernetes shows.
 
-use super::{Places, Shared};
-use std::{collections::BTreeSet, sync::Arc};
+use super::{Diagnostics, Places, Shared};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 /// The objects around the pods. It is empty for local processes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -12,6 +15,8 @@ pub struct Environment {
     pub shared: BTreeSet<Shared>,
     /// The StatefulSets whose pod template switches the Raft flag off.
     pub sets_against_flag: BTreeSet<String>,
+    /// The diagnostics of the pods whose nodes do not serve, by their names.
+    pub diagnostics: BTreeMap<String, Diagnostics>,
     /// The Lease of the operator, as `NAMESPACE/NAME`.
     pub lease: Option<String>,
     /// Why a Secret or a ConfigMap of `spec.clusterRef` cannot be used.

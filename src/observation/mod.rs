@@ -5,6 +5,7 @@
 //! reason. The planner treats an unknown part as unsafe. The facts of a node, `N`, are those of its
 //! database.
 
+pub(crate) mod diagnostics;
 mod environment;
 mod facts;
 mod places;
@@ -13,6 +14,7 @@ mod set;
 mod writer;
 
 pub use crate::stored::names::NodeName;
+pub use diagnostics::Diagnostics;
 pub use environment::Environment;
 pub(crate) use facts::NodeFacts;
 pub use group0_types::{

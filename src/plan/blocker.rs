@@ -390,11 +390,11 @@ blockers! {
         budgets.join(", ")
     )),
 
-    /// A pod cannot run with its present template. Ends when the template is corrected: the pod is
-    /// then replaced at once.
+    /// A pod cannot be scheduled, or its container cannot start. Ends when that cause is gone. After a
+    /// correction of the template, the pod is replaced at once.
     PodBroken { node: NodeName, why: String }: ByItself => row(format!(
-        "{node} cannot run with its pod template: {why}. Correct the template. The operator then \
-         recreates the pod"
+        "{node} cannot run: {why}. If its pod template is the cause, correct the template. The \
+         operator then recreates the pod"
     )).of(node),
     /// A pod does not run. Ends when it runs again, or when its node is found to be [permanently
     /// lost](../node/stalls.md#nodedownrestartable).
@@ -472,12 +472,11 @@ blockers! {
             releases[0], releases[1]
         )).of(node),
     /// The nodes report a host that does not run in any pod of the StatefulSets. Ends when the host
-    /// is [removed](../node/remove-a-node.md), or when this `Group0Upgrade` is replaced by one
-    /// that also names the host's StatefulSet.
+    /// is [removed](../node/remove-a-node.md), or when `spec.clusterRef.statefulSets` also names the
+    /// host's StatefulSet.
     ForeignMembers { by: NodeName, host: HostId }: ByRepair => row(format!(
         "{by} knows host {host}, which does not run in any pod of the listed StatefulSets. If the \
-         host runs elsewhere, delete this Group0Upgrade and create one that names all \
-         StatefulSets. If the host is permanently lost, remove it from the cluster"
+         host runs in another StatefulSet, add that to spec.clusterRef.statefulSets. If the host is permanently lost, remove it from the cluster"
     )).of(by).how_to("node/remove-a-node"),
     /// A node is in recovery mode. Ends when [its recovery is
     /// finished](../node/recover-by-hand.md#put-one-node-into-recovery-and-take-it-out).

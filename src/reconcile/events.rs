@@ -2,8 +2,9 @@
 
 use super::status::faults::SECRET_UNUSABLE;
 use crate::{
-    crd::{Group0Upgrade, Group0UpgradeStatus, HealthFinding, HealthStatus, Run},
+    crd::{Group0Upgrade, Group0UpgradeStatus, HealthFinding, HealthStatus, NodeStatus, Run},
     members::faults,
+    observation::UpgradeState,
     plan::{
         Plan,
         act::Event,
@@ -112,12 +113,19 @@ pub(super) fn of_transitions(
             "True" => add("QuorumReached", false, message),
             // That finding has an event of its own.
             "False" if findings.any(|finding| finding.code == Code::QuorumLost.name()) => {}
+            // A group that is being formed has had no quorum to lose.
+            "False" if former != "True" && now.nodes.iter().any(is_upgrading) => {}
             "False" => add("QuorumLost", true, message),
             _ => add("QuorumUnknown", false, message),
         }
     }
 
     events
+}
+
+fn is_upgrading(node: &NodeStatus) -> bool {
+    let states = [UpgradeState::PreRaft, UpgradeState::Synchronize].map(UpgradeState::name);
+    node.upgrade_state.as_deref().is_some_and(|state| states.contains(&state))
 }
 
 fn condition<'a>(status: &'a Group0UpgradeStatus, kind: &str) -> Option<&'a Condition> {

@@ -2,7 +2,7 @@
 
 use super::{
     facts::gossip_key::{GOSSIP_KEY, GossipKey},
-    instance::{Configuration, InEffect},
+    instance::{Configuration, InEffect, SnitchFile},
     release::{
         Release,
         ignored_keys::{is_ignored, real_name},
@@ -48,6 +48,7 @@ impl Configuration {
             is_writable: true,
             is_missing: false,
             shared: None,
+            snitch: SnitchFile::default(),
         }
     }
 

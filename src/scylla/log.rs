@@ -1,7 +1,10 @@
 //! Finds in the log of a server why it has ended.
 
 use super::instance::StartFailure;
-use crate::text::shortened;
+use crate::{
+    observation::diagnostics::ECHOES,
+    text::{secrets, shortened},
+};
 
 /// The first line of a server's log, and the signs of its end.
 pub(crate) const START: &str = "Scylla version";
@@ -30,7 +33,7 @@ pub(crate) fn is_end(line: &str) -> bool {
 pub(crate) fn lines(log: &str) -> Vec<String> {
     log.lines()
         .filter(|line| !matches!(line.trim(), "" | "--"))
-        .map(|it| shortened(it, 300))
+        .map(|line| shortened(&secrets::leave_out(line).0, 300))
         .collect()
 }
 
@@ -63,8 +66,6 @@ pub(crate) fn cause(lines: &[String]) -> Option<String> {
 pub(crate) fn tail(lines: &[String]) -> Option<String> {
     const LINES: usize = 3;
     const LINE_CHARS_MAX: usize = 150;
-    // These repeat the server's arguments, which may have a secret.
-    const ECHOES: [&str; 2] = ["command used:", "parsed command line options:"];
 
     // The kubelet answers with this text once the container is gone.
     if lines.last()?.starts_with("unable to retrieve container logs") {

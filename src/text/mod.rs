@@ -1,8 +1,10 @@
 //! Keeps text from servers and users as text: on a terminal, in a shell command and in CQL.
 
+pub(crate) mod kubectl;
 pub mod manual;
 pub(crate) mod outline;
 pub(crate) mod runbook;
+pub(crate) mod secrets;
 pub(crate) mod short_plan;
 pub(crate) mod yaml;
 

@@ -29,7 +29,7 @@ static PATTERNS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
 });
 
 /// Returns the text without its secrets, and their number.
-pub fn leave_out(text: &str) -> (String, usize) {
+pub(crate) fn leave_out(text: &str) -> (String, usize) {
     let (mut text, mut count) = (text.to_owned(), 0);
     for pattern in PATTERNS.iter() {
         let replace = |found: &Captures<'_>| {

@@ -20,10 +20,6 @@
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [list]
-# To see a crash under supervisord, and to quote the error of a pod that has failed in a roll.
-- apiGroups: [""]
-  resources: [pods/log]
-  verbs: [get]
 # To open the readiness gate by which spec.rollout holds scylla-operator.
 - apiGroups: [""]
   resources: [pods/status]

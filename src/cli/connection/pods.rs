@@ -18,18 +18,21 @@ use crate::{
         api::{
             credentials,
             kubeconfig::{self, Choice},
+            objects,
             server::ApiServer,
         },
         observe::{
             crashes,
+            diagnostics::Subject,
             layout::{Disks, Rack, Revisions},
             network::Network,
+            next_pod::{self, NextPod, Stop},
             scylla_operator::{self, CLUSTER_LABEL},
             server_container::server_in,
         },
         webhook,
     },
-    observation::HostId,
+    observation::{Diagnostics, HostId, diagnostics::DIAGNOSED_MAX},
     scylla::{
         container,
         facts::{
@@ -40,7 +43,7 @@ use crate::{
         instance::{Traces, Webhook, command_settings::Shell},
         recovery::refusal::{self, RecoveryReason, RestartedPod},
     },
-    text::shell_word,
+    text::{kubectl::Kubectl, shell_word},
 };
 use futures::{StreamExt as _, future::join_all, stream};
 use k8s_openapi::api::{
@@ -78,6 +81,7 @@ pub struct Found {
     /// For each pod that scylla-operator manages, the ConfigMap with its settings.
     pub(super) config_maps: BTreeMap<String, String>,
     pub(super) pods: BTreeMap<String, PodFacts>,
+    pub(super) diagnostics: BTreeMap<String, Diagnostics>,
 }
 
 impl Found {
@@ -92,6 +96,7 @@ impl Found {
             routes,
             config_maps: BTreeMap::new(),
             pods: BTreeMap::new(),
+            diagnostics: BTreeMap::new(),
         }
     }
 }
@@ -119,6 +124,8 @@ impl Namespace {
 
     /// Connects as kubectl does with these options, or with the service account of this pod.
     pub(crate) async fn chosen(choice: &Choice, name: &str) -> Result<Self, Error> {
+        Kubectl { options: choice.words(), namespace: Some(name.into()) }.choose();
+
         let client = ApiServer::chosen(choice).await.and_then(|server| server.client());
         Ok(Self::new(client.map_err(|why| kubeconfig::missing(&why))?, name, None).by(choice))
     }
@@ -278,8 +285,10 @@ impl Namespace {
         let container = pods.first().map(|pod| pod.container.clone()).unwrap_or_default();
         let (namespace, options) = (self.name.clone(), self.options.clone());
         self.add_crashes(&mut facts, &nodes, running, &container).await;
+        let diagnostics = Box::pin(self.diagnose(&pods, &nodes, running, &reference)).await;
         Found {
             nodes,
+            diagnostics,
             shell: Shell::Pod { namespace, container: container.clone(), options },
             container,
             obstacles,
@@ -378,6 +387,46 @@ impl Namespace {
             }
         }
         join_all(reads).await;
+    }
+
+    /// Returns the diagnostics of the pods whose nodes do not answer.
+    async fn diagnose(
+        &self,
+        candidates: &[Candidate],
+        nodes: &[Node],
+        running: &[Pod],
+        reference: &ClusterRef,
+    ) -> BTreeMap<String, Diagnostics> {
+        let is_unresponsive = |candidate: &&Candidate| {
+            nodes.iter().any(|node| node.name == candidate.pod && node.is_unresponsive())
+        };
+
+        let mut reads = Vec::new();
+        for candidate in candidates.iter().filter(is_unresponsive).take(DIAGNOSED_MAX) {
+            reads.push(async move {
+                let cluster =
+                    ClusterRef { container: candidate.container.clone(), ..reference.clone() };
+                let subject = Subject {
+                    client: &self.client,
+                    cluster: &cluster,
+                    namespace: &self.name,
+                    set: &candidate.set,
+                    name: &candidate.pod,
+                    pod: running.iter().find(|pod| pod.name_any() == candidate.pod),
+                };
+                (candidate.pod.clone(), subject.read().await)
+            });
+        }
+        join_all(reads).await.into_iter().collect()
+    }
+
+    /// Asks Kubernetes whether it would bring this pod back.
+    pub(super) async fn next_pod(&self, name: &str) -> NextPod {
+        match objects::find(Api::<Pod>::namespaced(self.client.clone(), &self.name), name).await {
+            Ok(Some(pod)) => next_pod::check(&self.client, &pod, Stop::Restart).await,
+            Ok(None) => NextPod::Unknown(format!("The pod {name} has just been deleted.")),
+            Err(error) => NextPod::Unknown(error),
+        }
     }
 
     /// Returns the way to a pod of this namespace.

@@ -24,12 +24,13 @@ use crate::{
         wire,
     },
     error::Error,
-    kubernetes::api::kubeconfig::Choice,
+    kubernetes::{api::kubeconfig::Choice, observe::next_pod::NextPod},
+    observation::diagnostics::DIAGNOSED_MAX,
     plan::finding::RefusalCode,
     scylla::{
         facts::{
             answer::{Node, ReadFailure},
-            cluster::Downtime,
+            cluster::{Downtime, UnusableFile},
             details::{Details, questions},
             fact::Fact,
             node::Table,
@@ -37,13 +38,13 @@ use crate::{
             rehearsal,
         },
         findings::STUCK_AFTER,
-        instance::{Service, Webhook},
+        instance::{Configuration, Service, Webhook},
         procedure::commands::Commands,
         recovery::refusal::RecoveryReason,
     },
-    servers::host::{hooks::Hooks, inspections},
+    servers::host::{self, hooks::Hooks, inspections},
 };
-use futures::{StreamExt as _, stream};
+use futures::{StreamExt as _, future::join_all, stream};
 use k8s_openapi::jiff::SignedDuration;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -189,6 +190,12 @@ impl Source {
         }
     }
 
+    /// Asks Kubernetes whether it would bring these pods back.
+    pub async fn next_pods(&self, names: &[String]) -> Vec<NextPod> {
+        let Place::Namespace(namespace) = &self.place else { return Vec::new() };
+        stream::iter(names).map(|name| namespace.next_pod(name)).buffered(AT_ONCE).collect().await
+    }
+
     /// Whether another reading can have another result.
     pub const fn is_live(&self) -> bool {
         !matches!(self.place, Place::File(_))
@@ -272,15 +279,30 @@ impl Source {
             let host = answering.clone().find(|node| node.name == *name).and_then(|it| it.host_id);
             downtimes.extend(host.zip(seen.downtime.map(|(from, until)| Downtime { from, until })));
 
-            let Some(file) = seen.file().and_then(FileOptions::of_file) else { continue };
-            let running = host.and_then(|host| cluster_facts.vitals.get(&host)?.options.as_ref());
-
             // Under another unit, or in a container, the server may have another file.
-            if matches!(seen.service, Some(Service::Runs(_)))
-                || running.is_some_and(|it| it.has_address_of(&file))
-            {
-                cluster_facts.files.insert(name.clone(), file);
-            }
+            let running = host.and_then(|host| cluster_facts.vitals.get(&host)?.options.as_ref());
+            let is_own = |file: &&Configuration| {
+                matches!(seen.service, Some(Service::Runs(_)))
+                    || running
+                        .is_some_and(|options| options.has_address_of(&FileOptions::of(&file.keys)))
+            };
+
+            let unusable = match seen.file().filter(is_own) {
+                Some(Configuration { place, invalid_line: Some(line), .. }) => {
+                    UnusableFile::InvalidYaml { path: place.clone(), line: *line }
+                }
+                Some(file) => {
+                    cluster_facts
+                        .files
+                        .extend(FileOptions::of_file(file).map(|it| (name.clone(), it)));
+                    continue;
+                }
+                None => UnusableFile::Unread(match seen.unread() {
+                    Some(error) => error.clone(),
+                    None => "systemd does not show which file the server uses".into(),
+                }),
+            };
+            cluster_facts.unusable_files.insert(name.clone(), unusable);
         }
 
         downtimes.retain(|_, it| it.length() >= Downtime::MIN && it.is_recent(cluster_facts.at));
@@ -334,6 +356,7 @@ impl Source {
         for mut found in all {
             let mut cluster_facts = sampler.cluster_facts(std::mem::take(&mut found.nodes));
             cluster_facts.pods = std::mem::take(&mut found.pods);
+            cluster_facts.diagnostics = std::mem::take(&mut found.diagnostics);
             let stillness = sampler.stillness();
             let wanted = Wanted {
                 // A file must serve every command, and the pre-stop check reads most.
@@ -360,6 +383,8 @@ impl Source {
                 add_details(sampler.access, &mut cluster).await;
             }
             if self.is_on_machines() && self.reads_files {
+                Box::pin(add_diagnostics(sampler.access, &mut cluster)).await;
+
                 let downtimes = Box::pin(self.add_files(&mut cluster)).await;
                 if purpose == Purpose::Health && !downtimes.is_empty() {
                     Box::pin(add_downtimes(&sampler, &mut cluster, downtimes)).await;
@@ -369,6 +394,22 @@ impl Source {
         }
         Ok(clusters)
     }
+}
+
+/// Adds the diagnostics of the servers whose nodes do not answer, as far as ssh reaches them.
+async fn add_diagnostics(
+    access: &Access,
+    ClusterReading { found, cluster_facts, .. }: &mut ClusterReading,
+) {
+    let hooks = &Hooks::default();
+    let read = async |node: &Node| {
+        let host = host::Host { access, hooks, route: found.routes.get(&node.name)? };
+        Some((node.name.clone(), host.diagnose().await?))
+    };
+
+    let unresponsive = cluster_facts.nodes.iter().filter(|node| node.is_unresponsive());
+    let all = join_all(unresponsive.take(DIAGNOSED_MAX).map(read)).await;
+    cluster_facts.diagnostics.extend(all.into_iter().flatten());
 }
 
 /// The operations are read again, because only now they include the grace periods of the tables.

@@ -11,12 +11,13 @@ use crate::{
         terminal::{self, Output, text_width, wrapped},
     },
     error::Error,
+    kubernetes::observe::next_pod::NextPod,
     scylla::{
         cluster::view::View,
         findings::{self, STUCK_AFTER},
         stop_check::{
             self, StopCheck,
-            verdict::{StopReason, Verdict},
+            verdict::{StopCode, StopReason, Verdict, WarningCode},
         },
     },
     text::{listed, printable, printable_json, span},
@@ -37,6 +38,8 @@ pub(crate) enum Question<'a> {
 
 struct Answer {
     hosts: BTreeSet<Uuid>,
+    /// The pods that would stop, and whose nodes are not down already.
+    running_pods: Vec<String>,
     /// The subject of the question, as in `stop 10.0.0.1`.
     deed: String,
     verdict: Verdict,
@@ -57,7 +60,9 @@ pub(crate) async fn answer(
         for cluster in clusters.iter_mut().filter(|_| matches!(question, Question::Remove(_))) {
             source.add_volumes(cluster).await;
         }
-        let answer = question.judge(&clusters, &source).await?;
+        let mut answer = question.judge(&clusters, &source).await?;
+        answer.add_next_pods(&source).await;
+
         let Some(StopReason { message, .. }) = answer.verdict.reasons.first() else {
             break answer;
         };
@@ -78,6 +83,16 @@ pub(crate) async fn answer(
 }
 
 impl Answer {
+    async fn add_next_pods(&mut self, source: &Source) {
+        for next in source.next_pods(&self.running_pods).await {
+            match next {
+                NextPod::Returns => {}
+                NextPod::Blocked(reason) => self.verdict.refuse(StopCode::Unhealthy, reason),
+                NextPod::Unknown(reason) => self.verdict.warn(WarningCode::Configuration, reason),
+            }
+        }
+    }
+
     fn json(&self) -> String {
         let Verdict { reasons, covers, warnings } = &self.verdict;
         let is_ok = reasons.is_empty();
@@ -132,6 +147,7 @@ impl Question<'_> {
                 let verdict = stop_check::doubts(&findings::of_unread(&cluster.cluster_facts));
                 answers.push(Answer {
                     hosts: BTreeSet::new(),
+                    running_pods: Vec::new(),
                     deed: deed.into(),
                     verdict,
                     at: cluster.cluster_facts.at,
@@ -178,7 +194,15 @@ impl Question<'_> {
             }
             _ => ("stop", gate.stop(&hosts)),
         };
+
+        let running = view.those(|member| {
+            matches!(self, Self::Stop(_))
+                && hosts.contains(&member.host_id)
+                && !member.state.is_dead()
+                && view.cluster_facts.pods.contains_key(&member.node)
+        });
         Answer {
+            running_pods: running.iter().map(|member| member.node.clone()).collect(),
             hosts,
             deed: format!("{verb} {}", listed(&names)),
             verdict,

@@ -2,7 +2,7 @@
 
 use super::judged::Judged;
 use crate::{
-    cli::terminal::{Layout, Style, table, wrapped},
+    cli::terminal::{self, Layout, Style, table, wrapped},
     plan::finding::{Code, Severity},
     scylla::{
         cluster::{
@@ -181,13 +181,19 @@ fn finding(judged: &Judged<'_>, finding: &Finding, follows: bool, layout: Layout
         &layout.colours.paint(style, &title),
         1,
     );
-    for (label, part) in
-        [("", &finding.message), ("Seen: ", &finding.evidence), ("Next: ", &finding.remedy)]
-    {
-        if !part.is_empty() {
-            text += &wrapped(&format!("{label}{part}"), indent, indent, layout.width);
-        }
+    let paragraph = |label: &str, part: &str| match part {
+        "" => String::new(),
+        _ => wrapped(&format!("{label}{part}"), indent, indent, layout.width),
+    };
+    text += &paragraph("", &finding.message);
+    text += &paragraph("Seen: ", &finding.evidence);
+    for quotes in finding.diagnostics.chunk_by(|a, b| a.node == b.node).take(REPEATS_MAX) {
+        text += &paragraph("From ", &format!("{}:", quotes[0].node));
+        text +=
+            &terminal::diagnostics(quotes.iter().map(|quote| &quote.line), indent, layout.width);
     }
+    text += &paragraph("Next: ", &finding.remedy);
+
     // A command is never wrapped, because people copy it.
     for same in judged.commands(finding).chunk_by(|a, b| a.1 == b.1).take(COMMANDS_MAX) {
         let (nodes, command) = (same.iter().map(|it| it.0), printable(&same[0].1));

@@ -9,13 +9,15 @@ use crate::{
     crd::{Dialect, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase, UnresponsiveHostStatus},
     members::faults,
     plan::{
-        blocker::{Blocker, Ends},
+        blocker::{Blocker, BlockerKind, Ends},
         finding::{Code, Severity},
+        timing::signed,
     },
     scylla::cluster::absence,
-    text::listed,
+    text::{kubectl, listed},
 };
 use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt as _;
 use serde::Serialize;
 use std::time::Duration;
 
@@ -85,15 +87,15 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
         } else if reason == "DryRun" && requires_action(&status) {
             offer("the cluster needs a person", command(object, "health"))
         } else {
-            wait(ends, reason)
+            instead_of_waiting(object, &status, ends, now).unwrap_or_else(|| wait(ends, reason))
         });
     }
     advice.splice(
         0..0,
-        status
-            .other_writers
-            .iter()
-            .map(|it| Advice { text: it.text(), command: it.command.clone() }),
+        status.other_writers.iter().map(|it| Advice {
+            text: it.text(),
+            command: it.command.as_deref().map(kubectl::completed),
+        }),
     );
     advice.extend(mistaken_declarations(object, &status));
     let cluster = &object.spec.cluster_ref;
@@ -140,6 +142,42 @@ fn ends(status: &Group0UpgradeStatus) -> Option<Ends> {
         Ends::ByItself if is_lasting => Ends::ByRepair,
         other => *other,
     })
+}
+
+/// Calls no wait intended while a node cannot run, or while nothing moves and no end is stated.
+fn instead_of_waiting(
+    object: &Group0Upgrade,
+    status: &Group0UpgradeStatus,
+    ends: Ends,
+    now: Timestamp,
+) -> Option<Advice> {
+    if ends == Ends::ByDecision {
+        return None;
+    }
+
+    if let Some(node) = status.nodes.iter().find(|node| node.fault().is_some()) {
+        let pod = &node.pod_name;
+        let describe = format!("kubectl describe -n {} pod/{pod}", object.namespace()?);
+        let text = format!("remove the fault that keeps {pod} from running. To see more");
+        return Some(offer(
+            &text,
+            if node.pod_uid.is_some() { describe } else { command(object, "health") },
+        ));
+    }
+
+    let is_open_ended = matches!(
+        BlockerKind::of(&status.blocked_by),
+        Some(BlockerKind::RolloutWaits | BlockerKind::RecoveryStepRunning)
+    );
+    let expected_end = status.recovery.as_ref().and_then(|recovery| recovery.expected_end.as_ref());
+    let since = status.last_progress_at.as_ref()?.0;
+    let is_idle = now.duration_since(since) >= signed(object.spec.deadlines.no_progress.into());
+    if !is_open_ended || !is_idle || expected_end.is_some_and(|end| end.0 > now) {
+        return None;
+    }
+
+    let text = format!("the operator has seen no progress since {since:.0}. To see more");
+    Some(offer(&text, command(object, "health")))
 }
 
 fn wait(ends: Ends, reason: &str) -> Advice {
@@ -205,15 +243,12 @@ fn losses(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
 /// Suggests `confirm-alive` for hosts that are declared lost but answer. Such a declaration ends by
 /// itself, but its entry stays in the spec.
 fn mistaken_declarations(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Vec<Advice> {
-    // A recovery has removed these, so they are not unresponsive. The status of their pods still has their ids.
-    let recovery = status.journal.iter().filter_map(|journal| journal.recovery_state());
-    let removed: Vec<_> =
-        recovery.flat_map(|last| last.settled_hosts()).map(|host| host.to_string()).collect();
+    // The status of a pod keeps the id of its last host, also if that is dead.
     let is_mistaken = |id: &String| {
         object.spec.recovery.confirm_dead.iter().any(|dead| dead.host_id == *id)
-            && !removed.contains(id)
-            && status.silent.iter().all(|lost| lost.host_id != *id)
+            && status.members.iter().any(|member| member.host_id == *id && member.answers)
     };
+
     let nodes = status.nodes.iter().filter(|node| node.host_id.as_ref().is_some_and(is_mistaken));
     let withdraw = |NodeStatus { pod_name, .. }: &NodeStatus| {
         let text = format!("{pod_name} is declared lost, but answers. Withdraw the declaration");
@@ -222,6 +257,6 @@ fn mistaken_declarations(object: &Group0Upgrade, status: &Group0UpgradeStatus) -
     nodes.map(withdraw).collect()
 }
 
-fn offer(text: &str, command: String) -> Advice {
-    Advice { text: text.into(), command: Some(command) }
+fn offer(text: &str, command: impl AsRef<str>) -> Advice {
+    Advice { text: text.into(), command: Some(kubectl::completed(command.as_ref())) }
 }

@@ -10,6 +10,7 @@ use crate::{
         server::ApiServer,
         upgrades::{self, Listed},
     },
+    text::kubectl::Kubectl,
 };
 use hyper::Request;
 use k8s_openapi::api::authentication::v1::SelfSubjectReview;
@@ -37,6 +38,8 @@ impl Cluster {
     /// Connects with the chosen kubeconfig and context.
     pub async fn connect(place: &Place) -> Result<Self, Error> {
         let choice = place.choice();
+        Kubectl { options: choice.words(), namespace: place.namespace.clone() }.choose();
+
         let chosen = ApiServer::chosen(&choice).await;
         let mut api_server = chosen.map_err(|why| kubeconfig::missing(&why))?;
 

@@ -24,6 +24,9 @@ const BAR: usize = 24;
 /// The width of the labels, in columns.
 const LABEL: usize = 11;
 
+/// The most nodes whose diagnostics are shown. JSON has all.
+const DIAGNOSED_MAX: usize = 3;
+
 /// One upgrade on one screen.
 pub fn text(view: &View, now: Timestamp, layout: Layout) -> String {
     let phase = if view.lacks_operator {
@@ -63,7 +66,7 @@ pub fn text(view: &View, now: Timestamp, layout: Layout) -> String {
     }
     if let Some(class) = &view.stall {
         let evidence = view.evidence.as_deref().unwrap_or_default();
-        let is_shown = |wait: &Wait| wait.message.starts_with(evidence.trim_end_matches('.'));
+        let is_shown = |wait: &Wait| wait.message.contains(evidence.trim_end_matches('.'));
         let is_repeated = view.waits_for.as_ref().is_some_and(is_shown);
         let evidence = if is_repeated { String::new() } else { format!(": {evidence}") };
         text += &field("stalled", &format!("{class}{evidence}"), layout);
@@ -72,6 +75,10 @@ pub fn text(view: &View, now: Timestamp, layout: Layout) -> String {
     }
     if let Some(result) = &view.result {
         text += &field("result", result, layout);
+    }
+    for node in view.nodes.iter().filter(|node| !node.diagnostics.is_empty()).take(DIAGNOSED_MAX) {
+        text += &field("seen", &format!("{} does not serve:", node.pod), layout);
+        text += &terminal::diagnostics(node.diagnostics.iter(), &" ".repeat(LABEL), layout.width);
     }
     for (number, advice) in view.advice.iter().enumerate() {
         let label = if number == 0 { "to do" } else { "" };

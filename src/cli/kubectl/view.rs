@@ -8,9 +8,11 @@ use super::{
 };
 use crate::{
     crd::{
-        Dialect, FindingStatus, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase, Protection,
+        Diagnostic, Dialect, FindingStatus, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase,
+        Protection,
     },
     reconcile::{database::profile, status::waiting_for},
+    text::kubectl,
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
@@ -115,6 +117,9 @@ pub struct Node {
     pub role: Option<&'static str>,
     /// The reason why the node waits.
     pub waits_for: Option<String>,
+    /// What Kubernetes and the log say about a node that does not serve.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub diagnostics: Vec<Diagnostic>,
 }
 
 impl View {
@@ -168,7 +173,7 @@ fn wait(status: &Group0UpgradeStatus) -> Option<Wait> {
     let node = status.nodes.iter().find(|node| node.blocked_by == reason);
     Some(Wait {
         reason: reason.to_owned(),
-        message: status.message.clone(),
+        message: kubectl::completed(&status.message),
         node: node.map(|node| node.pod_name.clone()),
     })
 }
@@ -243,6 +248,7 @@ fn node(node: &NodeStatus) -> Node {
         state: node.upgrade_state.clone(),
         topology: node.topology_state.clone(),
         role,
+        diagnostics: node.diagnostics.clone(),
         waits_for: Some(node.blocked_by.clone()).filter(|reason| !reason.is_empty()),
     }
 }

@@ -11,6 +11,7 @@ use crate::{
     cli::terminal::{self, text_width, wrapped},
     crd::{Group0Upgrade, PERSON},
     error::Error,
+    text::kubectl,
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::{
@@ -62,7 +63,7 @@ pub async fn run(
         return Ok(0);
     }
     if let Some(why) = objection(&object, &change, consent) {
-        eprintln!("{why}; nothing was changed");
+        eprintln!("{}; nothing was changed", kubectl::completed(&why));
         return Ok(REFUSED);
     }
     write(cluster, object, request, change).await

@@ -5,6 +5,7 @@
 pub(crate) mod caches;
 pub(crate) mod capacity;
 pub(crate) mod crashes;
+pub(crate) mod diagnostics;
 pub(crate) mod followed;
 pub(crate) mod group0_node;
 pub(crate) mod instances;
@@ -13,8 +14,10 @@ pub(crate) mod layout;
 pub(crate) mod measurements;
 pub(crate) mod member_volumes;
 pub(crate) mod network;
+pub(crate) mod next_pod;
 pub(crate) mod pod;
 pub(crate) mod protected_sets;
+pub(crate) mod quantity;
 pub(crate) mod reader;
 pub(crate) mod readiness;
 pub(crate) mod scylla;

@@ -99,7 +99,7 @@ pub(crate) fn has_condition(pod: &ApiPod, kind: &str) -> bool {
     condition(pod, kind).is_some_and(|condition| condition.status == "True")
 }
 
-fn condition<'a>(pod: &'a ApiPod, kind: &str) -> Option<&'a PodCondition> {
+pub(super) fn condition<'a>(pod: &'a ApiPod, kind: &str) -> Option<&'a PodCondition> {
     let conditions = pod.status.as_ref()?.conditions.as_ref()?;
     conditions.iter().find(|condition| condition.type_ == kind)
 }
@@ -186,7 +186,7 @@ fn state(pod: &ApiPod, context: &PodContext) -> PodState {
 }
 
 /// Returns why a container cannot start, if waiting does not help.
-fn start_failure(state: &ContainerState) -> Option<String> {
+pub(super) fn start_failure(state: &ContainerState) -> Option<String> {
     let waiting = state.waiting.as_ref()?;
     let reason = waiting.reason.as_deref()?;
     if !BROKEN.contains(&reason) {
@@ -216,7 +216,7 @@ pub(crate) fn failing_init_container(pod: &ApiPod) -> Option<String> {
     statuses.iter().find(has_failed).map(|status| status.name.clone())
 }
 
-fn unschedulable(pod: &ApiPod, now: Timestamp) -> Option<String> {
+pub(super) fn unschedulable(pod: &ApiPod, now: Timestamp) -> Option<String> {
     let scheduling = condition(pod, "PodScheduled")?;
     if scheduling.status != "False" {
         return None;

@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::{Node, NodeSelectorTerm, PersistentVolume};
 use kube::ResourceExt as _;
 use std::sync::Arc;
 
-const HOSTNAME: &str = "kubernetes.io/hostname";
+pub(super) const HOSTNAME: &str = "kubernetes.io/hostname";
 
 /// Whether this volume is lost, because every Kubernetes node that can use it is out of service.
 ///
@@ -46,6 +46,14 @@ pub(crate) fn is_local(volume: &PersistentVolume) -> bool {
         || spec.host_path.is_some()
         || labels
             .any(|it| matches!(it.key.rsplit('/').next(), Some("hostname" | "node" | "nodename")))
+}
+
+/// Returns the hostname of the one Kubernetes node that can use this volume, if it names one.
+pub(super) fn hostname(volume: &PersistentVolume) -> Option<&String> {
+    let required = volume.spec.as_ref()?.node_affinity.as_ref()?.required.as_ref()?;
+    let [term] = &required.node_selector_terms[..] else { return None };
+    let [name] = &kubernetes_nodes(term)?[..] else { return None };
+    Some(name)
 }
 
 /// Returns the names of the Kubernetes nodes that this selector term allows, or `None` if the term

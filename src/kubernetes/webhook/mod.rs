@@ -25,7 +25,11 @@ pub(super) use server::serve;
 use super::{
     api::objects::find,
     metrics::Metrics,
-    observe::{pod, server_container::container_of},
+    observe::{
+        next_pod::{self, Stop},
+        pod,
+        server_container::container_of,
+    },
 };
 use crate::{
     crd::Dialect,
@@ -105,6 +109,10 @@ impl Webhook {
             listing?;
 
             let object = object.as_ref().map_err(String::clone)?;
+            if pod::is_running(&guarded, &container_of(&guarded, &object.spec.cluster_ref)) {
+                next_pod::check(&self.client, &guarded, Stop::Drain).await.unless_blocked()?;
+            }
+
             match object.spec.cluster_ref.dialect {
                 Dialect::Group0 => {
                     self.judge_node(&NodeEviction { object, pod }, &guarded, is_dry_run).await

@@ -6,7 +6,7 @@ use crate::{
         Plan,
         blocker::Blocker,
         finding::{Code, FindingSummary, Severity},
-        report::ClusterReport,
+        report::{ClusterReport, NodeReport},
     },
 };
 
@@ -66,5 +66,15 @@ pub(super) fn is_whole(plan: &Plan, cluster: &ClusterReport) -> bool {
         .nodes
         .values()
         .all(|it| it.answer.as_ref().is_some_and(|it| it.does_not_see.is_empty()));
-    plan.report.health.as_ref().is_none_or(|it| !cluster.is_degraded && see_all && !has_problem(it))
+
+    let is_well = match &plan.report.health {
+        Some(health) => see_all && !has_problem(health),
+        // Each member of `group0-node` votes, so a new one is not done before it does.
+        None => cluster.nodes.values().all(is_voter),
+    };
+    is_well && !cluster.is_degraded
+}
+
+fn is_voter(node: &NodeReport) -> bool {
+    node.answer.iter().flat_map(|answer| &answer.raft).any(|raft| raft.voter)
 }

@@ -2,7 +2,7 @@
 
 use super::{MAX_MESSAGE_CHARS, bounded, cut, rollout};
 use crate::{
-    crd::{Phase, Protection},
+    crd::{NodeStatus, Phase, Protection},
     observation::Observation,
     plan::{
         Plan,
@@ -10,16 +10,26 @@ use crate::{
         patch,
         report::ClusterReport,
     },
-    text::manual,
+    text::{manual, shortened},
 };
 use serde_json::json;
 
-pub(super) fn of(plan: &Plan, cluster: &ClusterReport) -> String {
-    let Some(first) = plan.report.blockers.first() else { return without_wait(plan) };
+/// The quote of a fault leaves room for the next step. `status.nodes` has all of it.
+const FAULT_CHARS_MAX: usize = 220;
+
+pub(super) fn of(plan: &Plan, cluster: &ClusterReport, nodes: &[NodeStatus]) -> String {
+    let Some(first) = plan.report.blockers.first() else {
+        return bounded(&after_fault(nodes, without_wait(plan)));
+    };
 
     let mut text = of_wait(plan, first);
     if let Some(remark) = &plan.report.status.remark {
         text = format!("{text}. {remark}");
+    }
+
+    // A recovery has its own words for the nodes that it waits for, and needs all the room.
+    if !matches!(first, Blocker::AwaitingApproval { .. }) && !first.refuses_recovery() {
+        text = after_fault(nodes, text);
     }
 
     match &cluster.page {
@@ -28,6 +38,16 @@ pub(super) fn of(plan: &Plan, cluster: &ClusterReport) -> String {
             cut(text.trim_end_matches('.'), MAX_MESSAGE_CHARS - link.len()) + &link
         }
         None => bounded(&text),
+    }
+}
+
+/// Puts the worst fact first: the reason why a node cannot run.
+fn after_fault(nodes: &[NodeStatus], text: String) -> String {
+    match nodes.iter().find_map(|node| Some((&node.pod_name, node.fault()?))) {
+        Some((pod, fault)) if !text.contains(&fault.message) => {
+            format!("{pod} cannot run ({}); {text}", shortened(&fault.to_string(), FAULT_CHARS_MAX))
+        }
+        _ => text,
     }
 }
 

@@ -57,6 +57,9 @@ pub fn render(
     let mut status = of_report(plan, cluster, &observed.object, before, now);
     status.operator_lease.clone_from(&observed.environment.lease);
 
+    nodes::add_diagnostics(&mut status.nodes, &observed.environment.diagnostics);
+    status.message = message::of(plan, cluster, &status.nodes);
+
     let approval = message::approval(plan, observed);
     let facts = Facts { plan, cluster, message: &status.message, approval: approval.as_deref() };
     status.conditions = conditions::all(facts, before, observed.object.generation, now);
@@ -96,7 +99,6 @@ fn of_report(
         progress: format!("{}/{}", cluster.done, cluster.nodes.len()),
         step: step(plan),
         blocked_by: first.map_or_else(String::new, |why| why.code().into()),
-        message: message::of(plan, cluster),
         findings: plan
             .report
             .blockers

@@ -3,7 +3,7 @@
 use super::cut;
 use crate::{
     crd::{Group0UpgradeStatus, NodeStatus},
-    observation::NodeName,
+    observation::{Diagnostics, NodeName},
     plan::{
         Plan,
         blocker::Blocker,
@@ -11,6 +11,7 @@ use crate::{
     },
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use std::collections::BTreeMap;
 
 /// The maximum number of host ids in `doesNotSee`. Further hosts are only counted.
 const MAX_NOT_SEEN: usize = 10;
@@ -61,6 +62,13 @@ fn one(plan: &Plan, name: &NodeName, node: &NodeReport, old: Option<&NodeStatus>
     status.message =
         blocked.map_or_else(String::new, |why| cut(&why.to_string(), MAX_NODE_MESSAGE_CHARS));
     status
+}
+
+pub(super) fn add_diagnostics(nodes: &mut [NodeStatus], all: &BTreeMap<String, Diagnostics>) {
+    for node in nodes {
+        node.diagnostics =
+            all.get(&node.pod_name).map_or(Vec::new(), |found| found.lines().to_vec());
+    }
 }
 
 fn fill(status: &mut NodeStatus, node: &NodeAnswer) {

@@ -409,11 +409,16 @@ impl<'a> Classifier<'a> {
             return State::Down;
         }
 
-        if self.is_starting(member, standing) {
+        // A node that cannot run is in no restart, however recent its stop.
+        let is_blocked = is_dead && cluster_facts.fault(&member.node).is_some();
+        if !is_blocked && self.is_starting(member, standing) {
             return State::Restarting;
         }
         if is_dead && is_silent {
             return State::Frozen;
+        }
+        if is_blocked {
+            return State::Down;
         }
 
         // A node that still joins has not opened its CQL port yet, and sends heartbeats.

@@ -33,6 +33,13 @@ pub struct Api {
     pub is_local: bool,
 }
 
+impl Node {
+    /// Whether it gives no answer at all. One that refuses the credentials serves other clients.
+    pub(crate) const fn is_unresponsive(&self) -> bool {
+        matches!(self.answer, Err(ReadFailure::Other(_) | ReadFailure::NoMember(_)))
+    }
+}
+
 impl Api {
     pub(crate) fn mode(&self) -> Option<Mode> {
         self.mode.as_deref().map(Mode::read)

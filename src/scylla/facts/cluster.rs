@@ -11,7 +11,8 @@ use super::{
     quorum,
 };
 use crate::{
-    observation::HostId,
+    crd::Diagnostic,
+    observation::{Diagnostics, HostId},
     stored::open_run::{OpenRun, RunCommand},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -55,15 +56,29 @@ pub(crate) struct ClusterFacts {
     /// The facts that Kubernetes has about each pod, by its name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub pods: BTreeMap<String, super::pod::PodFacts>,
+    /// The diagnostics of the nodes that do not answer, by their names.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub diagnostics: BTreeMap<String, Diagnostics>,
     /// The unfinished runs in the record on the servers.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub runs: Vec<OpenRun>,
     /// The `scylla.yaml` with which each node on a server would start, by the node's name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub files: BTreeMap<String, FileOptions>,
+    /// The servers that have no entry there although ssh has reached them.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub unusable_files: BTreeMap<String, UnusableFile>,
     /// Whether a roll judges the next start itself, because it changes the file and the release.
     #[serde(skip)]
     pub is_of_roll: bool,
+}
+
+/// Why the `scylla.yaml` of a server gives no options.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum UnusableFile {
+    InvalidYaml { path: String, line: u64 },
+    Unread(String),
 }
 
 /// The tables that have lost a last replica in a recovery, and are not loaded from its snapshot.
@@ -332,6 +347,11 @@ pub(crate) struct Signs {
 impl ClusterFacts {
     pub(crate) fn crash(&self, pod: &str) -> Option<&String> {
         self.pods.get(pod)?.crash.as_ref()
+    }
+
+    /// Returns why this node cannot run now, according to its platform.
+    pub(crate) fn fault(&self, node: &str) -> Option<&Diagnostic> {
+        self.diagnostics.get(node)?.fault()
     }
 
     /// Returns the pods that may be those of a silent member, and have got a new PVC since it was last heard.

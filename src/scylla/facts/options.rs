@@ -48,6 +48,10 @@ pub(crate) const KEYS: [&str; 31] = [
 /// The name of the option, and of the parameter of `seed_provider`. `system.config` lacks it.
 pub(crate) const SEEDS: &str = "seeds";
 
+/// The names under which the values of the snitch's file stand beside the options.
+pub(crate) const DATA_CENTER: &str = "snitch.dc";
+pub(crate) const RACK: &str = "snitch.rack";
+
 /// The most characters that are kept of a value.
 const VALUE_CHARS_MAX: usize = 1000;
 
@@ -170,6 +174,12 @@ impl RunningOptions {
         let present = layout.present.as_ref().ok().map(|server| &server.arguments);
 
         for (key, value) in &next.0 {
+            // The entry point of the image writes these two into the snitch's file.
+            if key == "dc" || key == "rack" {
+                options
+                    .0
+                    .insert(if key == "dc" { DATA_CENTER } else { RACK }.into(), value.clone());
+            }
             if key != SEEDS && !KEYS.contains(&key.as_str()) {
                 continue;
             }
@@ -196,7 +206,15 @@ impl RunningOptions {
 impl FileOptions {
     /// Returns `None` for a file that is missing or broken, which has a finding of its own.
     pub fn of_file(file: &Configuration) -> Option<Self> {
-        (!file.is_missing && file.invalid_line.is_none()).then(|| Self::of(&file.keys))
+        if file.is_missing || file.invalid_line.is_some() {
+            return None;
+        }
+
+        let mut options = Self::of(&file.keys);
+        for (key, value) in [(DATA_CENTER, &file.snitch.data_center), (RACK, &file.snitch.rack)] {
+            options.0.extend(value.as_deref().map(|value| (key.to_owned(), kept(value))));
+        }
+        Some(options)
     }
 
     pub fn of(keys: &Keys) -> Self {

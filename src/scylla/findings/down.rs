@@ -20,6 +20,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The ways in which a member is dead. The findings have this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Cause {
+    /// Its platform reports a fault, with which it cannot run.
+    Blocked,
     Off,
     /// It is off, and has not announced its stop.
     Failed,
@@ -87,6 +89,7 @@ impl Cluster<'_> {
 
             None if self.lacks_pod(member) => Cause::WithoutPod,
             None if !self.purged_tables(member).is_empty() => Cause::Outdated,
+            _ if self.cluster_facts.fault(&member.node).is_some() => Cause::Blocked,
             None if self.has_failed(member) => Cause::Failed,
             None => Cause::Off,
 
@@ -127,11 +130,27 @@ impl Cluster<'_> {
         let is_recovering =
             (is_given_up && self.cluster_facts.has_open_recovery()) || self.is_recovering();
         let if_lost = self.if_lost(members, is_recovering);
+        let is_in_pods = !self.cluster_facts.pods.is_empty();
 
         let (message, remedy): (&str, &str) = match cause {
             Cause::Off | Cause::Failed if is_recovering => (
                 "The node is down.",
                 &format!("Start it if it is a survivor. If it was declared lost, {if_lost}"),
+            ),
+            Cause::Blocked => (
+                "The node is down, and a fault keeps it from running.",
+                &format!(
+                    "Remove that fault{}. If the node is permanently lost, {if_lost}",
+                    if is_in_pods { "" } else { ", and then start the node" }
+                ),
+            ),
+            // Kubernetes starts a pod by itself, so a person cannot.
+            Cause::Off if is_in_pods => (
+                "The node is down.",
+                &format!(
+                    "The cause is unknown: read its log and its events. If it is permanently \
+                     lost, {if_lost}"
+                ),
             ),
             Cause::Off => {
                 ("The node is down.", &format!("Start it. If it is permanently lost, {if_lost}"))
@@ -147,8 +166,7 @@ impl Cluster<'_> {
             Cause::Outdated => ("The node is down.", ""),
             Cause::Starting => (
                 "The node is down, although its process is starting.",
-                "If you have just started it, wait. Otherwise its start hangs or crashes: read \
-                 its log, and check whether its disk is full.",
+                "If you have just started it, wait. Otherwise the cause is unknown: read its log.",
             ),
             Cause::Crashed => (
                 "The node's server has crashed, although its container runs.",
@@ -180,9 +198,9 @@ impl Cluster<'_> {
                 "Leave it to that run, or to its rollback.",
             ),
             Cause::Isolated => (
-                "The node is down, although its process runs: it was drained, or has cut itself \
-                 off.",
-                "Look for a disk error in its log, and restart it.",
+                "The node is down, although its process runs.",
+                "The cause is unknown. Look in its log for a drain or a disk error, and check the \
+                 network to its peers. After a drain or a disk error, restart it.",
             ),
             Cause::Maintenance => (
                 "The node runs in maintenance mode, so it serves neither clients nor its peers.",
@@ -208,8 +226,11 @@ impl Cluster<'_> {
 
         let finding = self.node_down(members, message, remedy)?;
         Some(match cause {
+            Cause::Off | Cause::Blocked if is_in_pods && !is_recovering => {
+                finding.on_each(&Remedy::Start).on_each(&Remedy::Log)
+            }
             Cause::Off if !is_recovering => finding.on_each(&Remedy::Start),
-            Cause::Failed if !is_recovering => {
+            Cause::Failed | Cause::Blocked if !is_recovering => {
                 finding.on_each(&Remedy::Log).on_each(&Remedy::Start)
             }
             Cause::Isolated => {

@@ -2,6 +2,7 @@
 
 use super::table::{Ban, policy};
 use crate::{
+    crd::{Diagnostic, Level},
     plan::finding::{Code, Severity},
     scylla::cluster::members::Member,
     text::listed,
@@ -10,7 +11,7 @@ use serde::Serialize;
 use std::net::IpAddr;
 use uuid::Uuid;
 
-/// Something that is wrong in a cluster, or worth a note. Only `evidence` changes while the cluster stays as it is.
+/// Something that is wrong in a cluster, or worth a note. Only `evidence` and `diagnostics` change while the cluster stays as it is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Finding {
@@ -23,6 +24,9 @@ pub(crate) struct Finding {
     pub message: String,
     /// The measurements that show it.
     pub evidence: String,
+    /// What the platform and the log say about its nodes that do not serve.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub diagnostics: Vec<NodeDiagnostic>,
     /// The next step, and its cost.
     pub remedy: String,
     /// The operations that carry the remedy out, each with the name of its node.
@@ -34,6 +38,13 @@ pub(crate) struct Finding {
     pub grade: Grade,
     #[serde(skip)]
     pub fix: Fix,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct NodeDiagnostic {
+    pub node: String,
+    #[serde(flatten)]
+    pub line: Diagnostic,
 }
 
 /// How sure a finding is. With the table, this gives its severity and what it forbids.
@@ -107,6 +118,7 @@ impl Finding {
             nodes: Vec::new(),
             message: message.into(),
             evidence: String::new(),
+            diagnostics: Vec::new(),
             remedy: String::new(),
             operations: Vec::new(),
             caused_by: None,
@@ -216,8 +228,14 @@ impl Finding {
         format!("{}: {}", title.trim_end(), self.text())
     }
 
-    /// Returns the message and the remedy as one text.
+    /// Returns the message, the worst diagnostic and the remedy as one text.
     pub fn text(&self) -> String {
-        format!("{} {}", self.message, self.remedy).trim_end().to_owned()
+        let worst = self.diagnostics.iter().min_by_key(|quote| quote.line.level);
+        let quote = match worst.filter(|quote| quote.line.level != Level::Info) {
+            Some(NodeDiagnostic { node, line }) => format!(" ({node}, {line})"),
+            None => String::new(),
+        };
+
+        format!("{}{quote} {}", self.message, self.remedy).trim_end().to_owned()
     }
 }

@@ -7,6 +7,7 @@ mod absence;
 mod answers;
 mod audit_writes;
 mod barrier;
+mod diagnostics;
 mod down;
 mod evidence;
 pub(crate) mod finding;
@@ -83,6 +84,7 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<Finding> {
     findings.extend(cluster.shortfalls());
 
     findings.extend(cluster.of_pods());
+    findings.extend(cluster.invalid_files());
     findings.extend(cluster.refused_starts());
     findings.extend(cluster.ephemeral_data());
     findings.extend(cluster.few_auth_replicas());
@@ -102,6 +104,7 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<Finding> {
     cluster.add_hosts(&mut findings);
     cluster.defer_to_runs(&mut findings);
     cluster.hold_unsafe_starts(&mut findings);
+    diagnostics::attach(cluster_facts, &mut findings);
     findings
 }
 
@@ -134,6 +137,7 @@ pub(crate) fn of_unread(cluster_facts: &ClusterFacts) -> Vec<Finding> {
         findings.push(Finding::new(Code::NoAnswer, "The cluster has no node."));
     }
 
+    diagnostics::attach(cluster_facts, &mut findings);
     findings.into_iter().map(|finding| finding.graded(Grade::Doubt)).collect()
 }
 

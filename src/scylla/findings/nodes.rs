@@ -59,8 +59,7 @@ impl Cluster<'_> {
 
     fn frozen(&self) -> Option<Finding> {
         let frozen = self.in_state(State::Frozen);
-        let message = "The node accepts connections, but answers nobody. Its process is stopped, \
-                       or its disk or its memory holds it up.";
+        let message = "The node accepts connections, but answers nobody.";
         let finding = Finding::of_members(Code::NodeFrozen, &frozen, message)?
             .shown_by(self.silence_of(&frozen));
 
@@ -70,7 +69,8 @@ impl Cluster<'_> {
             ));
         }
 
-        let remedy = "End that cause, or kill and start the node. It then replays its commit log.";
+        let remedy = "Check whether its process is paused, and its disk and its memory. Or kill \
+                      and start the node, which then replays its commit log.";
         Some(finding.remedy(remedy).on_each(&Remedy::Kill).fixed_by(Fix::Interrupt))
     }
 

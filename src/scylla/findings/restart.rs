@@ -4,7 +4,10 @@ use super::{
     Cluster,
     finding::{Finding, Fix, Grade},
 };
-use crate::{plan::finding::Code, scylla::cluster::start::Violation};
+use crate::{
+    plan::finding::Code,
+    scylla::{cluster::start::Violation, facts::cluster::UnusableFile},
+};
 use std::collections::BTreeMap;
 
 /// So many violations get a finding. Each keyspace can have one.
@@ -30,6 +33,25 @@ impl Cluster<'_> {
             let message = format!("The node would not start again: {}.", violation.cause);
             let finding = Finding::of_nodes(Code::StartRefused, nodes, message);
             findings.push(finding.remedy(self.remedy(&violation)).fixed_by(Fix::Stop));
+        }
+        findings
+    }
+
+    /// The server's parser accepts more than ours, so the user may vouch for a file.
+    pub(super) fn invalid_files(&self) -> Vec<Finding> {
+        let mut by_defect = BTreeMap::<_, Vec<_>>::new();
+        for (node, file) in &self.cluster_facts.unusable_files {
+            if let UnusableFile::InvalidYaml { path, line } = file {
+                by_defect.entry((path, line)).or_default().push(node.clone());
+            }
+        }
+
+        let mut findings = Vec::new();
+        for ((path, line), nodes) in by_defect.into_iter().take(VIOLATIONS_MAX) {
+            let message =
+                format!("{path} is no valid YAML at line {line}. The node would not start again.");
+            let finding = Finding::of_nodes(Code::InvalidYaml, nodes, message).fixed_by(Fix::Stop);
+            findings.push(finding.remedy("Correct the file. A node that runs needs no restart."));
         }
         findings
     }

@@ -77,6 +77,8 @@ pub struct Configuration {
     pub(crate) shared: Option<crate::observation::Shared>,
     /// The line at which it stops being YAML.
     pub(crate) invalid_line: Option<u64>,
+    /// The file of the snitch, which belongs to the same start.
+    pub(crate) snitch: super::SnitchFile,
 }
 
 /// The content may have passwords.

@@ -5,6 +5,7 @@ pub(crate) mod command_settings;
 mod inspection;
 mod layout;
 mod packages;
+mod snitch;
 mod space;
 mod storage;
 
@@ -14,6 +15,7 @@ pub(crate) use layout::{
     Webhook,
 };
 pub use packages::Packages;
+pub(crate) use snitch::SnitchFile;
 pub use space::Space;
 pub(crate) use storage::{Backing, Mount, PvcState, Storage};
 

@@ -112,6 +112,10 @@ pub(crate) fn cluster_facts(input: &PlanInput<'_>) -> ClusterFacts {
         ..ClusterFacts::default()
     };
 
+    if let Some(pods) = input.inventory.pods() {
+        cluster.diagnostics.clone_from(&pods.observed.environment.diagnostics);
+    }
+
     let answering = cluster.nodes.iter().filter(|node| node.answer.is_ok());
     let answering: BTreeSet<_> = answering.filter_map(|node| node.host_id).collect();
     for node in input.inventory.all_answers() {

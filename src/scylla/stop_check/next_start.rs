@@ -9,7 +9,7 @@ use crate::{
     plan::finding::Code,
     scylla::{
         cluster::{layout_reasons::REMOVE_HOOK, members::Member},
-        facts::{gossip_key::disables_raft, node::Facts, pod::PodFacts},
+        facts::{cluster::UnusableFile, gossip_key::disables_raft, node::Facts, pod::PodFacts},
         instance::{FileSource, Layout},
     },
 };
@@ -83,10 +83,22 @@ impl StopCheck<'_> {
         }
 
         let answering = || members.iter().filter(|member| member.answers());
-        let lacks_file = answering().any(|member| !cluster_facts.files.contains_key(&member.node));
-        if cluster_facts.pods.is_empty() && lacks_file {
-            let message = "The running settings stand for those of the next start. To read \
-                           scylla.yaml, add --ssh.";
+        let without_file =
+            answering().find(|member| !cluster_facts.files.contains_key(&member.node));
+        if let Some(Member { node, .. }) = without_file
+            && cluster_facts.pods.is_empty()
+        {
+            let cause = match cluster_facts.unusable_files.get(node) {
+                Some(UnusableFile::Unread(error)) => {
+                    format!("On {node}, scylla.yaml was not read: {error}")
+                }
+                Some(UnusableFile::InvalidYaml { path, .. }) => {
+                    format!("On {node}, {path} is no valid YAML")
+                }
+                None => "To read scylla.yaml, add --ssh".into(),
+            };
+            let message =
+                format!("The running settings stand for those of the next start. {cause}.");
             verdict.warn(WarningCode::Configuration, message);
         }
 

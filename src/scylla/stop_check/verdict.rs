@@ -150,7 +150,7 @@ impl Verdict {
         self.reasons.push(StopReason { code, message, cause, remedies });
     }
 
-    pub(super) fn warn(&mut self, code: WarningCode, message: impl Into<String>) {
+    pub fn warn(&mut self, code: WarningCode, message: impl Into<String>) {
         self.warnings.push(Warning { code, message: message.into() });
     }
 }

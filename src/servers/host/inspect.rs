@@ -1,7 +1,7 @@
 //! Reads the state of a server: its service, its `scylla.yaml`, its release and its disk.
 
 use super::{
-    ENDED, Host,
+    ENDED, Host, USUAL_FOLDER,
     hooks::{self, shell},
     read_in_time,
 };
@@ -141,8 +141,7 @@ impl Host<'_> {
         inspection: &mut Inspection,
         measures_data: bool,
     ) -> Result<(), String> {
-        let folder =
-            inspection.file().and_then(Configuration::data_folder).unwrap_or("/var/lib/scylla");
+        let folder = inspection.file().and_then(Configuration::data_folder).unwrap_or(USUAL_FOLDER);
         let by_ssh = async { self.manager()?.release_and_space(folder, measures_data).await };
         let [flags, mut release, mut free, data] = by_ssh.await.unwrap_or_default();
         inspection.missing_flags = Some(flags.trim().to_owned()).filter(|flags| !flags.is_empty());

@@ -1,6 +1,7 @@
 //! The one interface to the server of a node, for all commands. Each operation has two forms:
 //! [`systemd`] through ssh, and the user's [`hooks`].
 
+mod diagnostics;
 pub(crate) mod hooks;
 mod inspect;
 pub(crate) mod inspections;
@@ -39,6 +40,9 @@ pub(super) const READING_MAX: Duration = Duration::from_mins(1);
 
 /// The time for a package manager to read all its repositories twice.
 const PACKAGES_MAX: Duration = Duration::from_mins(10);
+
+/// The folder of ScyllaDB's packages for all its data.
+const USUAL_FOLDER: &str = "/var/lib/scylla";
 
 const ENDED: &str = "the server has ended";
 

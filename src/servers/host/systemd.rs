@@ -12,8 +12,9 @@ use crate::{
         },
         wire,
     },
+    observation::diagnostics::LOG_LINES,
     scylla::{
-        instance::{Configuration, Inspection, Service, StartFailure},
+        instance::{Configuration, Inspection, Service, SnitchFile, StartFailure},
         procedure::writes::{IGNORE_KEY, REPLACE_KEY},
         settings::{as_text, seeds::without_lost},
     },
@@ -137,14 +138,15 @@ impl Systemd<'_> {
         let asked_at = Timestamp::now();
         let output = self.task("inspect", &[]).await?;
 
-        // Seven lines come first. The rest is the file.
-        let mut parts = output.bytes.splitn(8, |byte| *byte == b'\n');
-        let [state, detail, process_token, last, downtime, path, access] = [(); 7]
+        // Eight lines come first. The rest is the file.
+        let mut parts = output.bytes.splitn(9, |byte| *byte == b'\n');
+        let [state, detail, process_token, last, downtime, snitch, path, access] = [(); 8]
             .map(|()| String::from_utf8_lossy(parts.next().unwrap_or_default()).into_owned());
 
         let file = match parts.next() {
             Some(bytes) if access != "none" => Ok(Configuration {
                 is_writable: access == "write",
+                snitch: SnitchFile::read(&snitch),
                 ..Configuration::new(path, bytes.into())
             }),
             _ => Err(format!("{path} does not exist, or may not be read")),
@@ -298,6 +300,12 @@ impl Systemd<'_> {
     /// Returns the last lines with one of these signs, each with some lines before it.
     pub async fn log(self, seconds: &str, signs: &[&str]) -> Result<Output, Failure> {
         self.task("log", &[("seconds", seconds), ("signs", &signs.join("\n"))]).await
+    }
+
+    /// Returns the properties of the unit and of the disk with this folder, an empty line, and the log.
+    pub async fn diagnose(self, folder: &str) -> Result<String, Failure> {
+        let variables = [("folder", folder), ("lines", &LOG_LINES.to_string())];
+        Ok(self.task("diagnose", &variables).await?.text())
     }
 
     /// `arguments` are words with blanks between them.

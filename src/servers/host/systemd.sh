@@ -35,6 +35,14 @@ settings() {
   file=${given_file:-$file}
 }
 
+# The snitch looks for its file in the folder of the variables, whatever --options-file says.
+snitch_folder() {
+  words | awk -v beside="${file%/*}" '
+    sub(/^SCYLLA_CONF=/, "") { conf = $0 }
+    sub(/^SCYLLA_HOME=/, "") { home = $0 "/conf" }
+    END { print conf ? conf : home ? home : beside }'
+}
+
 # Changes with the process, and with the file of its successor.
 precondition() {
   echo "$(cat /proc/sys/kernel/random/boot_id) $(property ExecMainStartTimestampMonotonic) $(sha256sum -- "$file" 2>&1 | cut -c-64)"
@@ -136,8 +144,8 @@ downtime() {
 
 case $task in
 inspect)
-  # Prints a line each: the state, its precondition, the claim, the mishap, the downtime, the path of the file, and
-  # its access. The content of the file follows.
+  # Prints a line each: the state, its precondition, the claim, the mishap, the downtime, the snitch's file with \r
+  # between its lines, the path of the file, and its access. The content of the file follows.
   settings
   state=busy
   if [ "$(id -u)" != 0 ] || { open_lock; flock -sn 9; }; then state=$(property ActiveState); fi
@@ -146,6 +154,8 @@ inspect)
   if [ "$state" = busy ]; then echo; else claim; fi
   mishap
   downtime
+  grep -sE '^[[:space:]]*(dc|rack)[[:space:]]*=' -- "$(snitch_folder)/cassandra-rackdc.properties" | tr '\n' '\r'
+  echo
   echo "$file"
   real=$(readlink -f -- "$file" || true)
   if [ ! -r "$file" ]; then echo none; exit; elif [ -w "$real" ] && [ -w "${real%/*}/" ]; then echo write; else echo read; fi
@@ -227,6 +237,16 @@ restart)
 log)
   journalctl --sync 2>/dev/null || true
   journalctl -u "$unit" --since "-${seconds}s" -o cat | grep -aF -B 3 -e "$signs" | tail -n 80
+  ;;
+diagnose)
+  # Prints properties of the unit, the free KiB and inodes in $folder, an empty line, and the end of the log.
+  systemctl show -p LoadState -p ActiveState -p SubState -p Result -p ExecMainCode -p ExecMainStatus -p NRestarts -p StatusText -p MainPID -- "$unit"
+  awk '$1 == "State:" { print "ProcessState=" $2 }' "/proc/$(property MainPID)/status" 2>/dev/null || true
+  # df hangs on a disk that hangs.
+  timeout 3 df -Pk -- "$folder" 2>/dev/null | awk 'NR == 2 { print "SizeKiB=" $2; print "FreeKiB=" $4 }'
+  timeout 3 df -Pi -- "$folder" 2>/dev/null | awk 'NR == 2 && $2 > 0 { print "FreeInodes=" $4 }'
+  echo
+  journalctl -q -u "$unit" -n "$lines" -o cat 2>/dev/null | cut -c-600
   ;;
 stopping)
   [ "$(property ActiveState)" = deactivating ]

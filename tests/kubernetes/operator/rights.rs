@@ -223,9 +223,17 @@ async fn die_before_an_eviction(scene: &Scene) {
     first.kill().await;
 }
 
+/// Only a node that does not serve is diagnosed.
+async fn lose_a_node(scene: &Scene) {
+    scene.upgrade(json!({"dryRun": true})).await;
+    scene.lose_machine(0);
+}
+
 /// Runs an operator that lacks `right`. Returns `right` if the operator does not report that.
 async fn is_missed(rights: Rights, right: Right) -> Option<Right> {
     let deletes = right.verb == "delete";
+    let diagnoses =
+        right.resource == "pods/log" || (right.resource == "events" && right.verb == "list");
     let scene = if deletes { Scene::with_volumes(3).await } else { Scene::new(1).await };
     if right.resource == "pods" && right.verb == "patch" {
         die_before_an_eviction(&scene).await;
@@ -241,6 +249,7 @@ async fn is_missed(rights: Rights, right: Right) -> Option<Right> {
     let run = async {
         match right.resource.as_str() {
             _ if deletes => lose_members(&scene).await,
+            _ if diagnoses => lose_a_node(&scene).await,
             "secrets" => scene.upgrade(json!({"clusterRef": {"tlsSecretRef": "client"}})).await,
             _ => run_twice(&scene).await,
         }

@@ -13,4 +13,5 @@ mod recorder;
 mod server;
 mod story;
 mod trace;
+mod truth;
 mod world;

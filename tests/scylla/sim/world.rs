@@ -4,7 +4,7 @@ use crate::sim::{
     kubernetes::Kubernetes,
     server::{Cluster, Host, Millis},
     story::Story,
-    trace,
+    trace, truth,
 };
 use group0_operator::testing::{
     crd::{ConfirmedDead, Group0UpgradeStatus},
@@ -200,6 +200,10 @@ impl<S: Story> Platform for World<S> {
         status: &Group0UpgradeStatus,
     ) -> Result<String, Failure> {
         S::write(self, status);
+        if self.missing.is_none() {
+            self.cluster.harm.extend(truth::untruth(status, &self.cluster, self.now));
+        }
+
         self.live().await;
         self.api.write(version, status)
     }

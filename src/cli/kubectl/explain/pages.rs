@@ -27,6 +27,7 @@ pages! {
     "operator/exit-codes",
     "operator/gitops",
     "operator/guards",
+    "operator/diagnostics",
     "operator/members",
     "operator/reasons",
     "operator/reference",

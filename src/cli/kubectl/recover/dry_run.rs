@@ -46,7 +46,8 @@ impl Run<'_> {
     /// Returns the exit code once the plan only waits for the fences.
     pub(super) async fn end_dry_run(&mut self, next: &Next) -> Result<Option<u8>, Error> {
         let Next::Leave(due) = next else { return Ok(None) };
-        self.ask(&format!(" The real run first waits for this:{}", self.listed(due))).await
+        self.ask(&format!(" The real run first waits for this:{}", super::listed_commands(due)))
+            .await
     }
 }
 

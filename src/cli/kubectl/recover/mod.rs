@@ -34,7 +34,7 @@ use crate::{
     plan::blocker::BlockerKind,
     scylla::recovery::text,
     stored::journal::{RecoveryOutcome, RecoveryState},
-    text::{outline::Line, printable},
+    text::{kubectl, outline::Line, printable},
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
@@ -234,12 +234,12 @@ impl Run<'_> {
             Next::Leave(due) if io::stdin().is_terminal() => {
                 self.say(&format!(
                     "Do this in another terminal, and this command goes on:{}",
-                    self.listed(&due)
+                    listed_commands(&due)
                 ));
             }
             Next::Leave(due) => {
                 return Ok(self.end(
-                    &format!("Do this, and run this command again:{}", self.listed(&due)),
+                    &format!("Do this, and run this command again:{}", listed_commands(&due)),
                     REFUSED,
                 ));
             }
@@ -252,7 +252,7 @@ impl Run<'_> {
                 let text = format!(
                     "{}{}\nThen run this command again.",
                     status.message,
-                    self.listed(&recovery.due)
+                    listed_commands(&recovery.due)
                 );
                 return Ok(self.end(&text, FAILED));
             }
@@ -350,28 +350,12 @@ impl Run<'_> {
         }
     }
 
-    /// Each command reaches the same API server as this one.
-    fn listed(&self, due: &[DueCommand]) -> String {
-        let kubectl = format!("kubectl{}", self.cluster.choice.words());
-        let mut text = String::new();
-
-        for task in due {
-            let command = task
-                .command
-                .replacen("kubectl", &kubectl, 1)
-                .replace("| kubectl ", &format!("| {kubectl} "));
-            text.extend(["\n- ", &task.text(), ":\n    ", &command]);
-        }
-
-        text
-    }
-
     fn say(&mut self, text: &str) {
         if self.said == text {
             return;
         }
 
-        let lines: Vec<_> = text.lines().map(printable).collect();
+        let lines: Vec<_> = kubectl::completed(text).lines().map(printable).collect();
         terminal::write(&format!("{}  {}\n", Timestamp::now().strftime("%T"), lines.join("\n")));
         text.clone_into(&mut self.said);
     }
@@ -381,4 +365,12 @@ impl Run<'_> {
         self.say(text);
         Some(code)
     }
+}
+
+fn listed_commands(due: &[DueCommand]) -> String {
+    let mut text = String::new();
+    for task in due {
+        text.extend(["\n- ", &task.text(), ":\n    ", &task.command]);
+    }
+    text
 }

@@ -6,7 +6,6 @@ mod collect;
 mod fields;
 mod objects;
 mod redact;
-mod secrets;
 
 use super::{args::ReportArguments, place::Cluster};
 use crate::{

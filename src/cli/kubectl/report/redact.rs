@@ -1,7 +1,7 @@
 //! Replaces addresses and the names of Kubernetes nodes in a report with placeholders, and applies [`secrets`]. The
 //! same address always gets the same placeholder, so that readers can still tell nodes apart.
 
-use super::secrets;
+use crate::text::secrets;
 use regex::Regex;
 use serde_json::Value;
 use std::{

@@ -11,11 +11,15 @@ use crate::{
         api::{errors, upgrades},
         observe::{
             caches::{Caches, ClusterCaches},
+            diagnostics::recent::RecentDiagnostics,
             group0_node, member_volumes,
             network::Network,
+            next_pod::{self, Stop},
             pod,
             reader::{Cached, Reader},
-            scylla, stateful_set,
+            scylla,
+            server_container::container_of,
+            stateful_set,
         },
         webhook::Proof,
     },
@@ -66,6 +70,7 @@ pub struct KubernetesPlatform {
     group0: group0_node::Nodes,
     scylla: scylla::Nodes,
     preconditions: Preconditions,
+    diagnostics: RecentDiagnostics,
     /// Notified of every change of a node.
     nodes_changed: Arc<Notify>,
     /// The object as it was last read.
@@ -103,6 +108,7 @@ impl KubernetesPlatform {
             group0: group0_node::Nodes::default(),
             scylla: scylla::Nodes::new(forwards, nodes_changed.clone()),
             preconditions: Preconditions::default(),
+            diagnostics: RecentDiagnostics::default(),
             nodes_changed,
             object: None,
             cached: None,
@@ -251,6 +257,24 @@ impl KubernetesPlatform {
         Ok(())
     }
 
+    /// Refuses to stop a running server whose pod would not come back. Like a disruption budget, only
+    /// Kubernetes can answer that, and only at the moment of the stop.
+    async fn require_next_pod(&self, node: &NodeName, uid: &str) -> Result<(), Failure> {
+        let (Ok(Some(pod)), Some(spec)) = (self.reader.pod(&node.name), self.spec()) else {
+            return Ok(());
+        };
+
+        let runs = pod.metadata.uid.as_deref() == Some(uid)
+            && is_not_being_deleted(&*pod)
+            && pod::is_running(&pod, &container_of(&pod, &spec.cluster_ref));
+        if !runs {
+            return Ok(());
+        }
+
+        let next = next_pod::check(&self.client, &pod, Stop::Restart).await;
+        next.unless_blocked().map_err(Failure::Refused)
+    }
+
     /// Deletes the volume claims of a lost node, and then its pod. Kubernetes keeps the claims
     /// until the pod is gone, because the pod uses them. The controller of the StatefulSet then
     /// creates new claims and a new pod.
@@ -371,7 +395,7 @@ impl Platform for KubernetesPlatform {
             approvals: upgrade.approvals(),
         };
 
-        let observed = match spec.cluster_ref.dialect {
+        let mut observed = match spec.cluster_ref.dialect {
             Dialect::Group0 => {
                 let secrets = Api::namespaced(self.client.clone(), &self.reader.namespace);
                 let nodes = self.group0.observe(&cached, spec, &secrets, &self.nodes_changed).await;
@@ -395,6 +419,18 @@ impl Platform for KubernetesPlatform {
             }
         };
 
+        let api = (&self.client, &self.reader);
+        match &mut observed {
+            Observed::Group0(observed) => {
+                self.diagnostics
+                    .add(api, &spec.cluster_ref, observed, |node| node.ready.is_ok())
+                    .await;
+            }
+            Observed::Scylla(pods) => {
+                self.diagnostics.add(api, &spec.cluster_ref, &mut pods.observed, |_| true).await;
+            }
+        }
+
         self.cached = Some(cached);
         observed
     }
@@ -407,6 +443,12 @@ impl Platform for KubernetesPlatform {
             self.spec().map(|spec| spec.cluster_ref.container.clone()).unwrap_or_default();
         let is_database =
             self.spec().is_some_and(|spec| spec.cluster_ref.dialect == Dialect::ScyllaDb);
+
+        if let Action::Recreate { node, uid, .. }
+        | Action::RecoverDatabase { node, task: DatabaseTask::RestartPod { uid } } = action
+        {
+            self.require_next_pod(node, uid).await?;
+        }
 
         match action {
             Action::Own { set, version } => requests::own(&sets, set, *version, Some(&uid)).await,

@@ -11,6 +11,7 @@ use crate::{
         api::objects::namespace_of,
         observe::{server_container::server_of, template},
     },
+    scylla::instance::SnitchFile,
 };
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::ConfigMap};
 use kube::{Api, Client, ResourceExt as _};
@@ -38,24 +39,9 @@ pub(in crate::kubernetes) async fn read(
     for entry in mounts::entries_at(template::pod_spec(set)?, server, FILE) {
         let map = maps.get_opt(&entry.map).await.ok()?;
         if let Some(text) = map.and_then(|map| map.data?.remove(&entry.key)) {
-            return in_properties(&text).map(str::to_owned);
+            return SnitchFile::read(&text).rack.filter(|rack| !is_dynamic(rack));
         }
     }
 
     None
-}
-
-fn in_properties(text: &str) -> Option<&str> {
-    let mut pairs =
-        text.trim_start_matches('\u{feff}').lines().filter_map(|line| line.split_once('='));
-    let (_, rack) = pairs.find(|(key, _)| key.trim() == "rack")?;
-
-    Some(rack.trim()).filter(|rack| !is_dynamic(rack))
-}
-
-#[test]
-fn only_a_rack_that_is_spelled_out_counts() {
-    assert_eq!(in_properties("# rack=example\r\ndc=one\r\n rack = Zone-A \r\n"), Some("Zone-A"));
-    assert_eq!(in_properties("\u{feff}rack=a"), Some("a"));
-    assert_eq!(in_properties("dc=one\nrack=${ZONE}\n"), None);
 }

@@ -3,7 +3,10 @@
 //! Each check returns `None` if the condition holds, or if a value is unknown.
 
 use super::{Start, Violation};
-use crate::scylla::{facts::options::SEEDS, release::Release};
+use crate::scylla::{
+    facts::options::{DATA_CENTER, RACK, SEEDS},
+    release::Release,
+};
 use std::ops::Range;
 
 type Series = (u32, u32);
@@ -195,6 +198,31 @@ pub(super) fn snitch(start: &Start<'_>) -> Option<Violation> {
             format!("endpoint_snitch changes to {}, while the other nodes run", short(next)),
             restore("endpoint_snitch", short(present)),
         )
+    })
+}
+
+/// Other snitches do not read the file, or take only a suffix from it.
+pub(super) fn location(start: &Start<'_>) -> Option<Violation> {
+    if short(start.options.text("endpoint_snitch", "SimpleSnitch")?)
+        != "GossipingPropertyFileSnitch"
+    {
+        return None;
+    }
+
+    let stored = [
+        (DATA_CENTER, "data centre", Some(&start.facts.data_center)),
+        (RACK, "rack", start.facts.rack.as_ref()),
+    ];
+    stored.into_iter().find_map(|(key, noun, stored)| {
+        let stored = stored?;
+        let next = start.options.text(key, stored).filter(|next| next != stored)?;
+
+        Some(Violation::of_options(
+            format!("its next {noun} is \"{next}\", and the node has stored \"{stored}\""),
+            format!(
+                "Set the {noun} to {stored} again, in cassandra-rackdc.properties or its source."
+            ),
+        ))
     })
 }
 

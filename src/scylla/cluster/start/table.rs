@@ -164,7 +164,7 @@ pub(super) static TABLE: &[Row] = &[
         refusal: "`scylla.yaml` is missing, or is no YAML",
         first: FIRST,
         last: LAST,
-        check: Check::Elsewhere("`MissingFile` and `InvalidYaml` in pods; each roll on machines"),
+        check: Check::Elsewhere("`InvalidYaml`, `MissingFile` in pods, and each roll"),
     },
     Row {
         refusal: "The release lacks a feature that the cluster has enabled",
@@ -237,10 +237,17 @@ pub(super) static TABLE: &[Row] = &[
         check: Check::Unknown("the next count depends on the processors that the new process gets"),
     },
     Row {
-        refusal: "The snitch gives another data centre or rack than the stored ones, or none",
+        refusal: "`cassandra-rackdc.properties` on a server, or `--dc` or `--rack` in a pod, gives \
+                  another data centre or rack than the stored ones",
         first: FIRST,
         last: LAST,
-        check: Check::Unknown("the snitch reads a file of its own, or the metadata of a cloud"),
+        check: Check::Options(settings::location),
+    },
+    Row {
+        refusal: "Another source gives the snitch another data centre or rack, or none",
+        first: FIRST,
+        last: LAST,
+        check: Check::Unknown("a script may write the file of a pod, and a cloud has its metadata"),
     },
     Row {
         refusal: "An argument of the server is unknown, or has a bad value",

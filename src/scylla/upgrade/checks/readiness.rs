@@ -1,6 +1,7 @@
 //! Demands that pods are Ready. `OnDelete` switches off the same checks of Kubernetes.
 
 use crate::{
+    crd::Diagnostic,
     observation::{HostId, NodeName, PodState},
     scylla::{
         coverage::Check,
@@ -89,6 +90,10 @@ fn has_no_member(context: Context<'_>, name: &NodeName) -> bool {
     })
 }
 
+fn diagnostic<'a>(context: Context<'a>, name: &NodeName) -> Option<&'a Diagnostic> {
+    context.inventory().pods()?.observed.environment.diagnostics.get(&name.name)?.worst()
+}
+
 /// Returns the pods that are not Ready, in the order of their StatefulSets.
 pub(crate) fn unready(context: Context<'_>) -> Vec<UnreadyPod> {
     let mut pods = Vec::new();
@@ -99,6 +104,7 @@ pub(crate) fn unready(context: Context<'_>) -> Vec<UnreadyPod> {
                 name: name.clone(),
                 why: why.into(),
                 has_failed: has_failed(context, name),
+                diagnostic: diagnostic(context, name).cloned(),
                 is_emptied: is_emptied(context, name),
                 lost_name: lost_name(context, name),
                 has_no_member: has_no_member(context, name),

@@ -2,6 +2,7 @@
 
 use super::setting::SettingReason;
 use crate::{
+    crd::Diagnostic,
     observation::NodeName,
     plan::finding::FindingSummary,
     scylla::{
@@ -54,6 +55,8 @@ pub(crate) struct UnreadyPod {
     pub why: String,
     /// Whether its server has failed, or its container cannot start.
     pub has_failed: bool,
+    /// The worst line of its diagnostics.
+    pub diagnostic: Option<Diagnostic>,
     /// Whether it has lost the volume of its member.
     pub is_emptied: bool,
     /// The word for `--lost` that means that member, if one is certain.

@@ -89,8 +89,13 @@ pub(super) fn of_unready(pod: &UnreadyPod) -> String {
         return format!("{why}. If that lasts, remove the cause, or commit a correction");
     }
 
+    let evidence = match &pod.diagnostic {
+        Some(line) => format!(" ({line})"),
+        None => String::new(),
+    };
     format!(
-        "{why}, and its server has failed. Commit a correction. Or remove the cause, and run `{}`{}",
+        "{why}, and its server does not run{evidence}. If a commit is the cause, commit a correction. \
+         Otherwise remove the cause, and run `{}`{}",
         deletion(pod),
         departure(pod)
     )

@@ -14,7 +14,7 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     cli::simulation::{BoundPvc, Volumes},
-    crd::Group0Upgrade,
+    crd::{Diagnostic, Group0Upgrade, Level},
     observation::{self, HostId, Part, PodState, Set},
     reconcile::{act::Platform as _, database::Observed},
     scylla::{
@@ -47,6 +47,13 @@ impl World<Team> {
         observation.nodes = listed.clone().map(|of| (set.name(of), self.view(of))).collect();
         if lists_rack && let Part::Known { value, .. } = &observation.sets[0] {
             observation.sets.push(known(Set { name: RACK.into(), ..value.clone() }));
+        }
+
+        for (name, view) in &observation.nodes {
+            if let Some(observation::Pod { state: PodState::Broken(why), .. }) = view.pod.known() {
+                let fault = [Diagnostic::new(Level::Fault, "container", why)].into_iter().collect();
+                observation.environment.diagnostics.insert(name.name.clone(), fault);
+            }
         }
 
         let mut pods = Pods::new(observation, &object.spec.cluster_ref);

@@ -1,0 +1,124 @@
+//! The lines that an administrator would read first about a node that does not serve. The platforms
+//! collect them, and every screen quotes the same ones.
+
+use crate::crd::{Diagnostic, Level};
+use regex::Regex;
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeSet, sync::LazyLock};
+
+/// The most nodes that are diagnosed in one reading. Each costs several requests.
+pub(crate) const DIAGNOSED_MAX: usize = 10;
+/// The lines of a log that are searched. A start of ScyllaDB logs more, and so hides older errors.
+pub(crate) const LOG_LINES: u16 = 400;
+
+/// The limit of the CRD.
+const LINES_MAX: usize = 8;
+/// The most lines that are quoted from a log without errors.
+const LAST_LINES: usize = 2;
+
+/// These lines repeat the server's arguments, which may have a secret.
+pub(crate) const ECHOES: [&str; 2] = ["command used:", "parsed command line options:"];
+
+#[expect(clippy::expect_used, reason = "the pattern is constant, and a test uses it")]
+static ERROR: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r"\b(ERROR|FATAL|CRIT)\b|(^|\s)[Ee]rror:|Startup failed|Bad configuration|Aborting|Assertion `|Segmentation fault|panicked|No space left|not expected\)";
+    Regex::new(pattern).expect("the pattern is valid")
+});
+
+/// The diagnostics of one node, the worst first.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Diagnostics(Vec<Diagnostic>);
+
+impl FromIterator<Diagnostic> for Diagnostics {
+    fn from_iter<T: IntoIterator<Item = Diagnostic>>(lines: T) -> Self {
+        let mut lines = Vec::from_iter(lines);
+        lines.sort_by_key(|line| line.level);
+
+        // An event often repeats a condition of its pod.
+        let mut known = BTreeSet::new();
+        lines.retain(|line| known.insert(line.message.clone()));
+        lines.truncate(LINES_MAX);
+        Self(lines)
+    }
+}
+
+impl Diagnostics {
+    pub(crate) fn lines(&self) -> &[Diagnostic] {
+        &self.0
+    }
+
+    /// Returns a reason why the node cannot run now.
+    pub(crate) fn fault(&self) -> Option<&Diagnostic> {
+        self.0.first().filter(|line| line.is_fault())
+    }
+
+    /// Returns the worst line, unless all are plain facts.
+    pub(crate) fn worst(&self) -> Option<&Diagnostic> {
+        self.0.first().filter(|line| line.level != Level::Info)
+    }
+}
+
+/// Quotes the first and the last two errors of a log, or else its last lines. Errors that differ only in
+/// their numbers count as one.
+pub(crate) fn of_log(source: &str, log: &str) -> Vec<Diagnostic> {
+    let is_echo = |line: &str| ECHOES.iter().any(|echo| line.contains(echo));
+    let lines: Vec<_> =
+        log.lines().filter(|line| !line.trim().is_empty() && !is_echo(line)).collect();
+
+    let mut kinds = BTreeSet::new();
+    let is_new_error = |line: &&&str| {
+        ERROR.is_match(line)
+            && kinds.insert(line.replace(|letter: char| letter.is_ascii_hexdigit(), ""))
+    };
+    let mut errors: Vec<_> = lines.iter().rev().filter(is_new_error).collect();
+    errors.reverse();
+
+    if errors.is_empty() {
+        let last = &lines[lines.len().saturating_sub(LAST_LINES)..];
+        return last.iter().map(|line| Diagnostic::new(Level::Info, source, line)).collect();
+    }
+
+    if errors.len() > 3 {
+        errors.drain(1..errors.len() - 2);
+    }
+    errors.into_iter().map(|line| Diagnostic::new(Level::Error, source, line)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    fn quoted(log: &str) -> Vec<String> {
+        of_log("log", log).into_iter().map(|line| line.message).collect()
+    }
+
+    #[test]
+    fn a_repeated_error_is_quoted_once_with_its_last_time() {
+        let log =
+            "INFO 10:00 starting\nERROR 10:01 No space left\nERROR 10:02 No space left\nINFO 10:03";
+        assert_eq!(quoted(log), ["ERROR 10:02 No space left"]);
+    }
+
+    #[test]
+    fn the_first_error_stays_beside_its_consequences() {
+        let log = "ERROR root\nERROR u\nERROR v\nERROR w\nStartup failed: x";
+        assert_eq!(quoted(log), ["ERROR root", "ERROR w", "Startup failed: x"]);
+    }
+
+    #[test]
+    fn a_log_without_errors_proves_nothing() {
+        let lines: Diagnostics =
+            of_log("log", "one\ntwo\nthree\ncommand used: x\n").into_iter().collect();
+        assert_eq!((lines.lines().len(), lines.worst()), (2, None));
+    }
+
+    proptest! {
+        #[test]
+        fn no_log_yields_a_secret_or_a_control_code(before in "(?s).{0,80}", after in ".{0,80}") {
+            for line in quoted(&format!("{before}\nERROR x password=LEAKED{after}")) {
+                prop_assert!(!line.contains("LEAKED") && !line.contains(char::is_control), "{line}");
+            }
+        }
+    }
+}
