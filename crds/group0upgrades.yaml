@@ -1474,7 +1474,8 @@ spec:
               pointOfNoReturnAt:
                 description: |-
                   When the run passed the point of no return. For the dialect Group0, the operator was then about to
-                  send the first Proceed, the call that lets a node start the upgrade.
+                  send the first Proceed, the call that lets a node start the upgrade. Absent if the run has found
+                  nothing to do.
                 format: date-time
                 nullable: true
                 type: string

@@ -49,13 +49,6 @@ impl Diagnostic {
     }
 }
 
-impl super::NodeStatus {
-    /// Returns why this node cannot run now.
-    pub(crate) fn fault(&self) -> Option<&Diagnostic> {
-        self.diagnostics.iter().find(|line| line.is_fault())
-    }
-}
-
 impl fmt::Display for Diagnostic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.source, self.message)

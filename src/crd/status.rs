@@ -144,7 +144,8 @@ pub struct Group0UpgradeStatus {
     #[schemars(length(max = 32), inner(length(max = 1100)))]
     pub overridden: Vec<String>,
     /// When the run passed the point of no return. For the dialect Group0, the operator was then about to
-    /// send the first Proceed, the call that lets a node start the upgrade.
+    /// send the first Proceed, the call that lets a node start the upgrade. Absent if the run has found
+    /// nothing to do.
     #[schemars(with = "Option<TimeSchema>")]
     pub point_of_no_return_at: Option<Time>,
     /// When the last node had completed the upgrade.

@@ -143,6 +143,13 @@ pub struct NodeStatus {
     pub message: String,
 }
 
+impl NodeStatus {
+    /// Returns why this node cannot run now.
+    pub(crate) fn fault(&self) -> Option<&super::Diagnostic> {
+        self.diagnostics.iter().find(|line| line.is_fault())
+    }
+}
+
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
 fn is_zero(number: &u64) -> bool {
     *number == 0

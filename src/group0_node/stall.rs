@@ -96,6 +96,8 @@ fn act_on(input: &PlanInput<'_>, plan: &mut Plan, class: StallClass, is_complete
                 Blocker::RemoveLost { lost, by }
             };
             plan.report.blockers.insert(0, blocker);
+            // A removal needs the agreement of all other nodes, so their broken pods come first.
+            plan.report.blockers.sort_by_key(|why| !is_broken_survivor(input, why));
             removal::remove(input, plan);
         }
         StallClass::UpgradeFiberFailed if !is_complete => {
@@ -118,6 +120,13 @@ fn act_on(input: &PlanInput<'_>, plan: &mut Plan, class: StallClass, is_complete
         }
         _ => {}
     }
+}
+
+fn is_broken_survivor(input: &PlanInput<'_>, blocker: &Blocker) -> bool {
+    let Blocker::PodBroken { node, .. } = blocker else {
+        return false;
+    };
+    !input.cluster.dead.iter().any(|lost| lost.pod.as_ref() == Some(node))
 }
 
 /// Reports a node that is in recovery mode while group 0 works without it.

@@ -124,7 +124,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_text_is_completed_once(text in "((kubectl|group0|get|status|-n|nodes|`|\\.|\\||\n) ){0,12}") {
+        fn a_text_is_completed_once(text in "((kubectl|kubectl group0 status|get|status|-n|nodes|`|\\.|\\||\n) ){0,12}") {
             let once = in_prod(&text);
             prop_assert_eq!(in_prod(&once), once);
         }

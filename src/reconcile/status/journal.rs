@@ -39,7 +39,8 @@ pub fn write(journal: &Journal, status: &mut Group0UpgradeStatus) {
     status.last_restart_at = journal.last_restart_at.map(Time);
     status.gate_held_since = journal.gate_held_since.map(Time);
     status.backed_up_at = journal.backed_up_at.map(Time);
-    status.point_of_no_return_at = journal.point_of_no_return_at.map(Time);
+    status.point_of_no_return_at =
+        journal.point_of_no_return_at.filter(|_| has_worked(journal)).map(Time);
     status.completed_at = journal.completed_at.map(Time);
     status.cancelled_at = journal.cancelled_at.map(Time);
     status.intents = journal.intents.iter().map(intent).collect();
@@ -57,6 +58,16 @@ pub fn write(journal: &Journal, status: &mut Group0UpgradeStatus) {
     }
     status.journal = Some(Box::new(stored(journal)));
     status.forget_deprecated_fields();
+}
+
+/// An object that finds its cluster on Raft has passed no point of no return, although it cannot go back.
+fn has_worked(journal: &Journal) -> bool {
+    let is_under_way = journal.completed_at.is_none() && journal.gate_held_since.is_none();
+
+    is_under_way
+        || journal.preflight_passed_at.is_some()
+        || journal.roll.is_some()
+        || journal.nodes.values().any(|node| node.last_attempt_at.is_some())
 }
 
 /// Returns the journal in the form in which the status stores it. Error texts are truncated,

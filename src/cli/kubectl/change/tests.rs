@@ -181,10 +181,18 @@ fn a_host_is_not_declared_lost_during_its_restart() {
 #[test]
 fn a_mistaken_declaration_is_shown_and_withdrawn() {
     let other = json!({"hostID": "other", "reason": "x"});
-    let object = upgrade(
-        json!({"recovery": {"confirmDead": [other, {"hostID": HOST, "reason": "a test"}]}}),
-        json!({"nodes": [{"podName": "db-1", "step": "held", "hostID": HOST}]}),
-    );
+    let declared = |answers: bool| {
+        upgrade(
+            json!({"recovery": {"confirmDead": [other, {"hostID": HOST, "reason": "a test"}]}}),
+            json!({
+                "nodes": [{"podName": "db-1", "step": "held", "hostID": HOST}],
+                "members": [{"podName": "db-1", "hostID": HOST, "answers": answers}],
+            }),
+        )
+    };
+    assert_eq!(crate::cli::kubectl::advice::of(&declared(false), now()), []);
+
+    let object = declared(true);
     let advice = crate::cli::kubectl::advice::of(&object, now());
     let commands: Vec<_> = advice.into_iter().filter_map(|advice| advice.command).collect();
     assert_eq!(commands, ["kubectl group0 confirm-alive db-1 -n db demo"]);

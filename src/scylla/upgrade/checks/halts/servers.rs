@@ -57,7 +57,7 @@ fn downgrade_by_others(active: ActiveRoll<'_>, turn: &Turn) -> Option<HaltReason
     let target = active.job.target()?;
     let running = roll::release(active.view, turn.host)?;
 
-    // Another --to of the same series continues the install, which the node then has to repeat.
+    // Another target of the same series continues the install, which the node then has to repeat.
     let was_before = turn.release.as_ref()?.parse() == Ok(running);
     if turn.stage != TurnStage::Done || target.is(running) || !was_before {
         return None;
