@@ -19,6 +19,18 @@ const LAST_LINES: usize = 2;
 /// These lines repeat the server's arguments, which may have a secret.
 pub(crate) const ECHOES: [&str; 2] = ["command used:", "parsed command line options:"];
 
+/// The last line of a ScyllaDB process that has ended in order. Its errors explain no later outage.
+const ORDERLY_END: &str = "shutdown complete";
+
+/// These lines follow each stop of a peer, or repeat the state of the unit.
+const ROUTINE: [&str; 5] = [
+    "connection dropped: recv: Connection reset by peer",
+    ".service: Main process exited",
+    ".service: Failed with result",
+    ".service: Consumed",
+    "Failed to start ",
+];
+
 #[expect(clippy::expect_used, reason = "the pattern is constant, and a test uses it")]
 static ERROR: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r"\b(ERROR|FATAL|CRIT)\b|(^|\s)[Ee]rror:|Startup failed|Bad configuration|Aborting|Assertion `|Segmentation fault|panicked|No space left|not expected\)";
@@ -58,30 +70,42 @@ impl Diagnostics {
     }
 }
 
-/// Quotes the first and the last two errors of a log, or else its last lines. Errors that differ only in
-/// their numbers count as one.
+/// Quotes the errors of a log, or else its last warning and its last lines.
 pub(crate) fn of_log(source: &str, log: &str) -> Vec<Diagnostic> {
-    let is_echo = |line: &str| ECHOES.iter().any(|echo| line.contains(echo));
+    let is_noise = |line: &str| ECHOES.iter().chain(&ROUTINE).any(|sign| line.contains(sign));
     let lines: Vec<_> =
-        log.lines().filter(|line| !line.trim().is_empty() && !is_echo(line)).collect();
+        log.lines().filter(|line| !line.trim().is_empty() && !is_noise(line)).collect();
+    let lines = &lines[lines.iter().rposition(|line| line.contains(ORDERLY_END)).unwrap_or(0)..];
 
+    let quote = |level, line: &&str| Diagnostic::new(level, source, line);
+    let mut quotes: Vec<_> = errors(lines).iter().map(|line| quote(Level::Error, line)).collect();
+
+    if quotes.is_empty() {
+        let (earlier, last) = lines.split_at(lines.len().saturating_sub(LAST_LINES));
+        let warning = earlier.iter().rfind(|line| line.contains("WARN"));
+        return warning.into_iter().chain(last).map(|line| quote(Level::Info, line)).collect();
+    }
+
+    // The loader and the runtime write their last words without a level.
+    let is_unknown = |line: &&&str| !ERROR.is_match(line) && !line.contains("INFO");
+    quotes.extend(lines.last().filter(is_unknown).map(|line| quote(Level::Info, line)));
+    quotes
+}
+
+/// Returns the first error and the last two. Errors that differ only in their numbers count as one.
+fn errors<'a>(lines: &[&'a str]) -> Vec<&'a str> {
     let mut kinds = BTreeSet::new();
-    let is_new_error = |line: &&&str| {
+    let is_new_error = |line: &&str| {
         ERROR.is_match(line)
             && kinds.insert(line.replace(|letter: char| letter.is_ascii_hexdigit(), ""))
     };
-    let mut errors: Vec<_> = lines.iter().rev().filter(is_new_error).collect();
+
+    let mut errors: Vec<_> = lines.iter().rev().copied().filter(is_new_error).collect();
     errors.reverse();
-
-    if errors.is_empty() {
-        let last = &lines[lines.len().saturating_sub(LAST_LINES)..];
-        return last.iter().map(|line| Diagnostic::new(Level::Info, source, line)).collect();
-    }
-
     if errors.len() > 3 {
         errors.drain(1..errors.len() - 2);
     }
-    errors.into_iter().map(|line| Diagnostic::new(Level::Error, source, line)).collect()
+    errors
 }
 
 #[cfg(test)]
@@ -104,6 +128,18 @@ mod tests {
     fn the_first_error_stays_beside_its_consequences() {
         let log = "ERROR root\nERROR u\nERROR v\nERROR w\nStartup failed: x";
         assert_eq!(quoted(log), ["ERROR root", "ERROR w", "Startup failed: x"]);
+    }
+
+    #[test]
+    fn the_errors_of_a_process_that_has_ended_in_order_are_left_out() {
+        let log = "ERROR old\nINFO shutdown complete.\nWARN little memory\nINFO one\nINFO two";
+        assert_eq!(quoted(log), ["WARN little memory", "INFO one", "INFO two"]);
+    }
+
+    #[test]
+    fn last_words_without_a_level_are_quoted_and_those_of_systemd_are_not() {
+        let log = "ERROR a\nCould not initialize seastar\nFailed to start scylla-server.service.";
+        assert_eq!(quoted(log), ["ERROR a", "Could not initialize seastar"]);
     }
 
     #[test]

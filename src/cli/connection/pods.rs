@@ -51,7 +51,10 @@ use k8s_openapi::api::{
     core::v1::{Pod, Secret},
 };
 use kube::{Api, Client, ResourceExt as _, api::ListParams};
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 use uuid::Uuid;
 
 /// The Kubernetes namespace to check.
@@ -413,6 +416,7 @@ impl Namespace {
                     set: &candidate.set,
                     name: &candidate.pod,
                     pod: running.iter().find(|pod| pod.name_any() == candidate.pod),
+                    log_timeout: Duration::from_secs(8),
                 };
                 (candidate.pod.clone(), subject.read().await)
             });

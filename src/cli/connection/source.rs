@@ -25,7 +25,6 @@ use crate::{
     },
     error::Error,
     kubernetes::{api::kubeconfig::Choice, observe::next_pod::NextPod},
-    observation::diagnostics::DIAGNOSED_MAX,
     plan::finding::RefusalCode,
     scylla::{
         facts::{
@@ -37,7 +36,7 @@ use crate::{
             options::FileOptions,
             rehearsal,
         },
-        findings::STUCK_AFTER,
+        findings::{self, STUCK_AFTER},
         instance::{Configuration, Service, Webhook},
         procedure::commands::Commands,
         recovery::refusal::RecoveryReason,
@@ -396,19 +395,18 @@ impl Source {
     }
 }
 
-/// Adds the diagnostics of the servers whose nodes do not answer, as far as ssh reaches them.
+/// Adds the diagnostics of the servers whose nodes do not serve, as far as ssh reaches them.
 async fn add_diagnostics(
     access: &Access,
     ClusterReading { found, cluster_facts, .. }: &mut ClusterReading,
 ) {
     let hooks = &Hooks::default();
-    let read = async |node: &Node| {
-        let host = host::Host { access, hooks, route: found.routes.get(&node.name)? };
-        Some((node.name.clone(), host.diagnose().await?))
+    let read = async |node: String| {
+        let host = host::Host { access, hooks, route: found.routes.get(&node)? };
+        Some((node, host.diagnose().await?))
     };
 
-    let unresponsive = cluster_facts.nodes.iter().filter(|node| node.is_unresponsive());
-    let all = join_all(unresponsive.take(DIAGNOSED_MAX).map(read)).await;
+    let all = join_all(findings::diagnostics::wanted(cluster_facts).into_iter().map(read)).await;
     cluster_facts.diagnostics.extend(all.into_iter().flatten());
 }
 

@@ -6,7 +6,10 @@ use super::{
     explain,
 };
 use crate::{
-    crd::{Dialect, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase, UnresponsiveHostStatus},
+    crd::{
+        Diagnostic, Dialect, Group0Upgrade, Group0UpgradeStatus, Level, NodeStatus, Phase,
+        UnresponsiveHostStatus,
+    },
     members::faults,
     plan::{
         blocker::{Blocker, BlockerKind, Ends},
@@ -155,14 +158,24 @@ fn instead_of_waiting(
         return None;
     }
 
+    let namespace = object.namespace()?;
+    let details = |node: &NodeStatus| match node.pod_uid {
+        Some(_) => format!("kubectl describe -n {namespace} pod/{}", node.pod_name),
+        None => command(object, "health"),
+    };
     if let Some(node) = status.nodes.iter().find(|node| node.fault().is_some()) {
         let pod = &node.pod_name;
-        let describe = format!("kubectl describe -n {} pod/{pod}", object.namespace()?);
         let text = format!("remove the fault that keeps {pod} from running. To see more");
-        return Some(offer(
-            &text,
-            if node.pod_uid.is_some() { describe } else { command(object, "health") },
-        ));
+        return Some(offer(&text, details(node)));
+    }
+
+    // Each start fails its probe for a while.
+    let is_error =
+        |line: &Diagnostic| line.level == Level::Error && !line.message.contains("probe");
+    if let Some(node) = status.nodes.iter().find(|node| node.diagnostics.iter().any(is_error)) {
+        let pod = &node.pod_name;
+        let text = format!("the errors of {pod} may or may not pass by themselves. To see more");
+        return Some(offer(&text, details(node)));
     }
 
     let is_open_ended = matches!(

@@ -44,7 +44,9 @@ pub(super) fn of(plan: &Plan, cluster: &ClusterReport, nodes: &[NodeStatus]) -> 
 /// Puts the worst fact first: the reason why a node cannot run.
 fn after_fault(nodes: &[NodeStatus], text: String) -> String {
     match nodes.iter().find_map(|node| Some((&node.pod_name, node.fault()?))) {
-        Some((pod, fault)) if !text.contains(&fault.message) => {
+        Some((pod, fault))
+            if !text.contains(&fault.message) && !text.contains(&format!("{pod} cannot run")) =>
+        {
             format!("{pod} cannot run ({}); {text}", shortened(&fault.to_string(), FAULT_CHARS_MAX))
         }
         _ => text,

@@ -82,7 +82,7 @@ impl View<'_> {
     pub fn critical(
         &self,
         place: fn(&Member) -> String,
-        is_up: fn(&Member) -> bool,
+        is_up: impl Fn(&Member) -> bool,
     ) -> Vec<String> {
         let mut voters = BTreeMap::<_, BTreeSet<Uuid>>::new();
         for member in self.those(|member| member.voter && is_up(member)) {
@@ -96,19 +96,28 @@ impl View<'_> {
         voters.into_keys().collect()
     }
 
+    /// Whether most members see this one down.
+    pub fn is_cut_off(&self, member: &Member) -> bool {
+        member.unseen_by.len() * 2 > self.members.len()
+    }
+
     pub fn voters(&self) -> Option<VoterCount> {
-        let quorum = self.count(Member::is_seen_to_take_part);
+        // A node that answers us may still be cut off from its peers.
+        let is_up = |member: &Member| {
+            member.is_seen_to_take_part()
+                && member.state != State::Behind
+                && !self.is_cut_off(member)
+        };
+        let quorum = self.count(is_up);
         if quorum.voters == 0 {
             return None;
         }
 
-        let unknown = self.those(|member| {
-            member.voter && member.may_take_part() && !member.is_seen_to_take_part()
-        });
+        let unknown = self.those(|member| member.voter && member.may_take_part() && !is_up(member));
         let critical = |place: fn(&Member) -> String| {
             let places: BTreeSet<_> = self.members.iter().map(place).collect();
             if quorum.is_majority() && places.len() > 1 {
-                self.critical(place, Member::is_seen_to_take_part)
+                self.critical(place, is_up)
             } else {
                 Vec::new()
             }

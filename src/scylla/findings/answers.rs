@@ -65,6 +65,12 @@ fn unread_node(
         (ReadFailure::NoRights(_) | ReadFailure::NoWriteRights { .. }, _) => {
             Finding::doubt(Code::MissingRights, unread)
         }
+        // Whatever refuses at the port of a dead member, it is not that member.
+        (ReadFailure::Refused(_), Some((view, host)))
+            if view.members.iter().any(|it| it.host_id == host && it.state.is_dead()) =>
+        {
+            return None;
+        }
         (ReadFailure::Refused(_), _) => Finding::doubt(Code::AccessRefused, unread + "."),
         (ReadFailure::NoMember(_), _) => {
             let message = format!(

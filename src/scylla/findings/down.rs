@@ -169,8 +169,11 @@ impl Cluster<'_> {
                 "If you have just started it, wait. Otherwise the cause is unknown: read its log.",
             ),
             Cause::Crashed => (
-                "The node's server has crashed, although its container runs.",
-                &format!("Read its log. If it is permanently lost, {if_lost}"),
+                "The node's server has crashed.",
+                &format!(
+                    "The cause is unknown, unless its log shows one. If it is permanently lost, \
+                     {if_lost}"
+                ),
             ),
             Cause::NewPvc => (
                 &format!(
@@ -266,7 +269,16 @@ impl Cluster<'_> {
     fn symptoms(&self, member: &Member) -> Vec<String> {
         let cluster_facts = self.cluster_facts;
 
-        let mut symptoms: Vec<_> = member.failure.iter().map(ToString::to_string).collect();
+        let mut symptoms = match &member.failure {
+            // The advice of this error is about our options, which work for the other nodes.
+            Some(ReadFailure::Refused(_)) if member.state.is_dead() => {
+                vec![
+                    "something at its CQL port refuses the connection that the others accept"
+                        .into(),
+                ]
+            }
+            failure => failure.iter().map(ToString::to_string).collect(),
+        };
         if member.is_name_guessed {
             symptoms.push("its name is a guess: no other node lacks a host id".into());
         }
@@ -286,7 +298,9 @@ impl Cluster<'_> {
             count => format!("seen down by {}", counted(count, "node")),
         });
 
-        if let Some(at) = cluster_facts.stopped_at(member.host_id) {
+        if let Some(at) = member.heard.filter(|_| self.is_stop_forgotten(member)) {
+            symptoms.push(format!("it has been down for at least {}", self.ago(at)));
+        } else if let Some(at) = cluster_facts.stopped_at(member.host_id) {
             symptoms.push(format!("it was stopped {} ago", self.ago(at)));
         } else if let Some(at) = member.heard {
             symptoms.push(format!("last heard {} ago", self.ago(at)));

@@ -61,8 +61,9 @@ impl Cluster<'_> {
         }
         if behind.iter().any(|member| self.has_just_started(member)) {
             return Some(finding.remedy(
-                "It has just started, so wait some minutes. If it has a new address, its peers \
-                 still try the former one, and a further restart would renew that.",
+                "It has just started, so wait some minutes, unless its log shows a cause. If it has \
+                 a new address, its peers still try the former one, and a further restart would \
+                 renew that.",
             ));
         }
         if behind.iter().any(|member| member.mode.is_none()) {
@@ -73,8 +74,8 @@ impl Cluster<'_> {
             return Some(finding.remedy(remedy).on_each(&READ_BARRIER));
         }
 
-        let remedy = "Check its network to the leader, its disk and its load. If they are fine, \
-                      restart it.";
+        let remedy = "The cause is unknown, unless its log shows one. Check its network to the \
+                      leader, its disk and its load. If they are fine, restart it.";
         Some(finding.remedy(remedy).on_each(&Remedy::Restart))
     }
 

@@ -7,7 +7,7 @@ mod absence;
 mod answers;
 mod audit_writes;
 mod barrier;
-mod diagnostics;
+pub(crate) mod diagnostics;
 mod down;
 mod evidence;
 pub(crate) mod finding;

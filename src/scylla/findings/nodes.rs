@@ -23,7 +23,7 @@ impl Cluster<'_> {
             self.frozen(),
             self.unreachable(),
             self.unknown(),
-            self.unseen(),
+            self.unseen().or_else(|| self.not_yet_seen()),
             self.restarting(),
             self.failed_joins(),
             self.joining(),
@@ -113,10 +113,27 @@ impl Cluster<'_> {
         let evidence = evidence::of_each(&unseen, |member| {
             format!("seen down in both samples by {}", listed(&self.seen_down_twice_by(member)))
         });
-        let remedy =
-            "Check the network between these nodes, their clocks, and `nodetool statusgossip`.";
+        let remedy = "The cause is unknown, unless its log shows one. Check the network between these \
+             nodes, their certificates, their clocks, and `nodetool statusgossip`.";
         let finding = Finding::of_members(Code::NotSeenUp, &unseen, message)?;
         Some(finding.shown_by(evidence).remedy(remedy))
+    }
+
+    /// Returns a note about nodes that have just started, and that most others still see down.
+    fn not_yet_seen(&self) -> Option<Finding> {
+        let unseen = self.those(|member| {
+            let started = self.vitals(member).and_then(|vitals| vitals.started);
+            member.state == State::Up
+                && self.is_cut_off(member)
+                && started.is_some_and(|at| self.age(at) < RESTART_MAX)
+        });
+
+        let message = format!(
+            "The node has just started, and most other nodes still see it down. That is a problem \
+             if it lasts until {} min after its start.",
+            RESTART_MAX.as_mins()
+        );
+        Finding::of_members(Code::NodeRestarting, &unseen, message)
     }
 
     /// Whether this host has answered in both samples, and has had time to meet its peers.
@@ -148,7 +165,9 @@ impl Cluster<'_> {
             RESTART_MAX.as_mins(),
             START_MAX.as_mins()
         );
-        Finding::of_members(Code::NodeRestarting, &self.in_state(State::Restarting), message)
+        let restarting = self.in_state(State::Restarting);
+        let finding = Finding::of_members(Code::NodeRestarting, &restarting, message)?;
+        Some(finding.shown_by(self.silence_of(&restarting)))
     }
 
     fn joining(&self) -> Option<Finding> {

@@ -31,7 +31,13 @@ fn is_warning(event: &Event) -> bool {
 
 fn quote(level: Level, event: &Event) -> Diagnostic {
     let parts: Vec<_> = event.reason.iter().chain(&event.message).map(String::as_str).collect();
-    Diagnostic::new(level, SOURCE, &parts.join(": "))
+    let mut text = parts.join(": ");
+
+    // A volume is often named `credentials` or `token`, which with a colon is the sign of a secret.
+    if event.reason.as_deref() == Some("FailedMount") {
+        text = text.replacen("\" : ", "\", because ", 1);
+    }
+    Diagnostic::new(level, SOURCE, &text)
 }
 
 /// Returns the newest warning of each reason. The status of the pod has the news of the others.
@@ -97,4 +103,15 @@ fn a_failed_creation_ends_with_the_next_event_about_its_pod() {
     let fault = failed_creation(&[success("db-10"), failure.clone()], "db-1").unwrap();
     assert!(fault.is_fault() && fault.message.ends_with("quota"));
     assert_eq!(failed_creation(&[success("db-1"), failure], "db-1"), None);
+}
+
+#[test]
+fn the_name_of_a_volume_hides_no_cause() {
+    let message = r#"SetUp failed for volume "credentials" : secret "db-login" not found"#;
+    let event = Event {
+        reason: Some("FailedMount".into()),
+        message: Some(message.into()),
+        ..Event::default()
+    };
+    assert!(quote(Level::Error, &event).message.ends_with(r#"secret "db-login" not found"#));
 }

@@ -31,8 +31,6 @@ use kube::{
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// The kubelet of an unresponsive pod may not answer either.
-const LOG_MAX: Duration = Duration::from_secs(2);
 const LOG_BYTES_MAX: i64 = 1 << 20;
 
 /// The kubelet's answer for a container that is gone.
@@ -48,6 +46,8 @@ pub(crate) struct Subject<'a> {
     pub name: &'a str,
     /// `None` if it is known not to exist.
     pub pod: Option<&'a Pod>,
+    /// How long its log may take. The kubelet of an unresponsive pod may not answer either.
+    pub log_timeout: Duration,
 }
 
 fn unread(source: &str, error: &kube::Error) -> Diagnostic {
@@ -147,7 +147,7 @@ impl Subject<'_> {
         };
 
         let pods = Api::<Pod>::namespaced(self.client.clone(), self.namespace);
-        match timeout(LOG_MAX, pods.logs(&pod.name_any(), &parameters)).await {
+        match timeout(self.log_timeout, pods.logs(&pod.name_any(), &parameters)).await {
             Ok(Ok(text)) if text.starts_with(NO_LOG) => Ok(Vec::new()),
             Ok(Ok(text)) => Ok(diagnostics::of_log(source, &text)),
             Ok(Err(error)) => Err(unread(source, &error)),

@@ -15,6 +15,8 @@ use std::{
 
 /// A node is diagnosed once it has not served for this time, and then again as often.
 const PERIOD: Duration = Duration::from_secs(10);
+/// A reconcile waits for the log, and the next reading tries again.
+const LOG_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A node that does not serve.
 struct Outage {
@@ -81,8 +83,15 @@ impl Outage {
         }
 
         let namespace = &reader.namespace;
-        let subject =
-            Subject { client, cluster, namespace, set, name: &name.name, pod: pod.as_deref() };
+        let subject = Subject {
+            client,
+            cluster,
+            namespace,
+            set,
+            name: &name.name,
+            pod: pod.as_deref(),
+            log_timeout: LOG_TIMEOUT,
+        };
         self.last = Some((version, Box::pin(subject.read()).await));
         self.checked_at = Instant::now();
     }
