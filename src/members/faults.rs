@@ -144,12 +144,12 @@ impl<N: NodeFacts> Census<'_, N> {
         };
         let fix = match self.places.dialect {
             Dialect::Group0 if is_proven => {
-                "the host counts as lost after spec.recovery.deadAfter. status.message then has \
-                 the next step"
+                "the host counts as lost after spec.recovery.deadAfter, by default 5 minutes. The \
+                 status then says how to replace it"
                     .into()
             }
             Dialect::Group0 => {
-                "add the host to spec.recovery.confirmDead. status.message then has the next step"
+                "add the host to spec.recovery.confirmDead. The status then says how to replace it"
                     .into()
             }
             Dialect::ScyllaDb => format!(

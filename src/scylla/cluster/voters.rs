@@ -101,13 +101,13 @@ impl View<'_> {
         member.unseen_by.len() * 2 > self.members.len()
     }
 
+    /// Whether it is seen to take part. A node that answers us may still be cut off from its peers.
+    fn is_working(&self, member: &Member) -> bool {
+        member.is_seen_to_take_part() && member.state != State::Behind && !self.is_cut_off(member)
+    }
+
     pub fn voters(&self) -> Option<VoterCount> {
-        // A node that answers us may still be cut off from its peers.
-        let is_up = |member: &Member| {
-            member.is_seen_to_take_part()
-                && member.state != State::Behind
-                && !self.is_cut_off(member)
-        };
+        let is_up = |member: &Member| self.is_working(member);
         let quorum = self.count(is_up);
         if quorum.voters == 0 {
             return None;
@@ -142,7 +142,7 @@ impl View<'_> {
 
     /// The same for a report, which counts only the voters that were read.
     pub fn read_quorum(&self) -> Option<Quorum> {
-        let least = self.count(Member::is_seen_to_take_part);
+        let least = self.count(|member| self.is_working(member));
         (least.is_majority() || self.is_quorum_lost()).then_some(least)
     }
 

@@ -138,6 +138,7 @@ const REQUIRED: &[&str] = &[
     "schema change with unknown outcome",
     "several steps in one turn",
     "stall QuorumLost",
+    "statement about a host judged",
     "rows missing from group 0 merged",
     "survivor data checked at the end",
     "lost node returned",

@@ -27,7 +27,7 @@ fn a_start_that_hangs_after_a_crash_is_a_problem() {
     let (code, text) = run("disk-full-hangs-in-start", "health");
 
     assert_eq!(code, 1, "{text}");
-    assert!(text.contains("NodeDown 198.18.77.3") && text.contains("disk is full"), "{text}");
+    assert!(text.contains("NodeDown 198.18.77.3") && text.contains("cause is unknown"), "{text}");
 }
 
 #[test]

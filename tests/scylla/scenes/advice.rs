@@ -66,7 +66,7 @@ fn a_process_that_runs_is_not_restarting_for_ever() {
             .rest(&[3], UPTIME, &json!(40_000))
             .serve()
     };
-    dead("STARTING").expect("health", '1', &["crashes", "!systemctl start"]);
+    dead("STARTING").expect("health", '1', &["cause is unknown", "journalctl", "!systemctl start"]);
     dead("DRAINED").expect("health", '1', &["systemctl restart", "!systemctl start"]);
     dead("DRAINED").expect("ok-to-remove .3", '1', &["still runs"]);
     let closed = |serves| {

@@ -102,7 +102,8 @@ fn explain_on(
     let section = || page(topic).map(|_| topic.to_owned());
     let of_command = [NAME, OPERATOR].into_iter().find_map(|it| pages::of_command(it, topic));
     let term = pages::of_term(topic)
-        .map(|it| if dialect == Some(Dialect::Group0) { "node/concepts" } else { it });
+        .map(|it| if dialect == Some(Dialect::Group0) { "node/concepts" } else { it })
+        .or_else(|| pages::of_condition(topic));
     let Some(name) = of_command.or(named).or_else(section).or(term.map(Into::into)) else {
         return Err(format!(
             "the manual has no topic {topic}.{} To list all topics, run: {NAME} explain",
@@ -369,6 +370,12 @@ mod tests {
 
         let refusal = Blocker::StopRefused { why: String::new() };
         assert_eq!(refusal.how_to(), Some("scylladb/upgrade-kubernetes"));
+    }
+
+    #[test]
+    fn a_condition_shows_its_table() {
+        let text = explain_for("Ready", None, LAYOUT).unwrap();
+        assert!(text.contains("Conditions") && text.contains("Degraded"), "{text}");
     }
 
     #[test]

@@ -95,6 +95,13 @@ pub(super) fn of_term(term: &str) -> Option<&'static str> {
     })
 }
 
+/// Returns the section that lists a condition of the status.
+pub(super) fn of_condition(name: &str) -> Option<&'static str> {
+    const SECTION: &str = "operator/group0upgrade#conditions";
+    let row = format!("\n| `{}` |", name.to_lowercase());
+    page(SECTION)?.to_lowercase().contains(&row).then_some(SECTION)
+}
+
 /// Returns the text of a page, or of its section if the name ends with `#` and that section.
 pub fn page(name: &str) -> Option<&'static str> {
     let (path, section) = name.split_once('#').unwrap_or((name, ""));

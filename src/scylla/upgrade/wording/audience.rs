@@ -49,7 +49,7 @@ impl Audience<'_> {
             HaltRemedy::Correct => "Commit a correction, or remove the cause and delete the pod",
             HaltRemedy::Fix => {
                 "The pod was not well before this change either, so a revert may not help. Commit \
-                 the cure, or remove the cause"
+                 the fix, or remove the cause"
             }
             HaltRemedy::DeletePod => "Do not revert version. Remove the cause, and delete the pod",
             HaltRemedy::Replace => {

@@ -82,7 +82,7 @@ pub(super) fn of_unready(pod: &UnreadyPod) -> String {
             None => format!("`kubectl group0 health -n {namespace}` has the next step"),
         };
         return format!(
-            "{why}. It has lost the volume of its node, which no commit cures. {advice}"
+            "{why}. It has lost the volume of its node, which no commit fixes. {advice}"
         );
     }
     if !pod.has_failed {

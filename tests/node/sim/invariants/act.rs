@@ -84,6 +84,8 @@ pub struct ClusterState<'a> {
     pub made: u64,
     /// Whether each pod is serving.
     pub serving: &'a [bool],
+    /// The hosts that have a process.
+    pub running: &'a BTreeSet<HostId>,
     /// The nodes that are lost at this moment.
     pub lost: &'a BTreeSet<Pid>,
     /// All hosts that were ever lost.

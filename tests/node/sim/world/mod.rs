@@ -581,11 +581,14 @@ impl World {
         let Some(kubernetes) = self.kubernetes() else { return };
         let (object, made, serving) =
             (kubernetes.object().cloned(), kubernetes.made(), kubernetes.serving());
+        let alive = self.slots.iter_mut().filter(|slot| slot.is_alive);
+        let running = alive.filter_map(|slot| slot.process.node()?.host()).collect();
         let cluster = ClusterState {
             now,
             object: object.as_ref(),
             made,
             serving: &serving,
+            running: &running,
             lost: &self.lost,
             gone: &self.gone,
         };
