@@ -67,7 +67,9 @@ impl Invariant for Truthful {
                 Statement::IsLost => runs && !cluster.gone.contains(&host),
             };
             if is_false && cluster.now > since + LAG {
-                return Err(format!("{statement:?} is said of {host}; runs since {since:?}: {runs}"));
+                return Err(format!(
+                    "{statement:?} is said of {host}; runs since {since:?}: {runs}"
+                ));
             }
         }
         Ok(())
