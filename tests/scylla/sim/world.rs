@@ -200,7 +200,10 @@ impl<S: Story> Platform for World<S> {
         status: &Group0UpgradeStatus,
     ) -> Result<String, Failure> {
         S::write(self, status);
-        if self.missing.is_none() {
+
+        // A new operator claims its epoch with a copy of the stored status, which states nothing new.
+        let is_copy = self.api.object.status.as_ref().is_some_and(|it| it.epoch != status.epoch);
+        if self.missing.is_none() && !is_copy {
             self.cluster.harm.extend(truth::untruth(status, &self.cluster, self.now));
         }
 

@@ -50,7 +50,8 @@ impl Invariant for Truthful {
     }
 
     fn on_act(&mut self, act: &Act, cluster: &ClusterState<'_>, events: &mut Events) -> Verdict {
-        for host in Vec::from_iter(self.seen.keys().copied()) {
+        let hosts: Vec<_> = self.seen.keys().copied().collect();
+        for host in hosts {
             self.see(host, cluster.running.contains(&host), cluster.now);
         }
 
