@@ -255,6 +255,11 @@ impl Group0UpgradeStatus {
         self.findings.first().filter(|_| is_finding)
     }
 
+    /// Whether the condition of this type has this value.
+    pub(crate) fn is(&self, condition: &str, value: &str) -> bool {
+        self.conditions.iter().any(|found| found.type_ == condition && found.status == value)
+    }
+
     /// Returns the most specific code for the present wait.
     pub(crate) fn reason(&self) -> &str {
         self.blocking_finding().map_or(&self.blocked_by, |finding| &finding.code)

@@ -426,8 +426,8 @@ pub struct UnresponsiveHostStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<TimeSchema>")]
     pub since: Option<Time>,
-    /// The proof that the host will not come back: Machine (its Kubernetes node is out of service)
-    /// or Volume (its volume and pod are both gone). Empty if there is no proof.
+    /// The proof that the host will not come back: Machine (its Kubernetes node is out of service),
+    /// Volume (its volume is deleted), or NodeDeleted (its local volume went with its Kubernetes node). Empty if there is no proof.
     #[serde(default)]
     #[schemars(length(max = 16))]
     pub gone: String,

@@ -24,9 +24,6 @@ pub(crate) fn plan(
 ) -> Plan {
     let mut nodes = Nodes::in_pods(observed, answer_max(spec), now);
     nodes.removed = quorum::removed(observed);
-    if let Some(places) = &observed.environment.places {
-        nodes.wiped.clone_from(&places.wiped);
-    }
 
     let mut journal = before.clone();
     nodes.record_with_object(observed, &spec.recovery, &mut journal);

@@ -16,6 +16,7 @@ pub(crate) const PROFILE: Profile = Profile {
     after_cancel,
     awaits_approval: |_, recovery| recovery.step == Step::Approve.name(),
     before_recovery: None,
+    after_replacement: "No other node restarts. The PVCs that the plan deletes lose their data.",
 };
 
 fn after_cancel(flagged: usize) -> String {

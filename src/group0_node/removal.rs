@@ -1,23 +1,141 @@
-//! Removes permanently lost members from the ring without a recovery, so that new members can start
-//! in their places. The operator removes a host only if all of these conditions hold:
+//! Removes permanently lost members from the ring, so that new members can start in their places.
+//! That needs no new group 0: the group does not exist yet, or it has a majority without them.
 //!
-//! - Group 0 does not exist yet, or it has a majority without the lost members.
-//! - `recovery.mode` is `Automatic`.
-//! - Kubernetes proves the loss, or the host was lost while it was joining.
+//! A person approves the plan by its hash. The mode `Automatic` needs no approval for a host whose
+//! loss is proven.
 
-use super::{input::PlanInput, intents::is_free, node::ObservedNode};
+use super::{
+    hosts::{self, DeadHost},
+    input::PlanInput,
+    intents::is_free,
+    node::ObservedNode,
+};
 use crate::{
-    crd::RecoveryMode,
+    crd::{ConfirmedDead, RecoveryMode},
     observation::{KubernetesNode, NodeName, Pod, PodState, UpgradeState},
-    plan::{Plan, blocker::Remover, record::unresponsive::still_holds_its_pod},
-    stored::journal::Action,
+    plan::{
+        DatabaseRecoveryReport, Plan,
+        approval::{Approval, Remover},
+        blocker::Blocker,
+        record::unresponsive::still_holds_its_pod,
+    },
+    stored::journal::{Action, RemovalApproval, Step, approval_hash},
+    text::{listed, outline::Section},
 };
 
-/// Removes one lost host from the ring. The request also names all other lost hosts, so that the
-/// nodes do not wait for the agreement of those hosts. Later reconciles remove the other hosts, one
-/// by one.
-pub(super) fn remove(input: &PlanInput<'_>, plan: &mut Plan) {
-    let mut proven = input.cluster.removable().filter(|dead| dead.is_proven);
+/// The name of the step in `status.recovery`, from the approval to the end of the removal.
+const REMOVING: &str = "RemoveHosts";
+
+/// Shows the plan, and takes its next step as far as that is approved.
+pub(super) fn follow(input: &PlanInput<'_>, plan: &mut Plan, has_group: bool) {
+    let spec = &input.spec.recovery;
+    let hash = plan_hash(input);
+    if spec.approved_plan_hash.as_ref() == Some(&hash) && is_enabled(input) {
+        let approval =
+            RemovalApproval { plan_hash: hash.clone(), replaces: spec.replace_lost_nodes };
+        for lost in input.cluster.removable() {
+            plan.journal.unresponsive.entry(lost.host).or_default().approval =
+                Some(approval.clone());
+        }
+    }
+
+    // Each removal changes the hash, so the journal keeps the approval of the other hosts.
+    let is_permitted = |lost: &&DeadHost| {
+        let record = plan.journal.unresponsive.get(&lost.host);
+        let approved = record.and_then(|record| record.approval.as_ref());
+        approved
+            .is_some_and(|approval| Some(&approval.plan_hash) == spec.approved_plan_hash.as_ref())
+            || (lost.is_proven && is_automatic(input))
+    };
+    let next = input.cluster.removable().find(is_permitted);
+    let by = match next {
+        _ if spec.mode == RecoveryMode::Disabled => Remover::Nobody,
+        Some(_) => Remover::Operator,
+        None => Remover::AfterApproval,
+    };
+
+    if by != Remover::Nobody {
+        plan.report.status.keeps_group = true;
+        plan.report.database_recovery = Some(DatabaseRecoveryReport {
+            step: if next.is_some() { REMOVING.into() } else { Step::Approve.name() },
+            sections: steps(input),
+            hash: hash.clone(),
+            ..DatabaseRecoveryReport::default()
+        });
+    }
+    if by == Remover::AfterApproval {
+        plan.report
+            .blockers
+            .insert(0, Blocker::AwaitingApproval { of: Approval::Removal { hash } });
+    }
+
+    let lost = hosts::names(input.cluster.removable());
+    let blocker = if has_group {
+        Blocker::ReplaceLost { lost, by }
+    } else {
+        Blocker::RemoveLost { lost, by }
+    };
+    plan.report.blockers.insert(0, blocker);
+
+    if let Some(lost) = next {
+        remove(input, plan, lost);
+    }
+}
+
+/// The hash covers why each host counts as lost, so that no approval fits a later outage.
+fn plan_hash(input: &PlanInput<'_>) -> String {
+    let spec = &input.spec.recovery;
+    let mut text = format!("removal; new nodes: {}", spec.replace_lost_nodes);
+
+    for DeadHost { host, .. } in input.cluster.removable() {
+        let is_its = |entry: &&ConfirmedDead| {
+            entry.host_id == host.to_string() && !input.journal.has_outlived(entry)
+        };
+        let proof =
+            input.journal.unresponsive.get(host).and_then(|record| record.evidence.as_ref());
+        let cause = match (spec.confirm_dead.iter().find(is_its), proof) {
+            (Some(declaration), _) => declaration.reason.clone(),
+            (None, Some(proof)) => proof.at.to_string(),
+            (None, None) => "it has never finished joining".into(),
+        };
+        text = format!("{text}; {host}: {cause:?}");
+    }
+
+    approval_hash(&text)
+}
+
+fn steps(input: &PlanInput<'_>) -> Vec<Section> {
+    let mut steps = Vec::new();
+
+    for DeadHost { host, pod, .. } in input.cluster.removable() {
+        steps.push(format!("remove the host {host} from the cluster: it can never return"));
+
+        let Some(pod) = pod else { continue };
+        if input.journal.node(pod).host != Some(*host) {
+            steps.push(format!("leave {pod} as it is: a new node runs there"));
+        } else if input.spec.recovery.replace_lost_nodes {
+            steps.push(format!("delete {}, so that a new node starts there", place(input, pod)));
+        } else {
+            steps.push(format!("keep {}, because replaceLostNodes is false", place(input, pod)));
+        }
+    }
+
+    steps.into_iter().map(Section::text).collect()
+}
+
+fn place(input: &PlanInput<'_>, pod: &NodeName) -> String {
+    let places = input.observed.environment.places.as_ref();
+    let volumes = places.and_then(|places| places.volumes.get(pod));
+    let pvcs: Vec<_> = volumes.into_iter().flatten().map(|volume| &volume.pvc).collect();
+
+    if pvcs.is_empty() {
+        return format!("the pod {pod} and its PVCs");
+    }
+    format!("the pod {pod} and the PVC {}", listed(&pvcs))
+}
+
+/// The request also names all other lost hosts, so that the nodes do not wait for their agreement.
+fn remove(input: &PlanInput<'_>, plan: &mut Plan, lost: &DeadHost) {
     // Remove nothing while a node is in recovery mode, because a person may be working on that
     // node. If group 0 exists, also remove nothing until every answering node has completed the
     // upgrade. The nodes may still be able to complete it without the lost hosts.
@@ -28,27 +146,15 @@ pub(super) fn remove(input: &PlanInput<'_>, plan: &mut Plan) {
     if input.members().any(|(_, node)| is_at_work(node) || is_under_way(node)) {
         return;
     }
-    let mut by = input
-        .members()
-        .filter(|(name, _)| input.healthy(name, &input.observed.nodes[*name]).is_ok());
-    if let (Some(lost), Some((node, _)), true) = (proven.next(), by.next(), may_act(input, plan)) {
-        let ignore = input
-            .cluster
-            .removable()
-            .map(|dead| dead.host)
-            .filter(|host| *host != lost.host)
-            .collect();
-        plan.actions.push(Action::RemoveHost { node: node.clone(), host: lost.host, ignore });
-    }
-}
 
-/// Returns whether the operator or a person has to remove the lost hosts.
-pub(super) fn remover(input: &PlanInput<'_>) -> Remover {
-    let is_automatic = input.spec.recovery.mode == RecoveryMode::Automatic;
-    match input.cluster.removable().any(|dead| dead.is_proven) {
-        true if is_automatic => Remover::Operator,
-        true => Remover::HumanOrOperator,
-        false => Remover::Human,
+    let mut names = input.members().map(|(name, _)| name);
+    let healthy = names.find(|name| input.healthy(name, &input.observed.nodes[*name]).is_ok());
+    if let Some(node) = healthy
+        && may_act(input, plan)
+    {
+        let others = input.cluster.removable().map(|dead| dead.host);
+        let ignore = others.filter(|host| *host != lost.host).collect();
+        plan.actions.push(Action::RemoveHost { node: node.clone(), host: lost.host, ignore });
     }
 }
 
@@ -65,12 +171,14 @@ pub(super) fn replace(input: &PlanInput<'_>, plan: &mut Plan) {
 
 /// Returns the pods of removed hosts that still have to be replaced. A pod is included only if:
 ///
-/// - The loss of its host is proven.
+/// - A person has approved that, or the loss of its host is proven and the mode is `Automatic`.
 /// - No host answers from the pod now.
 /// - No other host has answered from the pod since the loss.
 fn free_places<'a>(input: &PlanInput<'a>) -> Vec<&'a NodeName> {
     let open = input.journal.unresponsive.iter().filter(|(host, record)| {
+        let is_approved = record.approval.as_ref().is_some_and(|approval| approval.replaces);
         input.cluster.removed.contains(*host)
+            && (is_approved || is_automatic(input))
             && !record.replaced
             && still_holds_its_pod(input.journal, **host, record)
     });
@@ -103,10 +211,15 @@ pub(super) fn is_left_behind(input: &PlanInput<'_>, name: &NodeName) -> bool {
         .is_some_and(|pod| is_same(pod) || is_lost(pod) || pod.state != PodState::Running)
 }
 
-fn may_act(input: &PlanInput<'_>, plan: &Plan) -> bool {
+fn is_automatic(input: &PlanInput<'_>) -> bool {
+    input.spec.recovery.mode == RecoveryMode::Automatic
+}
+
+fn is_enabled(input: &PlanInput<'_>) -> bool {
     let spec = input.spec;
-    spec.recovery.mode == RecoveryMode::Automatic
-        && !spec.paused
-        && !spec.dry_run
-        && is_free(input, plan)
+    spec.recovery.mode != RecoveryMode::Disabled && !spec.paused && !spec.dry_run
+}
+
+fn may_act(input: &PlanInput<'_>, plan: &Plan) -> bool {
+    is_enabled(input) && is_free(input, plan)
 }

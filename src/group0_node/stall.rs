@@ -88,17 +88,9 @@ fn act_on(input: &PlanInput<'_>, plan: &mut Plan, class: StallClass, is_complete
             recover(input, plan, class);
         }
         StallClass::NodeLost | StallClass::MinorityLost => {
-            let (lost, by) = (hosts::names(input.cluster.removable()), removal::remover(input));
-            let has_group = class == StallClass::MinorityLost;
-            let blocker = if has_group {
-                Blocker::ReplaceLost { lost, by }
-            } else {
-                Blocker::RemoveLost { lost, by }
-            };
-            plan.report.blockers.insert(0, blocker);
+            removal::follow(input, plan, class == StallClass::MinorityLost);
             // A removal needs the agreement of all other nodes, so their broken pods come first.
             plan.report.blockers.sort_by_key(|why| !is_broken_survivor(input, why));
-            removal::remove(input, plan);
         }
         StallClass::UpgradeFiberFailed if !is_complete => {
             let failed = input

@@ -134,33 +134,17 @@ impl<N: NodeFacts> Census<'_, N> {
 
         let retained = member.volumes.iter().filter(|volume| volume.retained);
         let retained: Vec<_> = retained.map(|volume| &volume.name).collect();
-        let is_proven = self.places.dialect == Dialect::Group0 && self.places.wiped.contains(&host);
-        let rescue = if is_proven {
+        let rescue = if self.places.wiped.contains(&host) {
             "Its volume is deleted, so".into()
         } else if has_other_volume && !retained.is_empty() {
             format!("The retained volume {} may still have it. Otherwise", listed(&retained))
         } else {
             "If that data is lost,".into()
         };
-        let fix = match self.places.dialect {
-            Dialect::Group0 if is_proven => {
-                "the host counts as lost after spec.recovery.deadAfter, by default 5 minutes. The \
-                 status then says how to replace it"
-                    .into()
-            }
-            Dialect::Group0 => {
-                "add the host to spec.recovery.confirmDead. The status then says how to replace it"
-                    .into()
-            }
-            Dialect::ScyllaDb => format!(
-                "replace the host with `kubectl group0 recover -n {} --lost {pod}`",
-                self.observed.object.namespace
-            ),
-        };
-
         let message = format!(
             "{pod} has lost the data of its host {host}, which is still a member, and counts as \
-             down. {rescue} {fix}"
+             down. {rescue} replace the host with `kubectl group0 recover -n {} --lost {pod}`",
+            self.observed.object.namespace
         );
         Some(MemberFinding { reason: EMPTY_VOLUME, message })
     }

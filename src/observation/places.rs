@@ -26,6 +26,8 @@ pub(crate) struct Places {
     pub claimed_at: BTreeMap<NodeName, Timestamp>,
     /// The members of which a volume was deleted together with its data.
     pub wiped: BTreeSet<HostId>,
+    /// Those with a local volume that is not retained, and whose Kubernetes node no longer exists.
+    pub orphaned: BTreeSet<HostId>,
     /// The pods that may run a node, in StatefulSets that no `Group0Upgrade` has.
     pub neighbours: BTreeMap<String, Neighbour>,
     /// The StatefulSets of the cluster, without their removable ordinals.
@@ -53,6 +55,7 @@ impl Places {
         refreshed: impl Fn(&MemberStatus) -> MemberStatus,
         is_claimed: impl Fn(&MemberVolume) -> bool,
         is_wiped: impl Fn(&MemberVolume) -> bool,
+        is_orphaned: impl Fn(&MemberVolume) -> bool,
     ) {
         let host_of = |member: &MemberStatus| member.host_id.parse().ok().map(HostId);
         self.last_members = status.members.iter().filter_map(host_of).collect();
@@ -66,6 +69,9 @@ impl Places {
             }
             if member.volumes.iter().any(&is_wiped) {
                 self.wiped.insert(host);
+            }
+            if member.volumes.iter().any(&is_orphaned) {
+                self.orphaned.insert(host);
             }
             self.remembered.insert(host, member);
         }

@@ -33,6 +33,11 @@ pub enum Approval {
         /// Why mode `Automatic` does not approve the plan, if this mode is set.
         not_automatic: Option<&'static str>,
     },
+    /// The removal of lost hosts of `group0-node`, which needs no new group 0.
+    Removal {
+        /// The hash of the plan.
+        hash: String,
+    },
     /// The restarts of ScyllaDB pods, and the move that follows them.
     Roll {
         /// The id of the run.
@@ -106,6 +111,11 @@ impl fmt::Display for Approval {
                     write!(f, ". The hash that is set now, {other}, belongs to another plan")
                 })
             }
+            Self::Removal { hash } => write!(
+                f,
+                "the removal of the lost nodes is ready: read status.recovery.plan, then set \
+                 spec.recovery.approvedPlanHash to {hash} to approve it"
+            ),
             Self::Plan { number, hash, approved, not_automatic } => {
                 write!(
                     f,
@@ -124,5 +134,35 @@ impl fmt::Display for Approval {
                 })
             }
         }
+    }
+}
+
+/// Says who removes the lost hosts of `group0-node` from the ring.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Remover {
+    /// The operator, after an approval or in the mode `Automatic`.
+    Operator,
+    /// The operator, once a person has approved its plan.
+    AfterApproval,
+    /// `recovery.mode` is `Disabled`.
+    Nobody,
+}
+
+impl fmt::Display for Remover {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Operator => {
+                "the operator removes the lost nodes, as soon as no other node is in recovery mode \
+                 or still upgrading"
+            }
+            Self::AfterApproval => {
+                "to remove the lost nodes, run `kubectl group0 recover`, or approve \
+                 status.recovery.plan"
+            }
+            Self::Nobody => {
+                "spec.recovery.mode is Disabled, so set it to Approve, or remove the lost nodes by \
+                 hand"
+            }
+        })
     }
 }

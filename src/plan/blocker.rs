@@ -17,7 +17,7 @@ use crate::{
 use k8s_openapi::jiff::Timestamp;
 use std::fmt;
 
-pub use super::approval::Approval;
+pub use super::approval::{Approval, Remover};
 
 /// The way in which a wait ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -153,7 +153,7 @@ blockers! {
     /// set to the value in the message.
     AwaitingApproval { of: Approval }: ByDecision => match of {
         Approval::Run { .. } | Approval::Topology { .. } | Approval::Roll { .. } | Approval::Schema { .. } | Approval::Release { .. }
-        | Approval::DatabaseRecovery { .. } => row(of.to_string()),
+        | Approval::DatabaseRecovery { .. } | Approval::Removal { .. } => row(of.to_string()),
         Approval::Plan { .. } => row(of.to_string()).page("Approve"),
     },
     /// `spec.cancel` was set after the point of no return, and the upgrade continues. Ends when
@@ -654,36 +654,6 @@ blockers! {
         "{node} runs host {host}, which was permanently removed from the cluster, so the other \
          nodes ignore it. To start a new node in its place, delete its volume claim and its pod"
     )).of(node).page("Replace"),
-}
-
-/// The actor that removes lost hosts from the ring.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Remover {
-    /// The operator, because `recovery.mode` is `Automatic`.
-    Operator,
-    /// A person, or the operator if `recovery.mode` is set to `Automatic`.
-    HumanOrOperator,
-    /// A person, because Kubernetes does not prove the loss.
-    Human,
-}
-
-impl fmt::Display for Remover {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Operator => {
-                "the operator removes each node whose loss is proven, as soon as no other node is \
-                 in recovery mode or still upgrading"
-            }
-            Self::HumanOrOperator => {
-                "remove the lost nodes from the cluster by hand, or set spec.recovery.mode to \
-                 Automatic"
-            }
-            Self::Human => {
-                "remove the lost nodes from the cluster by hand, because the operator removes only \
-                 nodes whose loss is proven by Kubernetes"
-            }
-        })
-    }
 }
 
 impl Blocker {

@@ -66,7 +66,7 @@ pub struct Report {
     pub deadline: Option<Timestamp>,
     /// The steps to come, one a line.
     pub outlook: Vec<String>,
-    /// The plan for the recovery of a ScyllaDB cluster, if there is one.
+    /// The plan for a recovery of ScyllaDB, or for a removal of lost hosts of `group0-node`.
     pub database_recovery: Option<DatabaseRecoveryReport>,
     /// The health of group 0, if the database judges it.
     pub health: Option<HealthStatus>,
@@ -82,7 +82,7 @@ pub struct Report {
     pub(crate) status: ForStatus,
 }
 
-/// The plan for the recovery of a ScyllaDB cluster, for people.
+/// The plan for lost nodes, for people.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DatabaseRecoveryReport {
     /// The name of the present step.

@@ -22,4 +22,6 @@ pub(crate) struct Profile {
     pub awaits_approval: fn(&Group0UpgradeSpec, &RecoveryStatus) -> bool,
     /// The task that a person must do before approving a recovery.
     pub before_recovery: Option<&'static str>,
+    /// Describes the effect of a plan for lost nodes that keeps group 0.
+    pub after_replacement: &'static str,
 }

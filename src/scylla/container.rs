@@ -64,7 +64,7 @@ pub(crate) fn data_mounts<'a>(
     })
 }
 
-fn has_server_image(container: &Container) -> bool {
+pub(crate) fn has_server_image(container: &Container) -> bool {
     let name = container.image.as_deref().and_then(|image| image.rsplit('/').next());
     let repository = name.and_then(|name| name.split([':', '@']).next());
     repository.is_some_and(|repository| IMAGES.contains(&repository))

@@ -27,4 +27,5 @@ pub(crate) const PROFILE: Profile = Profile {
         "Cut the lost nodes off from the network before you approve: see the first step of the \
          plan. Rows that only they had are lost, and so are the PVCs that the plan names.",
     ),
+    after_replacement: "No other node restarts. Rollouts and evictions wait until the data is repaired.",
 };

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     crd::{
-        Diagnostic, Dialect, Group0Upgrade, Group0UpgradeStatus, Level, NodeStatus, Phase,
+        Diagnostic, Group0Upgrade, Group0UpgradeStatus, Level, NodeStatus, Phase,
         UnresponsiveHostStatus,
     },
     members::faults,
@@ -62,9 +62,9 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
     let due =
         due.filter(|it| !it.kind.is_run_by_plugin() || status.blocked_by != "RecoveryStepRunning");
     advice.splice(0..0, due.map(|it| offer(&it.text(), it.command.clone())));
-    if object.spec.cluster_ref.dialect == Dialect::ScyllaDb
-        && change::lacks_quorum(&status)
+    if change::lacks_quorum(&status)
         && status.phase != Phase::Recovering
+        && !status.silent.is_empty()
     {
         advice.push(offer(
             &format!(

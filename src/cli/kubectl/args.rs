@@ -80,7 +80,7 @@ pub enum PluginCommand {
     Cancel(ChangeArguments),
     /// Begin again after a run was cancelled, or after its first restarted pod has failed.
     Retry(ChangeArguments),
-    /// Recover a ScyllaDB cluster that has permanently lost a node, or its majority.
+    /// Recover a cluster that has permanently lost a node, or its majority.
     Recover(RecoverArguments),
     /// Save the rows of a ScyllaDB cluster in a folder, or load a snapshot and verify it.
     Snapshot(SnapshotTarget),

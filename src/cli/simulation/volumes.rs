@@ -101,7 +101,7 @@ impl Volumes {
 
         let exists = |volume: &MemberVolume| self.pvcs.values().any(|it| it.volume == volume.name);
         if let Some(status) = &object.status {
-            places.recall(status, Clone::clone, exists, |volume| !exists(volume));
+            places.recall(status, Clone::clone, exists, |volume| !exists(volume), |_| false);
         }
 
         observed.environment.places = Some(places.into());

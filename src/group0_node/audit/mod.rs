@@ -4,7 +4,7 @@ mod recovery;
 
 use super::node::{NodeView, Observation, ObservedNode};
 use crate::{
-    crd::{Group0UpgradeSpec, Mode},
+    crd::{Group0UpgradeSpec, Mode, RecoveryMode},
     observation::{HostId, KubernetesNode, NodeName, Part, PlanState, PodState, UpgradeState},
     plan::Plan,
     stored::journal::{Action, Journal},
@@ -283,13 +283,22 @@ impl Audit<'_> {
     /// allowed in three cases:
     ///
     /// - A recovery plan excludes the host.
-    /// - The host is unresponsive, and its loss is proven.
-    /// - The host is unresponsive and is an orphaned learner, which has no data.
+    /// - The host is unresponsive, and a person has approved its removal.
+    /// - The host is unresponsive, the mode is `Automatic`, and its loss is proven or it is an orphaned
+    ///   learner, which has no data.
     fn removed_hosts_are_lost(&self) -> Option<String> {
         let unresponsive = &self.plan.journal.unresponsive;
         let is_lost = |host| {
-            let record = unresponsive.get(&host).filter(|record| record.since.is_some());
-            record.is_some_and(|record| record.evidence.is_some() || self.is_orphaned_learner(host))
+            let Some(record) = unresponsive.get(&host).filter(|record| record.since.is_some())
+            else {
+                return false;
+            };
+            let spec = &self.spec.recovery;
+            let approved = record.approval.as_ref().map(|approval| &approval.plan_hash);
+            let is_proven = record.evidence.is_some() || self.is_orphaned_learner(host);
+
+            (approved.is_some() && approved == spec.approved_plan_hash.as_ref())
+                || (is_proven && spec.mode == RecoveryMode::Automatic)
         };
         self.plan.actions.iter().find_map(|action| {
             let Action::RemoveHost { host, .. } = *action else { return None };

@@ -7,7 +7,7 @@ use crate::{
     group0_node::node::{Observation, ObservedNode},
     observation::{HostId, NodeName, Part, PlanState, StoredPlan, UpgradeState},
     plan::{Plan, timing::answer_max},
-    stored::journal::{Action, Donor, Journal, Recovery, RecoveryStep, plan_hash},
+    stored::journal::{Action, Donor, Journal, Loss, Recovery, RecoveryStep, plan_hash},
 };
 
 /// Returns the violations of a plan that prepares or carries out a recovery.
@@ -324,7 +324,9 @@ impl Audit<'_> {
         let by_hash =
             self.spec.recovery.approved_plan_hash.as_ref() == Some(&plan_hash(&self.recovery.plan));
         let is_proven = |host: &HostId| {
-            self.plan.journal.unresponsive.get(host).is_some_and(|it| it.evidence.is_some())
+            let proof =
+                self.plan.journal.unresponsive.get(host).and_then(|it| it.evidence.as_ref());
+            proof.is_some_and(|proof| proof.loss != Loss::NodeDeleted)
         };
         let standing = self.spec.recovery.mode == RecoveryMode::Automatic
             && self.recovery.plan.excluded.iter().all(is_proven);

@@ -1,9 +1,9 @@
-//! Decides which hosts are permanently lost. A host is lost if both of these conditions hold:
+//! Decides which hosts are permanently lost. Such a host does not answer, no peer sees it up, and
+//! one of these holds:
 //!
-//! 1. For `recovery.deadAfter`, the host has not answered and no peer has seen it up.
-//! 2. Kubernetes objects prove the loss, or a person has declared the host lost.
-//!
-//! Exception: condition 1 is enough for a learner that vanished while joining, as it has no data.
+//! - A person has declared it lost.
+//! - That has lasted for `recovery.deadAfter`, and Kubernetes objects prove the loss.
+//! - That has lasted as long, and it is a learner that vanished while joining, which has no data.
 
 use crate::{
     crd::Group0UpgradeSpec,
@@ -92,13 +92,16 @@ impl<'a> Liveness<'a> {
     }
 
     pub(super) fn next_loss_at(&self) -> Option<Timestamp> {
-        let will_count = |(host, record): &(&HostId, &UnresponsiveHost)| {
-            record.evidence.is_some() || self.is_declared(**host) || self.is_orphan(**host, record)
-        };
-        let records = self.journal.unresponsive.iter().filter(will_count);
-        let due =
-            records.filter_map(|(_, record)| record.since?.checked_add(self.dead_after()).ok());
+        let records = self.journal.unresponsive.iter();
+        let due = records.filter_map(|(host, record)| self.proven_at(*host, record));
         due.filter(|at| *at > self.now).min()
+    }
+
+    fn proven_at(&self, host: HostId, record: &UnresponsiveHost) -> Option<Timestamp> {
+        if self.is_orphan(host, record) {
+            return record.since?.checked_add(self.dead_after()).ok();
+        }
+        record.proven_at(self.dead_after())
     }
 
     /// Whether the host is an orphaned learner: a member of group 0 that has no vote, is in no
@@ -111,11 +114,15 @@ impl<'a> Liveness<'a> {
     }
 
     fn judge(&self, host: HostId, record: &UnresponsiveHost) -> Option<DeadHost> {
-        let late_at = record.since?.saturating_add(self.dead_after()).unwrap_or(Timestamp::MAX);
-        let proven_at = record.evidence.as_ref().map(|evidence| evidence.at);
-        let is_orphan = self.is_orphan(host, record);
-        let declared_at = || (is_orphan || self.is_declared(host)).then_some(late_at);
-        let since = proven_at.or_else(declared_at)?.max(late_at);
+        let unresponsive_since = record.since?;
+        let proven_at = self.proven_at(host, record).filter(|at| *at <= self.now);
+        let since = match (proven_at, &record.evidence) {
+            (Some(at), Some(evidence)) => at.max(evidence.at),
+            (Some(at), None) => at,
+            (None, _) if self.is_declared(host) => unresponsive_since,
+            (None, _) => return None,
+        };
+
         let name = match &record.pod {
             Some(pod) if self.journal.has_lost_its_pod(host, record) => {
                 format!("the former {pod} (host {host})")
@@ -123,13 +130,12 @@ impl<'a> Liveness<'a> {
             Some(pod) => pod.name.clone(),
             None => host.to_string(),
         };
-        let is_proven = is_orphan || proven_at.is_some();
-        (self.now >= late_at).then(|| DeadHost {
+        Some(DeadHost {
             host,
             pod: record.pod.clone(),
             name,
             since,
-            is_proven,
+            is_proven: proven_at.is_some(),
         })
     }
 
@@ -163,12 +169,13 @@ impl<'a> Liveness<'a> {
         let record =
             self.journal.unresponsive.get(&host).and_then(|record| Some((record, record.since?)));
         let Some((record, since)) = record else { return "other nodes see it up".into() };
-        if record.evidence.is_some() || self.is_declared(host) {
+        if let Some(proven_at) = record.proven_at(self.dead_after()) {
             return format!(
-                "it has been unresponsive for only {} s, but spec.recovery.deadAfter requires {} \
-                 s; wait for the remaining time, or start this host again",
+                "it has been unresponsive for only {} s, and spec.recovery.deadAfter requires {} s \
+                 more; wait for that time, start this host again, or declare it lost with \
+                 `kubectl group0 recover`",
                 self.now.duration_since(since).as_secs(),
-                self.dead_after().as_secs()
+                proven_at.duration_since(self.now).as_secs()
             );
         }
         if self.journal.has_returned(&self.spec.recovery, host) {

@@ -4,8 +4,11 @@ use crate::{
     crd::RecoveryMode,
     group0_node::input::PlanInput,
     observation::HostId,
-    plan::blocker::{Approval, Blocker},
-    stored::journal::{Recovery, plan_hash},
+    plan::{
+        blocker::{Approval, Blocker},
+        timing::signed,
+    },
+    stored::journal::{Loss, Recovery, plan_hash},
 };
 
 /// Returns a list with a blocker if this recovery plan still needs approval, and an empty list
@@ -24,7 +27,10 @@ pub(super) fn approval(input: &PlanInput<'_>, recovery: &Recovery) -> Option<Blo
     let spec = &input.spec.recovery;
     let (hash, approved) = (plan_hash(&recovery.plan), spec.approved_plan_hash.as_ref());
     let is_proven = |host: &HostId| {
-        input.journal.unresponsive.get(host).is_some_and(|record| record.evidence.is_some())
+        let Some(record) = input.journal.unresponsive.get(host) else { return false };
+        let is_due =
+            record.proven_at(signed(spec.dead_after.into())).is_some_and(|at| at <= input.now);
+        is_due && record.evidence.as_ref().is_some_and(|proof| proof.loss != Loss::NodeDeleted)
     };
     let all_proven = recovery.plan.excluded.iter().all(is_proven) && !recovery.needs_human;
     let is_automatic = spec.mode == RecoveryMode::Automatic;
@@ -37,7 +43,7 @@ pub(super) fn approval(input: &PlanInput<'_>, recovery: &Recovery) -> Option<Blo
             "the survivor that was chosen as the source of the schema is lost"
         } else {
             "at least one excluded host is not proven lost. Only a lost volume or an \
-             out-of-service Kubernetes node counts as proof"
+             out-of-service Kubernetes node counts as proof, after spec.recovery.deadAfter"
         }),
     };
     is_missing.then(|| Blocker::AwaitingApproval { of: plan() })

@@ -18,6 +18,16 @@ use std::collections::BTreeSet;
 
 /// Describes the present or the last recovery, or one that is refused. `None` if there was none.
 pub(super) fn report(plan: &Plan, observed: &Observation) -> Option<RecoveryReport> {
+    if let Some(removal) = plan.report.database_recovery.clone() {
+        let known = plan.journal.unresponsive.iter().map(|(host, record)| silence(*host, record));
+        return Some(RecoveryReport {
+            step: removal.step,
+            sections: known.map(Section::text).chain(removal.sections).collect(),
+            hash: removal.hash,
+            ..RecoveryReport::default()
+        });
+    }
+
     let is_refused = plan.report.blockers.iter().any(Blocker::refuses_recovery);
     let recovery = plan.journal.recovery.as_ref();
     let present = recovery.filter(|recovery| recovery.is_active() || !is_refused);
@@ -75,6 +85,7 @@ fn silence(host: HostId, record: &UnresponsiveHost) -> String {
     let evidence = match record.evidence.as_ref().map(|evidence| evidence.loss) {
         Some(Loss::Machine) => "its Kubernetes node is out of service",
         Some(Loss::Volume) => "its volume is gone",
+        Some(Loss::NodeDeleted) => "the Kubernetes node of its local volume was deleted",
         None => "Kubernetes shows no proof that it is permanently lost",
     };
     let since = record.since.map_or_else(

@@ -5,7 +5,7 @@ use super::{
     pod, protected_sets,
     reader::{Cached, Reader},
     server_container::container_of,
-    stateful_set,
+    stateful_set, volume,
 };
 use crate::{
     crd::{Group0Upgrade, MemberStatus, MemberVolume},
@@ -45,6 +45,7 @@ pub(crate) fn read(
             |member| with_present_policies(reader, member.clone()),
             |volume| is_claimed(reader, volume),
             |volume| is_wiped(reader, volume),
+            |volume| is_orphaned(reader, volume),
         );
     }
 
@@ -106,6 +107,17 @@ fn is_wiped(reader: &Reader, volume: &MemberVolume) -> bool {
         spec.is_some_and(|spec| spec.data_source.is_some() || spec.data_source_ref.is_some());
 
     present.is_none() && !volume.retained && !is_copy
+}
+
+/// Whether this volume went with its Kubernetes node. A retained one may be attached to a new machine.
+fn is_orphaned(reader: &Reader, recorded: &MemberVolume) -> bool {
+    let caches = &reader.cluster_caches;
+    let Ok(Some(present)) = caches.volumes.get(None, &recorded.name) else { return false };
+    let Ok(nodes) = caches.kubernetes_nodes.all() else { return false };
+
+    present.uid().as_ref() == Some(&recorded.uid)
+        && !recorded.retained
+        && volume::has_no_kubernetes_node(&present, &nodes)
 }
 
 /// While the caches cannot be read, no neighbour is known.

@@ -5,6 +5,7 @@
 pub(crate) mod caches;
 pub(crate) mod capacity;
 pub(crate) mod crashes;
+pub(crate) mod database;
 pub(crate) mod diagnostics;
 pub(crate) mod followed;
 pub(crate) mod group0_node;

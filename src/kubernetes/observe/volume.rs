@@ -32,6 +32,33 @@ pub fn is_out_of_service(volume: &PersistentVolume, nodes: &[Arc<Node>]) -> bool
             .all(|term| kubernetes_nodes(term).is_some_and(|names| names.iter().all(is_out)))
 }
 
+/// Whether the volume names the machines that can use it, and none of them is a Kubernetes node.
+pub(super) fn has_no_kubernetes_node(volume: &PersistentVolume, nodes: &[Arc<Node>]) -> bool {
+    let affinity =
+        volume.spec.as_ref().and_then(|spec| spec.node_affinity.as_ref()?.required.as_ref());
+    let Some(terms) = affinity.map(|affinity| &affinity.node_selector_terms) else { return false };
+
+    // A driver sets its own label only some time after its Kubernetes node has registered.
+    let exists = |key: &str, name: &String| {
+        nodes.iter().any(|node| node.name_any() == *name || node.labels().get(key) == Some(name))
+    };
+    let is_orphaned = |term: &NodeSelectorTerm| {
+        term.match_expressions.iter().flatten().any(|requirement| {
+            let names = requirement.values.as_deref().unwrap_or_default();
+            names_machine(&requirement.key)
+                && requirement.operator == "In"
+                && !names.is_empty()
+                && !names.iter().any(|name| exists(&requirement.key, name))
+        })
+    };
+
+    !nodes.is_empty() && !terms.is_empty() && terms.iter().all(is_orphaned)
+}
+
+fn names_machine(label: &str) -> bool {
+    matches!(label.rsplit('/').next(), Some("hostname" | "node" | "nodename"))
+}
+
 /// Whether the volume lies on one machine. Drivers for local disks name it by a label of their own, such as
 /// `local.csi.scylladb.com/node`.
 pub(crate) fn is_local(volume: &PersistentVolume) -> bool {
@@ -44,8 +71,7 @@ pub(crate) fn is_local(volume: &PersistentVolume) -> bool {
     let mut labels = terms.flat_map(|it| &it.match_expressions).flatten();
     spec.local.is_some()
         || spec.host_path.is_some()
-        || labels
-            .any(|it| matches!(it.key.rsplit('/').next(), Some("hostname" | "node" | "nodename")))
+        || labels.any(|label| names_machine(&label.key))
 }
 
 /// Returns the hostname of the one Kubernetes node that can use this volume, if it names one.
@@ -107,6 +133,26 @@ mod tests {
             lost(either(label(HOSTNAME, "In", &["w3"])))
                 && !lost(either(label(HOSTNAME, "In", &["w2"])))
         );
+    }
+
+    #[test]
+    fn only_a_local_volume_goes_with_its_deleted_kubernetes_node() {
+        let nodes = [node("w1", "a", false)];
+        let is_orphaned = |terms: Value| has_no_kubernetes_node(&volume(&terms), &nodes);
+        let driver = "local.csi.scylladb.com/node";
+
+        assert!(is_orphaned(label(HOSTNAME, "In", &["gone"])));
+        assert!(is_orphaned(label(driver, "In", &["gone"])));
+        for terms in [
+            label(HOSTNAME, "In", &["w1", "gone"]),
+            label(driver, "In", &["w1"]),
+            label("zone", "In", &["empty"]),
+            label(HOSTNAME, "NotIn", &["gone"]),
+            json!([]),
+        ] {
+            assert!(!is_orphaned(terms.clone()), "{terms}");
+        }
+        assert!(!has_no_kubernetes_node(&volume(&label(HOSTNAME, "In", &["gone"])), &[]));
     }
 
     /// A volume must count as lost only if all of its Kubernetes nodes are known to be out of

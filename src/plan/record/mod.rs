@@ -23,8 +23,10 @@ pub(crate) struct Nodes<'a, N> {
     pub pods: BTreeMap<&'a NodeName, &'a Pod>,
     /// The permanently removed hosts.
     pub removed: BTreeSet<HostId>,
-    /// The hosts whose volume was deleted together with its data, if that proves their loss.
+    /// The hosts whose volume was deleted together with its data.
     pub wiped: BTreeSet<HostId>,
+    /// The hosts whose local volume went with its Kubernetes node.
+    pub orphaned: BTreeSet<HostId>,
     /// An older answer counts as none.
     pub answer_max: SignedDuration,
     pub now: Timestamp,
@@ -41,6 +43,7 @@ impl<'a, N: NodeFacts> Nodes<'a, N> {
             pods: BTreeMap::new(),
             removed: BTreeSet::new(),
             wiped: BTreeSet::new(),
+            orphaned: BTreeSet::new(),
             answer_max,
             now,
         }
@@ -53,7 +56,13 @@ impl<'a, N: NodeFacts> Nodes<'a, N> {
     ) -> Self {
         let answers = observed.nodes.iter().map(|(name, view)| (name, &view.node));
         let pods = observed.nodes.iter().filter_map(|(name, view)| Some((name, view.pod.known()?)));
-        Self { pods: pods.collect(), ..Self::new(answers, answer_max, now) }
+        let mut nodes = Self { pods: pods.collect(), ..Self::new(answers, answer_max, now) };
+
+        if let Some(places) = &observed.environment.places {
+            nodes.wiped.clone_from(&places.wiped);
+            nodes.orphaned.clone_from(&places.orphaned);
+        }
+        nodes
     }
 
     /// Records the nodes and the unresponsive hosts.

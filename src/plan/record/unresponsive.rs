@@ -36,6 +36,7 @@ pub(super) fn record(
         let last_sign = last_signs.get(host).copied();
         let since = record.since.unwrap_or(now).min(now).max(last_sign.unwrap_or(Timestamp::MIN));
         record.since = (last_sign != Some(now)).then_some(since);
+        record.approval.take_if(|_| record.since.is_none() && !nodes.removed.contains(host));
         record_evidence(nodes, journal, *host, record);
     }
 
@@ -47,13 +48,15 @@ pub(super) fn record(
     journal.unresponsive = unresponsive;
 }
 
-/// Whether the host's loss is proven and no other host has answered in its pod since.
+/// Whether the host's loss is proven or its replacement approved, and no other host has answered in its pod since.
 pub(crate) fn still_holds_its_pod(
     journal: &Journal,
     host: HostId,
     record: &UnresponsiveHost,
 ) -> bool {
-    record.evidence.is_some()
+    let is_approved = record.approval.as_ref().is_some_and(|approval| approval.replaces);
+
+    (record.evidence.is_some() || is_approved)
         && record.pod.as_ref().is_some_and(|pod| journal.node(pod).host == Some(host))
 }
 
@@ -69,10 +72,18 @@ fn record_evidence<N>(
     let now = nodes.now;
     let pod = record.pod.as_ref().and_then(|name| nodes.pods.get(name));
 
-    // The StatefulSet makes a new PVC at once, so no pod shows the loss of the former volume.
-    if nodes.wiped.contains(&host) && record.since.is_some() {
+    // A deleted Kubernetes node can register again.
+    let is_orphaned = nodes.orphaned.contains(&host);
+    if !is_orphaned && !nodes.removed.contains(&host) {
+        record.evidence.take_if(|evidence| evidence.loss == Loss::NodeDeleted);
+    }
+
+    // The StatefulSet makes a new PVC or a new pod at once, so no pod shows these losses.
+    let is_wiped = nodes.wiped.contains(&host);
+    if (is_wiped || is_orphaned) && record.since.is_some() {
+        let loss = if is_wiped { Loss::Volume } else { Loss::NodeDeleted };
         let pod_uid = pod.map_or_else(String::new, |pod| pod.uid.clone());
-        record.evidence.get_or_insert(LossEvidence { loss: Loss::Volume, pod_uid, at: now });
+        record.evidence.get_or_insert(LossEvidence { loss, pod_uid, at: now });
         return;
     }
 

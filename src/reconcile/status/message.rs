@@ -66,7 +66,9 @@ pub(super) fn approval<N>(plan: &Plan, observed: &Observation<N>) -> Option<Stri
         | Approval::Roll { run_id }
         | Approval::Schema { run_id }
         | Approval::Release { run_id, .. } => json!({"approvedRunID": run_id}),
-        Approval::Plan { hash, .. } | Approval::DatabaseRecovery { hash, .. } => {
+        Approval::Plan { hash, .. }
+        | Approval::DatabaseRecovery { hash, .. }
+        | Approval::Removal { hash } => {
             json!({"recovery": {"approvedPlanHash": hash}})
         }
     };

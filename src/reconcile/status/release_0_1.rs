@@ -216,6 +216,6 @@ fn unresponsive(
     let (pod, since) = (member(&status.pod_name), at(status.since.as_ref()));
     Some((
         host(&status.host_id)?,
-        UnresponsiveHost { pod, since, evidence, replaced: status.given_up },
+        UnresponsiveHost { pod, since, evidence, replaced: status.given_up, approval: None },
     ))
 }

@@ -37,7 +37,7 @@ pub use declaration::Declaration;
 pub(crate) use declaration::DeclarationState;
 pub use failure::Failure;
 pub use group0_types::{RecoveryPlan, RecoveryStep};
-pub use hosts::{Loss, LossEvidence, UnresponsiveHost};
+pub use hosts::{Loss, LossEvidence, RemovalApproval, UnresponsiveHost};
 pub(crate) use job::{Former, Job};
 pub(crate) use maintenance::snapshot_name;
 pub use maintenance::{Install, Logins, Maintenance, MaintenanceTask, Preparation};
@@ -279,9 +279,14 @@ impl Journal {
     /// sets it to `now`. Otherwise that timer would not advance until the clock caught up. Times of
     /// past events stay as they are.
     pub fn begin_timers_by(&mut self, now: Timestamp) {
-        self.unresponsive
-            .values_mut()
-            .for_each(|host| host.since = host.since.map(|at| at.min(now)));
+        for host in self.unresponsive.values_mut() {
+            host.since = host.since.map(|at| at.min(now));
+            if let Some(proof) = &mut host.evidence
+                && proof.loss == Loss::NodeDeleted
+            {
+                proof.at = proof.at.min(now);
+            }
+        }
         self.recovery
             .iter_mut()
             .for_each(|recovery| recovery.step_since = recovery.step_since.min(now));

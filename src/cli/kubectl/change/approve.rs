@@ -28,11 +28,12 @@ fn plan(upgrade: &Upgrade<'_>, recovery: &RecoveryStatus) -> Result<Change, Chan
     if upgrade.object.spec.recovery.approved_plan_hash.as_ref() == Some(hash) {
         return Err(already(upgrade, "the plan of the recovery"));
     }
-    let first = profile(upgrade.object.spec.cluster_ref.dialect).before_recovery;
+    let profile = profile(upgrade.object.spec.cluster_ref.dialect);
+    let first = profile.before_recovery;
     let follows = if recovery.keeps_group {
         [
             "The operator replaces or removes the lost hosts: none of them can ever return.",
-            "No other node restarts. Rollouts and evictions wait until the data is repaired.",
+            profile.after_replacement,
         ]
     } else {
         [

@@ -2,11 +2,11 @@
 
 use super::{Change, ChangeRefusal, Upgrade, command};
 use crate::{
-    crd::{ConfirmedDead, Dialect, Group0Upgrade, NodeStatus, Phase, UnresponsiveHostStatus},
+    crd::{ConfirmedDead, Group0Upgrade, NodeStatus, Phase, UnresponsiveHostStatus},
     text::outline::Line,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::time::Duration;
 
 /// The most declarations, as in the CRD.
@@ -49,12 +49,8 @@ pub(super) fn confirm_dead(
         )));
     }
     let declared = with_declared(upgrade.object, [lost], reason);
-    let mut recovery = json!({"confirmDead": declared});
-
-    // The approval for the last outage of this host could fit the next plan.
-    if spec.confirm_dead.iter().any(|dead| dead.host_id == *id) {
-        recovery["approvedPlanHash"] = Value::Null;
-    }
+    // The approval for an earlier outage of this host could fit the next plan.
+    let recovery = json!({"confirmDead": declared, "approvedPlanHash": null});
 
     let after = SignedDuration::try_from(Duration::from(spec.dead_after)).unwrap_or_default();
     let counts_at = since.saturating_add(after).unwrap_or(Timestamp::MAX);
@@ -65,21 +61,12 @@ pub(super) fn confirm_dead(
             lost.pod_name
         )));
     }
-    let counts = if counts_at <= now || upgrade.object.spec.cluster_ref.dialect == Dialect::ScyllaDb
-    {
-        "It counts as permanently lost now.".to_owned()
-    } else {
-        format!(
-            "The host will count as permanently lost at {counts_at:.0}, unless it shows a sign of \
-             life before then."
-        )
-    };
     Ok(Change {
         subject: id.clone(),
         summary: format!("declare that {name} is permanently lost"),
         shown: Vec::new(),
         follows: vec![
-            counts,
+            "It counts as permanently lost now.".into(),
             "If the host answers again, this declaration ends.".into(),
             "After the operator has removed it, this host can never return, even with its data."
                 .into(),

@@ -1,7 +1,7 @@
 //! Runs `recover` up to its question on a copy of the object. Nothing reaches the API server but readings,
 //! and the requests that it only validates.
 
-use super::{Next, Run, next, setup::missing_to_read};
+use super::{Next, Run, group0_node, next, setup::missing_to_read};
 use crate::{
     cli::{
         kubectl::status_plan,
@@ -45,6 +45,12 @@ impl Run<'_> {
 
     /// Returns the exit code once the plan only waits for the fences.
     pub(super) async fn end_dry_run(&mut self, next: &Next) -> Result<Option<u8>, Error> {
+        if let (Next::Declare(patch), Some(status)) = (next, &self.object.status)
+            && !self.is_of_scylla()
+        {
+            return Ok(self.end(&group0_node::without_plan(patch, status), 0));
+        }
+
         let Next::Leave(due) = next else { return Ok(None) };
         self.ask(&format!(" The real run first waits for this:{}", super::listed_commands(due)))
             .await

@@ -4,6 +4,7 @@
 
 mod declaration;
 mod dry_run;
+mod group0_node;
 mod load;
 mod minority;
 mod names;
@@ -28,7 +29,7 @@ use crate::{
         recover::dialogue::{self, Answer, Terms},
         terminal::{self, text_width},
     },
-    crd::{DueCommand, DueKind, Group0Upgrade, Group0UpgradeStatus},
+    crd::{Dialect, DueCommand, DueKind, Group0Upgrade, Group0UpgradeStatus},
     error::Error,
     kubernetes::controller::{embedded::Embedded, preview::Preview},
     plan::blocker::BlockerKind,
@@ -138,7 +139,6 @@ struct Run<'a> {
 
 impl Run<'_> {
     async fn follow(&mut self) -> Result<u8, Error> {
-        let lost = &self.arguments.lost;
         let mut checked_at = Instant::now();
 
         loop {
@@ -146,21 +146,7 @@ impl Run<'_> {
                 self.ensure_operator(false).await?;
                 checked_at = Instant::now();
             }
-            self.accept_risks().await?;
-
-            // After this recovery, the name of a lost pod means its new node.
-            self.may_replace &= !self.object.status.as_ref().is_some_and(next::is_active);
-
-            let mut next = next::of(&self.object, lost);
-            if matches!(next, Next::Done | Next::NotNeeded)
-                && self.may_replace
-                && let Some(replacement) = minority::next(&self.object, lost)
-            {
-                next = replacement;
-            }
-
-            let next = next::with_size(next, &self.object, self.arguments.wants_new_nodes());
-            let next = next::with_release(next, &self.object, self.arguments.to);
+            let next = self.next().await?;
             if self.arguments.dry_run
                 && let Some(code) = self.end_dry_run(&next).await?
             {
@@ -175,14 +161,45 @@ impl Run<'_> {
         }
     }
 
+    fn is_of_scylla(&self) -> bool {
+        self.object.spec.cluster_ref.dialect == Dialect::ScyllaDb
+    }
+
+    async fn next(&mut self) -> Result<Next, Error> {
+        // After this recovery, the name of a lost pod means its new node.
+        let is_under_way =
+            if self.is_of_scylla() { next::is_active } else { group0_node::is_under_way };
+        self.may_replace &= !self.object.status.as_ref().is_some_and(is_under_way);
+
+        if !self.is_of_scylla() {
+            let has_begun = self.has_asked || !self.may_replace;
+            return Ok(group0_node::next(
+                &self.object,
+                self.arguments,
+                has_begun,
+                Timestamp::now(),
+            ));
+        }
+
+        self.accept_risks().await?;
+        let lost = &self.arguments.lost;
+        let mut next = next::of(&self.object, lost);
+        if matches!(next, Next::Done | Next::NotNeeded)
+            && self.may_replace
+            && let Some(replacement) = minority::next(&self.object, lost)
+        {
+            next = replacement;
+        }
+
+        let next = next::with_size(next, &self.object, self.arguments.wants_new_nodes());
+        Ok(next::with_release(next, &self.object, self.arguments.to))
+    }
+
     /// Does what is next. Returns the exit code if that ends the command.
     async fn take(&mut self, next: Next) -> Result<Option<u8>, Error> {
         let status = self.object.status.clone().unwrap_or_default();
         let recovery = status.recovery.clone().unwrap_or_default();
-        let is_degraded = status
-            .conditions
-            .iter()
-            .any(|condition| condition.type_ == "Degraded" && condition.status == "True");
+        let is_degraded = status.is("Degraded", "True");
 
         if !matches!(
             next,
@@ -221,7 +238,8 @@ impl Run<'_> {
                 let work = recovery.running.unwrap_or(status.message);
                 let end =
                     recovery.expected_end.map(|end| format!("; expected end at {:.0}", end.0));
-                self.say(&format!("{}: {work}{}", recovery.step, end.unwrap_or_default()));
+                let step = if recovery.step.is_empty() { "Replace" } else { &recovery.step };
+                self.say(&format!("{step}: {work}{}", end.unwrap_or_default()));
             }
             Next::Restart(due) if due.kind == DueKind::LoadSnapshot => {
                 self.say(&format!("{}: {}", recovery.step, due.text()));
@@ -271,12 +289,12 @@ impl Run<'_> {
             }
             Next::NotNeeded => {
                 let health = command(&self.object, "health");
-                return Ok(self.end(
-                    &format!(
-                        "Group 0 has its majority, so it needs no recovery. `{health}` says more.{offer}"
-                    ),
-                    0,
-                ));
+                let verdict = if status.is("QuorumHealthy", "True") {
+                    "Group 0 has its majority, so it needs no recovery."
+                } else {
+                    "No node counts as lost, so there is no recovery."
+                };
+                return Ok(self.end(&format!("{verdict} `{health}` says more.{offer}"), 0));
             }
         }
 
@@ -285,11 +303,14 @@ impl Run<'_> {
 
     /// Brings the status up to date.
     async fn refresh(&mut self) -> Result<(), Error> {
+        let is_of_scylla = self.is_of_scylla();
+
         match &mut self.preview {
             Some(preview) => preview
                 .reconcile(&mut self.object)
                 .await
                 .map_err(|failure| Error::failure(failure.to_string()))?,
+            None if !is_of_scylla => self.object = self.cluster.reread(&self.object).await?,
             None => self.object = object::attend(self.cluster, &self.object).await?,
         }
 
@@ -329,6 +350,11 @@ impl Run<'_> {
     }
 
     fn conclude(&mut self, status: &Group0UpgradeStatus) -> u8 {
+        if !self.is_of_scylla() {
+            self.say(&format!("The lost nodes are removed. Now {}", status.message));
+            return 0;
+        }
+
         let state = status.journal.as_ref().and_then(|journal| journal.recovery_state());
         let keeps_group = state.as_ref().is_some_and(RecoveryState::keeps_group);
         let outcome =

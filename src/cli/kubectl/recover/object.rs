@@ -1,11 +1,14 @@
 //! Finds the `Group0Upgrade` of the cluster, or creates it.
 
-use super::{dry_run, setup};
+use super::{dry_run, group0_node, setup};
 use crate::{
     cli::kubectl::{args::RecoverArguments, place::Cluster, write},
     crd::{ATTENDED_UNTIL, Dialect, Group0Upgrade, PERSON, ScyllaAccess},
     error::Error,
-    kubernetes::{api::upgrades, observe::scylla_operator::CLUSTER_LABEL},
+    kubernetes::{
+        api::upgrades,
+        observe::{database, scylla_operator::CLUSTER_LABEL},
+    },
     scylla::container,
     text::listed,
 };
@@ -51,19 +54,24 @@ pub(super) async fn find(
     let mut object = if let Some(object) = found {
         object
     } else {
-        let new = describe(cluster, arguments).await?;
+        let (new, runs_group0_node) = describe(cluster, arguments).await?;
         match with_same_racks(cluster, &new).await? {
             Some(object) => object,
+            None if runs_group0_node => {
+                return Err(Error::mistake(format!(
+                    "{} runs group0-node, which only an installed operator can recover. Create a \
+                     Group0Upgrade for it, as `helm get notes` shows, and run this command again",
+                    new.name_any()
+                )));
+            }
             None if arguments.dry_run => return Ok((new, Origin::InMemory)),
             None => return create(cluster, &new).await,
         }
     };
 
-    if object.spec.cluster_ref.dialect != Dialect::ScyllaDb {
-        return Err(Error::mistake(format!(
-            "{} is no ScyllaDB cluster. `kubectl group0 status` leads through its recovery",
-            object.name_any()
-        )));
+    if object.spec.cluster_ref.dialect == Dialect::Group0 {
+        group0_node::refuse_options_of_scylla(arguments, &object)?;
+        return Ok((object, Origin::Found));
     }
 
     let patch = json!({"clusterRef": access(arguments)});
@@ -75,11 +83,17 @@ pub(super) async fn find(
     Ok((write::patch(cluster, &object, None, &patch).await.map_err(failed)?, Origin::Found))
 }
 
-/// Returns a new object for the StatefulSets that the arguments mean.
-async fn describe(cluster: &Cluster, arguments: &RecoverArguments) -> Result<Group0Upgrade, Error> {
+/// Returns a new object for the StatefulSets that the arguments mean, and whether they run `group0-node`.
+async fn describe(
+    cluster: &Cluster,
+    arguments: &RecoverArguments,
+) -> Result<(Group0Upgrade, bool), Error> {
     let sets = Api::<StatefulSet>::namespaced(cluster.client.clone(), &cluster.namespace);
     let sets = sets.list(&ListParams::default()).await.map_err(|error| cluster.failure(&error))?;
     let (name, (container, racks)) = choose(&sets.items, arguments, &cluster.namespace)?;
+
+    let mut chosen = sets.items.iter().filter(|set| racks.contains(&set.name_any()));
+    let runs_group0_node = chosen.any(|set| database::of(set) == Some(Dialect::Group0));
 
     let mut reference = access(arguments);
     reference["dialect"] = json!(Dialect::ScyllaDb);
@@ -93,7 +107,7 @@ async fn describe(cluster: &Cluster, arguments: &RecoverArguments) -> Result<Gro
     let mut object = Group0Upgrade::new(&name, spec);
     object.metadata.namespace = Some(cluster.namespace.clone());
     object.metadata.generation = Some(1);
-    Ok(object)
+    Ok((object, runs_group0_node))
 }
 
 /// Returns the stored object that has one of the StatefulSets of this one.

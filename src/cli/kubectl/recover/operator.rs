@@ -44,6 +44,13 @@ impl Run<'_> {
         };
         let Some(absence) = absence else { return Ok(()) };
 
+        if !self.is_of_scylla() {
+            return Err(Error::failure(format!(
+                "{absence}. Only an operator can recover group0-node: start it, and run this \
+                 command again"
+            )));
+        }
+
         let missing = missing_permissions(self.cluster).await;
         if !missing.is_empty() {
             self.lacks_permissions = true;

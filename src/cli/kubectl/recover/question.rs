@@ -13,7 +13,7 @@ use crate::{
         recover::dialogue::{Answer, Dialogue},
         terminal::{self, text_width},
     },
-    crd::Group0Upgrade,
+    crd::{Dialect, Group0Upgrade},
     scylla::{procedure::pods::is_isolation, recovery::text},
     text::outline::{Line, Section},
 };
@@ -32,7 +32,9 @@ impl Dialogue for Question<'_> {
     async fn show_plan(&mut self) -> Result<(), String> {
         let mut change = decide(self.object, &Request::Approve, Timestamp::now())
             .map_err(|refusal| refusal.text().to_owned())?;
-        change.follows = self.consequences().await?;
+        if self.object.spec.cluster_ref.dialect == Dialect::ScyllaDb {
+            change.follows = self.consequences().await?;
+        }
 
         // `kubectl group0 plan` has the other commands.
         let writers = || self.object.status.iter().flat_map(|status| &status.other_writers);

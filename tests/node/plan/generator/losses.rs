@@ -67,6 +67,7 @@ impl Choices {
             since: self.or(Some(since), &[None]),
             evidence: self.or(Some(evidence), &[None]),
             replaced: self.odd(),
+            approval: None,
         };
         if !self.odd() {
             case.journal.unresponsive.insert(dead, record);
