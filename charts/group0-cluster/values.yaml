@@ -2,8 +2,8 @@
 # Set it only when you create the cluster: another name means other volumes.
 fullnameOverride: ""
 
-# The number of nodes. Not used if the cluster has racks. Decommission a node before you lower it, or
-# that node stays a voter that is down (docs/node/members.md).
+# The number of nodes. Not used if the cluster has racks. Run `kubectl group0 decommission POD` before
+# you lower it, or that node stays a voter that is down (docs/node/members.md).
 replicas: 3
 
 # Racks. Each gets its own StatefulSet, named RELEASE-RACK. The first rack contains the first seed,
@@ -37,7 +37,7 @@ consistentClusterManagementHold: null
 # The password of CQL clients (docs/node/password.md).
 auth:
   # null: a new release asks for a password, and an existing release stays as it is. A change takes
-  # effect when the pods restart.
+  # effect when the pods restart, so pause a Group0Upgrade until the clients have the password.
   enabled: null
   # Your own Secret with the keys username and password. It switches the password on. Argo CD and
   # `helm template` need it, because they generate another password each time. Default: the chart
