@@ -130,6 +130,7 @@ docs: ## build the manual as a book
 # Write the generated files anew: the CRD, and tables of the manual.
 generate: build
 	$(BUILT)/group0-operator crd --dir crds
+	cp crds/group0upgrades.yaml charts/group0-operator/crd.yaml
 	UPDATE=1 $(CARGO) test --quiet --workspace --lib --test plan the_manual
 
 .PHONY: clients

@@ -38,6 +38,7 @@ pub mod metrics;
 pub mod node;
 pub mod port;
 pub mod program;
+pub mod readiness_wait;
 pub mod report;
 pub mod rpc;
 mod schema_text;

@@ -8,7 +8,7 @@ use group0_node::{
     descriptors, disk, huge_pages,
     node::{Ended, Running, StartError},
     program::Program,
-    telemetry,
+    readiness_wait, telemetry,
 };
 use std::{
     env, io, panic,
@@ -37,6 +37,12 @@ struct Arguments {
     /// Print the man page.
     #[arg(long, hide = true)]
     man: bool,
+    /// Run no node. Open the REST port once the name of --at has so many addresses.
+    #[arg(long, hide = true, requires = "at")]
+    await_nodes: Option<usize>,
+    /// The name of a headless Service.
+    #[arg(long, hide = true, requires = "await_nodes")]
+    at: Option<String>,
 }
 
 /// How the process ends. A supervisor can distinguish a wrong configuration (exit code 2) from a
@@ -67,6 +73,9 @@ fn main() -> ExitCode {
             .map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS);
     }
     telemetry::start();
+    if let (Some(nodes), Some(name)) = (arguments.await_nodes, &arguments.at) {
+        return failed(&readiness_wait::open_after(name, nodes), Exit::Failure).into();
+    }
     report_damage();
     descriptors::raise();
     huge_pages::allow(true);

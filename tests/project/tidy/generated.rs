@@ -3,12 +3,11 @@
 use crate::tidy::source::root;
 use std::{fs, process::Command};
 
-/// The file that `make generate` writes.
-const CRD: &str = "crds/group0upgrades.yaml";
+/// The files that `make generate` writes.
+const CRDS: [&str; 2] = ["crds/group0upgrades.yaml", "charts/group0-operator/crd.yaml"];
 
-/// Returns a complaint if the committed file differs from the current output of its generator.
+/// Returns a complaint for each committed file that differs from the current output of its generator.
 pub fn stale() -> Vec<String> {
-    let Ok(committed) = fs::read_to_string(root().join(CRD)) else { return Vec::new() };
     let output = Command::new(env!("CARGO_BIN_EXE_group0-operator"))
         .arg("crd")
         .output()
@@ -18,7 +17,11 @@ pub fn stale() -> Vec<String> {
         "group0-operator crd: {}",
         String::from_utf8_lossy(&output.stderr)
     );
-    difference(CRD, &committed, &String::from_utf8_lossy(&output.stdout)).into_iter().collect()
+
+    let generated = String::from_utf8_lossy(&output.stdout);
+    let complaint =
+        |path| difference(path, &fs::read_to_string(root().join(path)).unwrap(), &generated);
+    CRDS.into_iter().filter_map(complaint).collect()
 }
 
 fn difference(path: &str, committed: &str, generated: &str) -> Option<String> {
