@@ -25,7 +25,7 @@ const OPERATOR: [Entry; 14] = [
 ];
 
 #[rustfmt::skip]
-const PLUGIN: [Entry; 19] = [
+const PLUGIN: [Entry; 20] = [
     ("status", "operator/steer", &["-n scylla --watch"]),
     ("plan", "operator/steer", &["-n scylla"]),
     ("approve", "operator/steer", &["-n scylla"]),
@@ -34,6 +34,7 @@ const PLUGIN: [Entry; 19] = [
     ("cancel", "operator/steer", &["db --dry-run"]),
     ("retry", "operator/steer", &["db"]),
     ("recover", "scylladb/recover-kubernetes", &["-n scylla --credentials-secret login"]),
+    ("decommission", "operator/members", &["db-3"]),
     ("snapshot", "scylladb/snapshots", &["save rows -n scylla", "load rows -n scylla-new"]),
     ("confirm-dead", "operator/steer", &["db-2 --reason 'its disk is broken'"]),
     ("confirm-alive", "operator/steer", &["db-2"]),

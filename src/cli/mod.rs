@@ -3,6 +3,7 @@
 pub mod args;
 pub mod check;
 pub(crate) mod connection;
+pub mod consent;
 mod contexts;
 mod driver;
 pub mod generated;

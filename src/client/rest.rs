@@ -7,6 +7,7 @@ use super::{
     route::Stream,
     wire,
 };
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use bytes::Bytes;
 use http_body_util::{BodyExt as _, Empty, Limited};
 use hyper::{
@@ -45,6 +46,8 @@ pub struct Connection {
     received: usize,
     /// The request whose time-out has ended this connection.
     stalled: Option<Error>,
+    /// The header with which `group0-node` accepts a change.
+    authorization: Option<String>,
 }
 
 impl Drop for Connection {
@@ -63,12 +66,27 @@ impl Connection {
             .map_err(|error| Error::Handshake(error.to_string()))?;
         // If the connection fails, the next request returns an error.
         let task = tokio::spawn(async move { drop(connection.await) });
-        Ok(Self { sender, task, limit, peer: String::new(), received: 0, stalled: None })
+        Ok(Self {
+            sender,
+            task,
+            limit,
+            peer: String::new(),
+            received: 0,
+            stalled: None,
+            authorization: None,
+        })
     }
 
     /// Names its node in the log.
     pub(crate) fn named(mut self, peer: &(impl ToString + ?Sized)) -> Self {
         self.peer = peer.to_string();
+        self
+    }
+
+    /// Sends this login with each request.
+    pub(crate) fn with_login(mut self, user: &str, password: &str) -> Self {
+        self.authorization =
+            Some(format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{password}"))));
         self
     }
 
@@ -155,7 +173,11 @@ impl Connection {
     async fn send(&mut self, method: Method, path: &str) -> Result<Response<Incoming>, AnyError> {
         wire::log(&self.peer, format!("{method} {path}"));
         self.sender.ready().await?;
-        let request = Request::builder().method(method).uri(path).header(header::HOST, "localhost");
+        let mut request =
+            Request::builder().method(method).uri(path).header(header::HOST, "localhost");
+        if let Some(authorization) = &self.authorization {
+            request = request.header(header::AUTHORIZATION, authorization);
+        }
         Ok(self.sender.send_request(request.body(Empty::new())?).await?)
     }
 

@@ -143,6 +143,16 @@ pub struct NodeStatus {
     pub message: String,
 }
 
+impl NodeRaft {
+    pub(crate) const fn role(&self) -> &'static str {
+        match (self.leader, self.voter) {
+            (true, _) => "leader",
+            (false, true) => "voter",
+            (false, false) => "learner",
+        }
+    }
+}
+
 impl NodeStatus {
     /// Returns why this node cannot run now.
     pub(crate) fn fault(&self) -> Option<&super::Diagnostic> {
@@ -215,7 +225,8 @@ pub struct RecoveryStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100))]
     pub due: Vec<DueCommand>,
-    /// The tables that have lost rows, until spec.recovery.confirmDead is emptied.
+    /// The tables that have lost rows, until spec.recovery.confirmDead is emptied. If no host
+    /// was declared, remove spec.recovery.approvedPlanHash.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 1000), inner(length(max = 512)))]
     pub to_restore: Vec<String>,
@@ -228,8 +239,7 @@ pub struct RecoveryStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<TimeSchema>")]
     pub expected_end: Option<Time>,
-    /// For ScyllaDB clusters only: whether the plan keeps group 0, and only replaces or removes a lost
-    /// minority.
+    /// Whether the plan needs no new group 0, and only replaces or removes the lost nodes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_group: bool,
 }

@@ -185,11 +185,7 @@ impl Question<'_> {
             (Self::Remove(_), Some(&host)) => {
                 let mut verdict = gate.removal(host);
                 verdict.covers.push("It can then never return.".into());
-                verdict.covers.push(if view.member(host).is_none_or(|it| it.state.is_dead()) {
-                    format!("Run this on a node that is up: nodetool removenode {host}")
-                } else {
-                    "It is up, so run this on it: nodetool decommission".into()
-                });
+                verdict.covers.push(how_to_remove(view, host));
                 ("remove", verdict)
             }
             _ => ("stop", gate.stop(&hosts)),
@@ -221,4 +217,15 @@ impl Question<'_> {
         };
         named(view, source, list).await
     }
+}
+
+fn how_to_remove(view: &View<'_>, host: Uuid) -> String {
+    let Some(member) = view.member(host).filter(|member| !member.state.is_dead()) else {
+        return format!("Run this on a node that is up: nodetool removenode {host}");
+    };
+
+    if view.cluster_facts.pods.contains_key(&member.node) {
+        return format!("It is up, so run: kubectl group0 decommission {}", member.node);
+    }
+    "It is up, so run this on it: nodetool decommission".into()
 }

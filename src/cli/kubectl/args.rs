@@ -3,6 +3,7 @@
 use super::explain::DIALECTS;
 use crate::{
     cli::{
+        consent::Consent,
         health::args::{
             HEALTH_EXIT_CODES, HealthOptions, Remove, STOP_CHECK_EXIT_CODES, Stop, formats,
         },
@@ -82,6 +83,8 @@ pub enum PluginCommand {
     Retry(ChangeArguments),
     /// Recover a cluster that has permanently lost a node, or its majority.
     Recover(RecoverArguments),
+    /// Let the node of a pod leave its cluster, before you scale down.
+    Decommission(DecommissionArguments),
     /// Save the rows of a ScyllaDB cluster in a folder, or load a snapshot and verify it.
     Snapshot(SnapshotTarget),
     /// Declare that a host is permanently lost. It can then never return.
@@ -157,6 +160,7 @@ pub struct ChangeArguments {
   1  a request or a step has failed, or the cluster is not whole at the end
   2  the arguments are wrong
   3  the recovery is refused, was not confirmed, or waits for a command of yours")]
+#[command(mut_arg("yes", |yes| yes.requires("lost")), mut_arg("confirm", |name| name.requires("lost")))]
 pub struct RecoverArguments {
     /// The Group0Upgrade. If there is none: the ScyllaCluster, or the StatefulSets with commas. It may be left out
     /// if the namespace has only one.
@@ -164,9 +168,8 @@ pub struct RecoverArguments {
     /// The lost pods, or their host ids. A pod must mean one host. Without a majority, the default is all that the survivors see down.
     #[arg(long, value_name = "POD", value_delimiter = ',')]
     pub(super) lost: Vec<String>,
-    /// Approve without a question.
-    #[arg(short, long, requires = "lost")]
-    pub(super) yes: bool,
+    #[command(flatten)]
+    pub(super) consent: Consent,
     /// Remove the lost nodes, and keep their PVCs. This works before 2025.2, and while the topology is on gossip.
     #[arg(long)]
     pub(super) shrink: bool,
@@ -197,18 +200,37 @@ pub struct RecoverArguments {
     pub(super) cql_port: Option<u16>,
 }
 
+/// Arguments of `decommission`.
+#[derive(Args, Debug)]
+#[command(after_help = "After an interruption, run the same command again.
+
+Exit code:
+  0  the node has left
+  1  a request has failed, or the node has not left
+  2  the arguments are wrong
+  3  the node may not leave now, or that was not confirmed; nothing was changed")]
+pub struct DecommissionArguments {
+    /// The pod. It must be the last one of its StatefulSet that has a member.
+    pub(super) pod: String,
+    /// The Group0Upgrade with the login and the certificates, if the namespace has several.
+    #[arg(long, value_name = "NAME")]
+    pub(super) upgrade: Option<String>,
+    /// Only check whether the node may leave.
+    #[arg(long)]
+    pub(super) dry_run: bool,
+    #[command(flatten)]
+    pub(super) consent: Consent,
+}
+
 /// Arguments of `approve`.
 #[derive(Args, Debug)]
 pub struct ApproveArguments {
     /// The upgrade, and whether to change it.
     #[command(flatten)]
     pub change: ChangeArguments,
-    /// Approve without a question.
-    #[arg(short, long, conflicts_with = "confirm")]
-    pub yes: bool,
-    /// The name of the upgrade, as the answer to the question.
-    #[arg(long, value_name = "NAME")]
-    pub confirm: Option<String>,
+    /// The answer to the question.
+    #[command(flatten)]
+    pub consent: Consent,
 }
 
 /// Arguments of `confirm-dead`.
@@ -222,6 +244,9 @@ pub struct ConfirmDeadArguments {
     /// Why the host will never come back.
     #[arg(long, value_name = "TEXT", value_parser = reason)]
     pub reason: String,
+    /// The answer to the question.
+    #[command(flatten)]
+    pub consent: Consent,
 }
 
 /// Arguments of `confirm-alive`.

@@ -10,6 +10,7 @@ pub mod args;
 pub mod change;
 pub mod check;
 pub mod complete;
+mod decommission;
 pub mod explain;
 mod health;
 mod place;
@@ -24,6 +25,7 @@ pub mod view;
 pub mod write;
 
 use super::{
+    consent::Consent,
     health::gate::Question,
     snapshot::{self, args::SnapshotTarget},
     terminal::{self, Layout},
@@ -38,7 +40,6 @@ use clap::{CommandFactory as _, FromArgMatches as _};
 use k8s_openapi::jiff::Timestamp;
 use place::Cluster;
 use std::{env, path::Path};
-use write::Consent;
 
 /// The command by which people call the plugin.
 pub const NAME: &str = "kubectl group0";
@@ -114,6 +115,9 @@ pub async fn run(plugin: &Plugin) -> Result<u8, Error> {
         PluginCommand::Recover(arguments) => {
             return Box::pin(recover::run(cluster, arguments)).await;
         }
+        PluginCommand::Decommission(arguments) => {
+            return Box::pin(decommission::run(cluster, arguments)).await;
+        }
         PluginCommand::Snapshot(SnapshotTarget { options, upgrade }) => {
             let object = check::object(cluster, &Target { name: upgrade.clone() }).await?;
             let source = check::source(cluster, object.as_ref()).await?;
@@ -121,16 +125,15 @@ pub async fn run(plugin: &Plugin) -> Result<u8, Error> {
         }
         PluginCommand::Report(arguments) => return report::run(cluster, arguments).await,
         PluginCommand::Approve(arguments) => {
-            let consent = Consent { yes: arguments.yes, name: arguments.confirm.clone() };
-            (&arguments.change, Request::Approve, consent)
+            (&arguments.change, Request::Approve, arguments.consent.clone())
         }
         PluginCommand::Pause(change) => (change, Request::Pause, Consent::default()),
         PluginCommand::Resume(change) => (change, Request::Resume, Consent::default()),
         PluginCommand::Cancel(change) => (change, Request::Cancel, Consent::default()),
         PluginCommand::Retry(change) => (change, Request::Retry, Consent::default()),
-        PluginCommand::ConfirmDead(ConfirmDeadArguments { host, change, reason }) => {
+        PluginCommand::ConfirmDead(ConfirmDeadArguments { host, change, reason, consent }) => {
             let request = Request::ConfirmDead { host: host.clone(), reason: reason.clone() };
-            (change, request, Consent::default())
+            (change, request, consent.clone())
         }
         PluginCommand::ConfirmAlive(ConfirmAliveArguments { host, change }) => {
             (change, Request::ConfirmAlive { host: host.clone() }, Consent::default())

@@ -27,10 +27,11 @@ impl Rollout {
     pub const HEADING: [&str; 7] =
         ["POD", "RELEASE", "READY", "STEP", "FOR", "GROUP 0", "WAITS FOR"];
 
-    /// A move and a recovery keep their own screen.
+    /// A move, a recovery and `group0-node` keep their own screen.
     pub fn of(status: &Group0UpgradeStatus) -> Option<Self> {
         let history = &status.journal.as_ref()?.rollout.as_ref()?.history;
-        if history.work == Work::Move || status.phase == Phase::Recovering {
+        let is_scylla = status.health.is_some();
+        if history.work == Work::Move || status.phase == Phase::Recovering || !is_scylla {
             return None;
         }
 

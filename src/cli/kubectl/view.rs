@@ -8,8 +8,8 @@ use super::{
 };
 use crate::{
     crd::{
-        Diagnostic, Dialect, FindingStatus, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase,
-        Protection,
+        Diagnostic, Dialect, FindingStatus, Group0Upgrade, Group0UpgradeStatus, NodeRaft,
+        NodeStatus, Phase, Protection,
     },
     reconcile::{database::profile, status::waiting_for},
     text::kubectl,
@@ -235,11 +235,6 @@ fn doubts(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Vec<String> {
 }
 
 fn node(node: &NodeStatus) -> Node {
-    let role = node.raft.as_ref().map(|raft| match (raft.leader, raft.voter) {
-        (true, _) => "leader",
-        (false, true) => "voter",
-        (false, false) => "learner",
-    });
     Node {
         pod: node.pod_name.clone(),
         host_id: node.host_id.clone(),
@@ -247,7 +242,7 @@ fn node(node: &NodeStatus) -> Node {
         since: node.since.as_ref().map(|since| since.0),
         state: node.upgrade_state.clone(),
         topology: node.topology_state.clone(),
-        role,
+        role: node.raft.as_ref().map(NodeRaft::role),
         diagnostics: node.diagnostics.clone(),
         waits_for: Some(node.blocked_by.clone()).filter(|reason| !reason.is_empty()),
     }

@@ -8,7 +8,10 @@ use super::{
     presence,
 };
 use crate::{
-    cli::terminal::{self, text_width, wrapped},
+    cli::{
+        consent::Consent,
+        terminal::{self, text_width, wrapped},
+    },
     crd::{Group0Upgrade, PERSON},
     error::Error,
     text::kubectl,
@@ -19,10 +22,7 @@ use kube::{
     api::{Patch, PatchParams},
 };
 use serde_json::{Value, json};
-use std::{
-    io::{self, IsTerminal as _},
-    time::Duration,
-};
+use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// How often a write is tried. The operator writes the status of the same object, often several
@@ -31,15 +31,6 @@ const ATTEMPTS: usize = 20;
 /// How long a request waits for Kubernetes to process a sync. That usually takes less than a second.
 const SETTLING_MAX: Duration = Duration::from_secs(30);
 const SETTLING_POLL: Duration = Duration::from_millis(200);
-
-/// How a person confirms a change that needs it.
-#[derive(Clone, Debug, Default)]
-pub struct Consent {
-    /// No question is necessary.
-    pub yes: bool,
-    /// The answer to the question.
-    pub name: Option<String>,
-}
 
 /// Carries out this request. Returns the exit code.
 pub async fn run(
@@ -125,25 +116,10 @@ pub(super) fn objection(
     change: &Change,
     consent: &Consent,
 ) -> Option<String> {
-    let name = object.name_any();
-    let is_name = |answer: &str| answer.trim() == name;
-    if !change.asks || consent.yes {
+    if !change.asks {
         return None;
     }
-    if let Some(answer) = &consent.name {
-        let why = || format!("--confirm {answer} is not the name of the upgrade, {name}");
-        return (!is_name(answer)).then(why);
-    }
-    if !io::stdin().is_terminal() {
-        return Some(format!(
-            "cannot ask for confirmation, because standard input is not a terminal: add --confirm \
-             {name}, or --yes"
-        ));
-    }
-    terminal::write(&format!("\nTo confirm, type the name of the upgrade ({name}): "));
-    let mut answer = String::new();
-    let is_read = io::stdin().read_line(&mut answer).is_ok();
-    (!is_read || !is_name(&answer)).then(|| "the name was not confirmed".into())
+    consent.require("upgrade", &object.name_any()).err()
 }
 
 /// Writes the change, provided that the object still has the `resourceVersion` that the person saw.

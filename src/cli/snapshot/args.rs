@@ -1,6 +1,6 @@
 //! The arguments of `snapshot`.
 
-use crate::cli::connection::args::CheckArguments;
+use crate::cli::{connection::args::CheckArguments, consent::Consent};
 use clap::{Arg, Args, ValueEnum};
 use std::path::PathBuf;
 
@@ -48,6 +48,8 @@ pub(in crate::cli) struct SnapshotOptions {
     /// Load although deleted rows can return.
     #[arg(long, value_name = "RISK", value_parser = ["deleted-rows"])]
     pub(super) accept: Option<String>,
+    #[command(flatten)]
+    pub(super) consent: Consent,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -54,10 +54,7 @@ pub(super) async fn of_source(mut source: Source, options: &SnapshotOptions) -> 
                 tables: options.table.clone(),
                 ..SnapshotLoad::default()
             };
-            let accepts = options.accept.is_some();
-            Box::pin(load_in_place(&mut source, &options.node, &load, accepts))
-                .await
-                .and_then(concluded)
+            Box::pin(load_snapshot(&mut source, options, &load)).await
         }
         (Direction::Load, ..) => Err("give either a folder, or --name and --table".into()),
     };
@@ -186,9 +183,41 @@ async fn configured_data_folder(source: &Source, route: &Route) -> String {
     file.and_then(Configuration::keyspaces_folder).unwrap_or_else(|| USUAL_FOLDER.into())
 }
 
-async fn connect(source: &mut Source, nodes: &[String], accepts: bool) -> Result<Loader, String> {
-    let cluster = read(source, nodes).await?;
-    Loader::connect(transfer(source, &cluster, accepts), answering(&cluster)?).await
+async fn connect(
+    source: &Source,
+    cluster: &ClusterReading,
+    accepts: bool,
+) -> Result<Loader, String> {
+    Loader::connect(transfer(source, cluster, accepts), answering(cluster)?).await
+}
+
+/// Shows what the load of these `rows` does, asks, and connects.
+async fn confirmed(
+    source: &mut Source,
+    options: &SnapshotOptions,
+    rows: &str,
+) -> Result<Loader, String> {
+    let cluster = read(source, &options.node).await?;
+    let nodes: Vec<_> = answering(&cluster)?.iter().map(Route::to_string).collect();
+    let mut answers = cluster.cluster_facts.nodes.iter().flat_map(|node| &node.answer);
+    let name = answers.next().map_or_else(String::new, |facts| printable(&facts.cluster));
+
+    say(format!(
+        "This writes the rows of {rows} into the cluster {name}, with the nodes {}. That cannot be undone.",
+        listed(&nodes)
+    ));
+    options.consent.require("cluster", &name).map_err(|why| why + "; nothing was loaded")?;
+
+    connect(source, &cluster, options.accept.is_some()).await
+}
+
+async fn load_snapshot(
+    source: &mut Source,
+    options: &SnapshotOptions,
+    load: &SnapshotLoad,
+) -> Result<String, String> {
+    let rows = format!("{} in the snapshot {}", listed(&load.tables), load.snapshot);
+    concluded(confirmed(source, options, &rows).await?.load_in_place(load).await?)
 }
 
 async fn load_folder(
@@ -197,19 +226,19 @@ async fn load_folder(
     folder: &Path,
 ) -> Result<String, String> {
     let manifest = Manifest::read(folder)?;
-    let mut loader = connect(source, &options.node, options.accept.is_some()).await?;
+    let mut loader = confirmed(source, options, &folder.display().to_string()).await?;
 
     concluded(loader.load_folder((folder, &manifest), &options.table).await?)
 }
 
-/// Loads a snapshot that the nodes have. `nodes` choose the cluster.
+/// Loads the snapshot of an approved recovery. `nodes` choose the cluster.
 pub(super) async fn load_in_place(
     source: &mut Source,
     nodes: &[String],
     load: &SnapshotLoad,
-    accepts_deleted_rows: bool,
 ) -> Result<Loaded, String> {
-    connect(source, nodes, accepts_deleted_rows).await?.load_in_place(load).await
+    let cluster = read(source, nodes).await?;
+    connect(source, &cluster, false).await?.load_in_place(load).await
 }
 
 fn concluded(Loaded { tables, sstables, verified }: Loaded) -> Result<String, String> {

@@ -30,6 +30,7 @@ use super::{
 use crate::{
     crd::Consistency,
     plan::finding::Code,
+    scylla::facts::node::Facts,
     text::{counted, listed},
 };
 use std::collections::BTreeSet;
@@ -113,7 +114,8 @@ impl StopCheck<'_> {
 
         let count = format!("{} of {} voters of group 0", left.up, left.voters);
         if left.is_majority() {
-            verdict.covers.push(format!("{count} stay, which is a majority."));
+            let verb = if hosts.is_empty() { "are up" } else { "stay" };
+            verdict.covers.push(format!("{count} {verb}, which is a majority."));
         } else {
             let away = view
                 .those(|member| member.voter && !votes(member) && !hosts.contains(&member.host_id));
@@ -134,7 +136,7 @@ impl StopCheck<'_> {
         let unproven = view.those(|member| {
             member.voter && votes(member) && view.read_barrier(member) != Some(&Barrier::Passed)
         });
-        if !unproven.is_empty() {
+        if !unproven.is_empty() && !view.facts().any(Facts::is_group0_node) {
             let message = format!(
                 "No read barrier proves that Raft runs on {}. That needs the REST API (--ssh) of a \
                  release that offers one.",

@@ -94,7 +94,7 @@ async fn guard(scene: &Scene) -> Operator {
     operator
 }
 
-async fn with_members(scene: &Scene, count: usize) -> Group0UpgradeStatus {
+pub async fn with_members(scene: &Scene, count: usize) -> Group0UpgradeStatus {
     let is_settled = |status: &Group0UpgradeStatus| {
         let placed = status.members.iter().filter(|it| it.answers && !it.volumes.is_empty());
         let is_complete = status.phase == Phase::Complete && status.blocked_by.is_empty();
@@ -133,12 +133,12 @@ async fn scaling_down_cannot_cost_the_majority() {
     with_members(&scene, 5).await;
 
     let refusal = scale(&scene, 3).await.unwrap_err();
-    assert!(refusal.contains("pod/db-4"), "{refusal}");
+    assert!(refusal.contains(" db-4`"), "{refusal}");
     for change in [r#"{"spec":{"replicas":4}}"#, r#"{"spec":{"ordinals":{"start":1}}}"#] {
         let answer = kubectl(&scene, &["patch", "statefulset", SET, "-p", change]).await;
         assert!(answer.unwrap_err().contains("Decommission"));
     }
-    assert!(scale(&scene, 0).await.unwrap_err().contains("pod/db-4"));
+    assert!(scale(&scene, 0).await.unwrap_err().contains(" db-4`"));
     let answer = kubectl(&scene, &["delete", "pvc", "data-db-1"]).await;
     assert!(answer.unwrap_err().contains("has the data of the member"));
 

@@ -78,9 +78,9 @@ def expect_protection(world):
     assert status == 403, answer
 
     expect(dry_run(box, "scale", "statefulset/db", "--replicas=3"), "may be joining", "keeps their PVCs")
-    expect(dry_run(box, "scale", "statefulset/db", "--replicas=0"), "db-2 -- nodetool decommission")
+    expect(dry_run(box, "scale", "statefulset/db", "--replicas=0"), f"group0 decommission -n {box.name} db-2")
     expect(patch_set(box, {"replicas": 3}, "--dry-run=server"), "may be joining")
-    expect(patch_set(box, {"ordinals": {"start": 2}}, "--dry-run=server"), "db-1 -- nodetool decommission")
+    expect(patch_set(box, {"ordinals": {"start": 2}}, "--dry-run=server"), f"group0 decommission -n {box.name} db-1")
     for pod in "db-0", "db-3":
         assert world.release.evict(pod, DRY_RUN)[0] in (429, 500)
 

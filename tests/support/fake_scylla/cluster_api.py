@@ -71,6 +71,8 @@ def write(cluster: Cluster, node: Node, request: rest.Request) -> rest.Response 
             cluster.move_topology_to_raft()
         case "POST /storage_service/exclude_node":
             cluster.exclude(parameters["hosts"].split(","))
+        case "POST /storage_service/decommission":
+            cluster.decommission(node.address)
         case "POST /storage_service/remove_node":
             cluster.remove(parameters["host_id"])
         case "POST /storage_service/tablets/repair":

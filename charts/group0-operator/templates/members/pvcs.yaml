@@ -43,7 +43,7 @@
         (size(variables.owners) > 0
         ? ' has the data of the member ' + variables.owners[0].hostID + '.'
         : ' may have the data of a member that joins, or that the operator has not seen in its pod.') +
-        ' Decommission that node first, or declare it lost: `kubectl group0 explain operator/members` has the steps. ' +
+        ' First let that node leave with `kubectl group0 decommission`, or replace it with `kubectl group0 recover`. ' +
         variables.endProtection +
         (variables.isRetained
         ? ' Overruling this deletes the PVC, and the node loses the retained volume ' + variables.volume + ': '

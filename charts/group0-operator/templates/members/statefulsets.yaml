@@ -78,9 +78,7 @@ here, before it takes effect.
         ? 'A node may be joining there, or the operator has not seen that pod yet: `kubectl group0 status ' +
         variables.kubectlNamespace + '` shows it. Decommission each such node first.'
         : 'Decommission these nodes one after the other, or declare them lost. Begin with ' +
-        (dyn(params).spec.clusterRef.dialect == 'ScyllaDB'
-        ? '`kubectl exec ' + variables.kubectlNamespace + ' ' + variables.lastPod + ' -- nodetool decommission`.'
-        : 'pod/' + variables.lastPod + ': `kubectl group0 explain node/members` has the command.')
+        '`kubectl group0 decommission ' + variables.kubectlNamespace + ' ' + variables.lastPod + '`.'
     - name: patch
       expression: "'kubectl patch ' + variables.kubectlNamespace + ' statefulset/' + variables.name + ' -p '"
   validations:

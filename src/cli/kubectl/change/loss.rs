@@ -76,7 +76,7 @@ pub(super) fn confirm_dead(
             ),
         ],
         patches: vec![json!({"recovery": recovery})],
-        asks: false,
+        asks: true,
     })
 }
 
@@ -89,6 +89,20 @@ pub(in crate::cli::kubectl) fn is_declared(object: &Group0Upgrade, host_id: &str
 fn has_ended(object: &Group0Upgrade, entry: &ConfirmedDead) -> bool {
     let journal = object.status.as_ref().and_then(|status| status.journal.as_ref());
     journal.is_some_and(|journal| journal.has_outlived(entry))
+}
+
+/// An entry stays in the spec after the recovery that has removed its host.
+fn is_removed(object: &Group0Upgrade, entry: &ConfirmedDead) -> bool {
+    let Some(status) = object.status.as_ref().filter(|status| !status.members.is_empty()) else {
+        return false;
+    };
+
+    let mut known = status
+        .members
+        .iter()
+        .map(|member| &member.host_id)
+        .chain(status.silent.iter().map(|host| &host.host_id));
+    !known.any(|host| host.eq_ignore_ascii_case(&entry.host_id))
 }
 
 /// Returns `confirmDead` with a new declaration of each of these hosts.
@@ -144,9 +158,9 @@ pub(super) fn confirm_alive(upgrade: &Upgrade<'_>, host: &str) -> Result<Change,
 /// The hosts that people have declared lost, each with the reason, as lines of a plan.
 pub(crate) fn declarations(object: &Group0Upgrade) -> impl Iterator<Item = Line> {
     let declared = object.spec.recovery.confirm_dead.iter();
-    let declared = declared.filter(|dead| !has_ended(object, dead));
+    let declared = declared.filter(|dead| !has_ended(object, dead) && !is_removed(object, dead));
     declared.map(|dead| {
-        Line::Text(format!("declared lost by a person: {} ({})", dead.host_id, dead.reason))
+        Line::Text(format!("declared lost by a person: {} ({:?})", dead.host_id, dead.reason))
     })
 }
 

@@ -148,12 +148,12 @@ fn only_an_unresponsive_host_is_declared_lost() {
         json!({"recovery": {"confirmDead": [{"hostID": "other", "reason": "x"}]}}),
         json!({"nodes": nodes, "silent": silent}),
     );
-    let declared = json!({"recovery": {"confirmDead": [
+    let declared = json!({"recovery": {"approvedPlanHash": null, "confirmDead": [
         {"hostID": "other", "reason": "x"}, {"hostID": HOST, "reason": "its disk burnt"}]}});
     for name in ["db-1", HOST] {
         let change = decide(&object, &dead(name), now()).unwrap();
         assert_eq!(change.patches, std::slice::from_ref(&declared));
-        assert!(change.follows[0].contains("at 2026-07-01T12:03:00Z"), "{change:?}");
+        assert!(change.asks && change.follows[0].contains("lost now"), "{change:?}");
     }
     assert!(refusal(&object, &dead("db-0")).starts_with("not now: db-0 shows signs of life"));
     assert!(refusal(&object, &dead("db-7")).contains("these hosts are unresponsive: host 0ba8"));

@@ -44,7 +44,7 @@ async fn load(cluster: &Cluster, object: &Group0Upgrade, due: &DueCommand) -> Re
     let mut source = source(cluster, Some(object)).await?;
 
     for load in state.loads().iter().filter(|load| !load.is_done && !load.nodes.is_empty()) {
-        let outcome = load_in_place(&mut source, std::slice::from_ref(&due.pod), load, false).await;
+        let outcome = load_in_place(&mut source, std::slice::from_ref(&due.pod), load).await;
 
         outcome.map_err(|why| {
             let commands = Commands::of_plugin(

@@ -34,7 +34,7 @@ use crate::{
     kubernetes::controller::{embedded::Embedded, preview::Preview},
     plan::blocker::BlockerKind,
     scylla::recovery::text,
-    stored::journal::{RecoveryOutcome, RecoveryState},
+    stored::journal::{RecoveryOutcome, RecoveryState, Step},
     text::{kubectl, outline::Line, printable},
 };
 use k8s_openapi::jiff::Timestamp;
@@ -238,7 +238,10 @@ impl Run<'_> {
                 let work = recovery.running.unwrap_or(status.message);
                 let end =
                     recovery.expected_end.map(|end| format!("; expected end at {:.0}", end.0));
-                let step = if recovery.step.is_empty() { "Replace" } else { &recovery.step };
+
+                // The new nodes of `group0-node` join after the last step of a plan.
+                let has_step = !recovery.step.is_empty() && recovery.step != Step::Done.name();
+                let step = if has_step { recovery.step } else { Step::Replace.name() };
                 self.say(&format!("{step}: {work}{}", end.unwrap_or_default()));
             }
             Next::Restart(due) if due.kind == DueKind::LoadSnapshot => {
@@ -351,7 +354,10 @@ impl Run<'_> {
 
     fn conclude(&mut self, status: &Group0UpgradeStatus) -> u8 {
         if !self.is_of_scylla() {
-            self.say(&format!("The lost nodes are removed. Now {}", status.message));
+            let serving = status.members.iter().filter(|member| member.answers).count();
+            self.say(&format!(
+                "The recovery is complete: the lost nodes are removed, and {serving} nodes answer."
+            ));
             return 0;
         }
 

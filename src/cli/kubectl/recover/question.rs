@@ -7,7 +7,7 @@ use crate::{
             args::RecoverArguments,
             change::{Change, Request, decide},
             place::Cluster,
-            write::{self, Consent},
+            write,
         },
         options::recover::LITTLE_SPACE,
         recover::dialogue::{Answer, Dialogue},
@@ -54,17 +54,14 @@ impl Dialogue for Question<'_> {
 
     async fn confirm(&mut self) -> Answer {
         let Some(change) = &self.change else { return Answer::Declined };
-        if !self.arguments.yes && !io::stdin().is_terminal() {
+        let consent = &self.arguments.consent;
+        if !consent.yes && consent.confirm.is_none() && !io::stdin().is_terminal() {
             return Answer::Refused(
                 "Standard input is no terminal, so add --yes and --lost".into(),
             );
         }
 
-        match write::objection(
-            self.object,
-            change,
-            &Consent { yes: self.arguments.yes, name: None },
-        ) {
+        match write::objection(self.object, change, consent) {
             Some(why) => Answer::Refused(why),
             None => Answer::Approved,
         }
