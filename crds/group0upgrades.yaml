@@ -16,7 +16,7 @@ spec:
   scope: Namespaced
   versions:
   - additionalPrinterColumns:
-    - jsonPath: .status['alarm','phase']
+    - jsonPath: .status.phase
       name: PHASE
       type: string
     - jsonPath: .status.progress
@@ -65,14 +65,14 @@ spec:
     schema:
       openAPIV3Schema:
         description: >-
-          Moves one cluster from gossip to Raft (group 0), monitors that group, and
-          recovers it. The dialect Group0 moves the schema. The dialect ScyllaDB moves schema
-          and topology, and can roll out releases and settings.
+          Moves one cluster from gossip to Raft (group 0), monitors that group, recovers
+          it, and rolls out releases and settings. The dialect Group0 moves the schema. The
+          dialect ScyllaDB moves schema and topology.
         properties:
           spec:
             description: |-
-              Moves one cluster from gossip to Raft (group 0), monitors that group, and recovers it. For
-              ScyllaDB it also rolls out releases and settings. A field applies to both dialects, unless its
+              Moves one cluster from gossip to Raft (group 0), monitors that group, and recovers it. It
+              also rolls out releases and settings. A field applies to both dialects, unless its
               description names one.
 
               A Group0Upgrade refers to existing StatefulSets, which you or another tool manage. If the
@@ -416,9 +416,9 @@ spec:
                   deadAfter:
                     default: 300s
                     description: |-
-                      For the dialect Group0 only: how long a host must be unresponsive before it can count as permanently lost. Even after
-                      this time, the operator needs evidence: either the host's volume and pod are both gone, or
-                      its Kubernetes node is out of service. A person can also declare the loss in confirmDead.
+                      How long a host must be unresponsive before it counts as permanently lost by itself. Kubernetes
+                      must also prove the loss: the volume is deleted, or the Kubernetes node of a local volume is out
+                      of service or deleted. A declaration in confirmDead needs neither.
                     maxLength: 32
                     pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                     type: string
@@ -442,7 +442,8 @@ spec:
                     description: |-
                       What the operator does when nodes are permanently lost. Disabled: only report the loss.
                       Approve: prepare a recovery plan and wait for approval. Automatic: carry out the plan as
-                      soon as the loss of each node is proven; only the dialect Group0 offers this.
+                      soon as the loss of each node is proven. For ScyllaDB, that covers one node of a plain StatefulSet
+                      at a time, while the majority lives and no row is lost.
                     enum:
                     - Disabled
                     - Approve
@@ -452,8 +453,7 @@ spec:
                     default: true
                     description: |-
                       Give each lost pod an empty disk and a new node. This deletes the PVCs of the lost hosts. Set it
-                      to false to shrink the cluster instead. For the dialect Group0 in mode Automatic, it also applies
-                      to a lost host that was removed without a recovery. ScyllaDB can shrink only in the procedure with
+                      to false to shrink the cluster instead. ScyllaDB can shrink only in the procedure with
                       the state recovery.
                     type: boolean
                   replaceMinority:
@@ -506,14 +506,14 @@ spec:
                     type: array
                 type: object
               rollout:
-                description: |-
-                  For ScyllaDB clusters only: the operator rolls out each change of the image, the pod template
-                  or scylla.yaml, and makes each move to Raft that a release allows. A new object needs no such field.
+                description: >-
+                  The operator rolls out each change of the image, the pod template or
+                  scylla.yaml. A new object needs no such field.
                 nullable: true
                 properties:
                   accept:
                     description: |-
-                      The risks that a refusal or a halt has named, each as RISK@RUN. An entry holds for that run only.
+                      For ScyllaDB clusters only: the risks that a refusal or a halt has named, each as RISK@RUN. An entry holds for that run only.
                       urgent@RUN drops the window, the pauses and the counts of clients, and keeps the quorums.
                     items:
                       maxLength: 100
@@ -531,7 +531,7 @@ spec:
                     type: boolean
                   requireClients:
                     description: |-
-                      Stop no second pod before clients have tested the change. Without clients, the run waits
+                      For ScyllaDB clusters only: stop no second pod before clients have tested the change. Without clients, the run waits
                       for them, or for the entry unwatched@RUN in accept. If absent, it is true for a new object,
                       unless watchSeconds is 0, and false for an object from before this default.
                     nullable: true
@@ -546,12 +546,12 @@ spec:
                     type: string
                   snapshotOnlySystem:
                     default: false
-                    description: Leave your own tables out of the snapshot before a new release.
+                    description: "For ScyllaDB clusters only: leave your own tables out of the snapshot before a new release."
                     type: boolean
                   watchSeconds:
                     description: |-
-                      Clients must use the first changed pod for this time before a second one stops. The default
-                      is 15, and 0 ignores clients.
+                      The first changed pod must work for this time before a second one stops. ScyllaDB is also
+                      judged by its clients meanwhile. The default is 15, and 0 skips this.
                     maximum: 86400.0
                     minimum: 0.0
                     nullable: true
@@ -606,11 +606,6 @@ spec:
             required:
             - clusterRef
             type: object
-            x-kubernetes-validations:
-            - message: "spec.recovery.mode: Automatic is not offered for ScyllaDB clusters, whose nodes hold user data"
-              rule: >-
-                self.clusterRef.dialect != 'ScyllaDB' || !has(self.recovery) ||
-                self.recovery.mode != 'Automatic'
           status:
             default:
               observedGeneration: -1
@@ -677,8 +672,8 @@ spec:
                 type: object
               alarm:
                 description: |-
-                  NoQuorum if the phase is Complete, but group 0 has no majority. The column PHASE then shows
-                  this value. Otherwise it is absent.
+                  NoQuorum if the upgrade is complete, but group 0 has no majority. The phase is then Stalled.
+                  Otherwise it is absent.
                 maxLength: 32
                 nullable: true
                 type: string
@@ -713,6 +708,15 @@ spec:
                 maxLength: 1024
                 nullable: true
                 type: string
+              cluster:
+                description: |-
+                  One line for each pod, for people: its step, its part in group 0, and what it waits for.
+                  Programs read the field nodes.
+                items:
+                  maxLength: 512
+                  type: string
+                maxItems: 100
+                type: array
               completedAt:
                 description: When the last node had completed the upgrade.
                 format: date-time
@@ -1721,9 +1725,9 @@ spec:
                     - trigger
                     type: object
                   keepsGroup:
-                    description: |-
-                      For ScyllaDB clusters only: whether the plan keeps group 0, and only replaces or removes a lost
-                      minority.
+                    description: >-
+                      Whether the plan needs no new group 0, and only replaces or removes the lost
+                      nodes.
                     type: boolean
                   plan:
                     default: []
@@ -1756,7 +1760,9 @@ spec:
                     maxLength: 64
                     type: string
                   toRestore:
-                    description: The tables that have lost rows, until spec.recovery.confirmDead is emptied.
+                    description: |-
+                      The tables that have lost rows, until spec.recovery.confirmDead is emptied. If no host
+                      was declared, remove spec.recovery.approvedPlanHash.
                     items:
                       maxLength: 512
                       type: string
@@ -1767,7 +1773,7 @@ spec:
                 - step
                 type: object
               release:
-                description: "For ScyllaDB clusters only: the release of the nodes, or their oldest and their newest."
+                description: The release of the nodes, or their oldest and their newest.
                 maxLength: 80
                 nullable: true
                 type: string
@@ -1839,8 +1845,8 @@ spec:
                     gone:
                       default: ""
                       description: |-
-                        The proof that the host will not come back: Machine (its Kubernetes node is out of service)
-                        or Volume (its volume and pod are both gone). Empty if there is no proof.
+                        The proof that the host will not come back: Machine (its Kubernetes node is out of service),
+                        Volume (its volume is deleted), or NodeDeleted (its local volume went with its Kubernetes node). Empty if there is no proof.
                       maxLength: 16
                       type: string
                     goneAt:
@@ -2000,12 +2006,10 @@ spec:
             !has(oldSelf.status) || (oldSelf.status.phase != 'Recovering' &&
             (self.spec.clusterRef.dialect == 'ScyllaDB' || !has(oldSelf.status.preflightPassedAt) ||
             has(oldSelf.status.completedAt) || has(oldSelf.status.cancelledAt)))
-        - message: "clusterRef.scylla, rollout and roll are for ScyllaDB: set spec.clusterRef.dialect to ScyllaDB, or remove them for group0-node"
+        - message: "clusterRef.scylla and roll are for ScyllaDB: set spec.clusterRef.dialect to ScyllaDB, or remove them for group0-node"
           rule: >-
             has(self.status) || self.spec.clusterRef.dialect == 'ScyllaDB' ||
-            !(has(self.spec.clusterRef.scylla) || (has(self.spec.rollout) &&
-            has(self.spec.rollout.enabled) && self.spec.rollout.enabled) || (has(self.spec.roll) &&
-            self.spec.roll.enabled))
+            !(has(self.spec.clusterRef.scylla) || (has(self.spec.roll) && self.spec.roll.enabled))
     served: true
     storage: true
     subresources:

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// The pattern of `RISK@RUN`.
 pub(crate) const CONSENT: &str = "^[a-z-]+@.+$";
 
-/// How the operator brings a new pod template or scylla.yaml to ScyllaDB pods.
+/// How the operator brings a new pod template or scylla.yaml to the pods.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct RolloutSpec {
@@ -16,12 +16,12 @@ pub struct RolloutSpec {
     /// it finds OnDelete or that gate, and an object from before this default does not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub enabled: Option<bool>,
-    /// Clients must use the first changed pod for this time before a second one stops. The default
-    /// is 15, and 0 ignores clients.
+    /// The first changed pod must work for this time before a second one stops. ScyllaDB is also
+    /// judged by its clients meanwhile. The default is 15, and 0 skips this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(max = 86400))]
     pub watch_seconds: Option<u32>,
-    /// Stop no second pod before clients have tested the change. Without clients, the run waits
+    /// For ScyllaDB clusters only: stop no second pod before clients have tested the change. Without clients, the run waits
     /// for them, or for the entry unwatched@RUN in accept. If absent, it is true for a new object,
     /// unless watchSeconds is 0, and false for an object from before this default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -31,10 +31,10 @@ pub struct RolloutSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub revision: Option<String>,
-    /// Leave your own tables out of the snapshot before a new release.
+    /// For ScyllaDB clusters only: leave your own tables out of the snapshot before a new release.
     #[serde(default)]
     pub snapshot_only_system: bool,
-    /// The risks that a refusal or a halt has named, each as RISK@RUN. An entry holds for that run only.
+    /// For ScyllaDB clusters only: the risks that a refusal or a halt has named, each as RISK@RUN. An entry holds for that run only.
     /// urgent@RUN drops the window, the pauses and the counts of clients, and keeps the quorums.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32), inner(length(max = 100), regex(pattern = CONSENT)))]

@@ -44,8 +44,12 @@ impl Group0UpgradeSpec {
     }
 
     /// Returns the default with which the first journal of this object begins.
-    pub(crate) fn first_rollout_default(&self) -> Option<RolloutDefault> {
-        (self.cluster_ref.dialect == Dialect::ScyllaDb).then_some(RolloutDefault::Bypassed)
+    pub(crate) const fn first_rollout_default(&self) -> RolloutDefault {
+        match self.cluster_ref.dialect {
+            // Its upgrade demands `OnDelete` already.
+            Dialect::Group0 => RolloutDefault::Active,
+            Dialect::ScyllaDb => RolloutDefault::Bypassed,
+        }
     }
 }
 
@@ -62,13 +66,16 @@ impl Group0Upgrade {
 
     /// See [`Restarts::roll`].
     pub(crate) fn enabled_roll(&self) -> Option<RollSpec> {
+        if self.spec.cluster_ref.dialect != Dialect::ScyllaDb {
+            return None;
+        }
         self.spec.restarts().roll(self.rollout_default()).cloned()
     }
 
     fn rollout_default(&self) -> Option<RolloutDefault> {
         match self.status.as_ref().filter(|status| status.started_at.is_some()) {
             Some(status) => status.journal.as_ref()?.rollout_default,
-            None => self.spec.first_rollout_default(),
+            None => Some(self.spec.first_rollout_default()),
         }
     }
 }

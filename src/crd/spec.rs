@@ -9,11 +9,6 @@ use super::{
 use kube::{CustomResource, KubeSchema};
 use serde::{Deserialize, Serialize};
 
-/// The CEL rule that refuses `Automatic` recovery for ScyllaDB clusters, because their nodes hold
-/// user data.
-const NOT_AUTOMATIC: &str = "self.clusterRef.dialect != 'ScyllaDB' || !has(self.recovery) || \
-                             self.recovery.mode != 'Automatic'";
-
 /// The CEL rule that keeps the racks while a plan counts on them. For a rollout of ScyllaDB, another
 /// list is another commit, and so begins another run.
 const RACKS_STAY: &str = "self.spec.clusterRef.statefulSets == oldSelf.spec.clusterRef.statefulSets \
@@ -26,12 +21,10 @@ const RACKS_STAY: &str = "self.spec.clusterRef.statefulSets == oldSelf.spec.clus
 /// a status is stored already, and stays valid.
 const FITS_DIALECT: &str = "has(self.status) || self.spec.clusterRef.dialect == 'ScyllaDB' || \
                             !(has(self.spec.clusterRef.scylla) || \
-                            (has(self.spec.rollout) && has(self.spec.rollout.enabled) && \
-                            self.spec.rollout.enabled) || \
                             (has(self.spec.roll) && self.spec.roll.enabled))";
 
-/// Moves one cluster from gossip to Raft (group 0), monitors that group, and recovers it. For
-/// ScyllaDB it also rolls out releases and settings. A field applies to both dialects, unless its
+/// Moves one cluster from gossip to Raft (group 0), monitors that group, and recovers it. It
+/// also rolls out releases and settings. A field applies to both dialects, unless its
 /// description names one.
 ///
 /// A Group0Upgrade refers to existing StatefulSets, which you or another tool manage. If the
@@ -48,11 +41,11 @@ const FITS_DIALECT: &str = "has(self.status) || self.spec.clusterRef.dialect == 
     status = "Group0UpgradeStatus",
     derive = "PartialEq",
     validation = Rule::new(RACKS_STAY).message("spec.clusterRef.statefulSets cannot be changed during a recovery, or during the upgrade of group0-node: let it end, or cancel it"),
-    validation = Rule::new(FITS_DIALECT).message("clusterRef.scylla, rollout and roll are for ScyllaDB: set spec.clusterRef.dialect to ScyllaDB, or remove them for group0-node"),
-    doc = "Moves one cluster from gossip to Raft (group 0), monitors that group, and recovers it. \
-           The dialect Group0 moves the schema. The dialect ScyllaDB moves schema and topology, \
-           and can roll out releases and settings.",
-    printcolumn(name = "PHASE", type_ = "string", json_path = ".status['alarm','phase']"),
+    validation = Rule::new(FITS_DIALECT).message("clusterRef.scylla and roll are for ScyllaDB: set spec.clusterRef.dialect to ScyllaDB, or remove them for group0-node"),
+    doc = "Moves one cluster from gossip to Raft (group 0), monitors that group, recovers it, and \
+           rolls out releases and settings. The dialect Group0 moves the schema. The dialect \
+           ScyllaDB moves schema and topology.",
+    printcolumn(name = "PHASE", type_ = "string", json_path = ".status.phase"),
     printcolumn(name = "PROGRESS", type_ = "string", json_path = ".status.progress"),
     printcolumn(
         name = "QUORUM",
@@ -84,7 +77,6 @@ const FITS_DIALECT: &str = "has(self.status) || self.spec.clusterRef.dialect == 
         priority = 1
     )
 )]
-#[x_kube(validation = Rule::new(NOT_AUTOMATIC).message("spec.recovery.mode: Automatic is not offered for ScyllaDB clusters, whose nodes hold user data"))]
 #[serde(rename_all = "camelCase")]
 pub struct Group0UpgradeSpec {
     /// The cluster: its StatefulSets and how to reach its nodes.
@@ -146,8 +138,7 @@ pub struct Group0UpgradeSpec {
     /// For ScyllaDB clusters only: what a drain must keep working.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub eviction: Option<super::EvictionSpec>,
-    /// For ScyllaDB clusters only: the operator rolls out each change of the image, the pod template
-    /// or scylla.yaml, and makes each move to Raft that a release allows. A new object needs no such field.
+    /// The operator rolls out each change of the image, the pod template or scylla.yaml. A new object needs no such field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rollout: Option<super::RolloutSpec>,
 }

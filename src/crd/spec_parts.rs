@@ -324,12 +324,13 @@ fn yes() -> bool {
 pub struct Recovery {
     /// What the operator does when nodes are permanently lost. Disabled: only report the loss.
     /// Approve: prepare a recovery plan and wait for approval. Automatic: carry out the plan as
-    /// soon as the loss of each node is proven; only the dialect Group0 offers this.
+    /// soon as the loss of each node is proven. For ScyllaDB, that covers one node of a plain StatefulSet
+    /// at a time, while the majority lives and no row is lost.
     #[serde(default)]
     pub mode: RecoveryMode,
-    /// For the dialect Group0 only: how long a host must be unresponsive before it can count as permanently lost. Even after
-    /// this time, the operator needs evidence: either the host's volume and pod are both gone, or
-    /// its Kubernetes node is out of service. A person can also declare the loss in confirmDead.
+    /// How long a host must be unresponsive before it counts as permanently lost by itself. Kubernetes
+    /// must also prove the loss: the volume is deleted, or the Kubernetes node of a local volume is out
+    /// of service or deleted. A declaration in confirmDead needs neither.
     #[serde(default = "dead_after")]
     #[x_kube(validation = Rule::new("duration(self) >= duration('1s')").message("must be at least 1s"))]
     #[schemars(with = "String", regex(pattern = DURATION), length(max = 32))]
@@ -345,8 +346,7 @@ pub struct Recovery {
     #[schemars(length(min = 1, max = 128))]
     pub approved_plan_hash: Option<String>,
     /// Give each lost pod an empty disk and a new node. This deletes the PVCs of the lost hosts. Set it
-    /// to false to shrink the cluster instead. For the dialect Group0 in mode Automatic, it also applies
-    /// to a lost host that was removed without a recovery. ScyllaDB can shrink only in the procedure with
+    /// to false to shrink the cluster instead. ScyllaDB can shrink only in the procedure with
     /// the state recovery.
     #[serde(default = "yes")]
     pub replace_lost_nodes: bool,
@@ -420,9 +420,9 @@ pub enum RecoveryMode {
     /// Prepare the plan and wait until a person approves its hash.
     #[default]
     Approve,
-    /// Carry out the recovery plan as soon as every host that it removes is proven lost. If group 0
-    /// does not need a lost host, or does not exist yet, remove that host without a recovery. If
-    /// somebody has left a node in recovery mode, restart it in normal mode.
+    /// Carry out the recovery plan as soon as every host that it removes is proven lost. ScyllaDB
+    /// never gets a new group 0 that way. If somebody has left a group0-node in recovery mode, restart
+    /// it in normal mode.
     Automatic,
 }
 

@@ -27,8 +27,8 @@ pub struct Group0UpgradeStatus {
     /// The phase of the upgrade.
     #[serde(default)]
     pub phase: Phase,
-    /// NoQuorum if the phase is Complete, but group 0 has no majority. The column PHASE then shows
-    /// this value. Otherwise it is absent.
+    /// NoQuorum if the upgrade is complete, but group 0 has no majority. The phase is then Stalled.
+    /// Otherwise it is absent.
     #[schemars(length(max = 32))]
     pub alarm: Option<String>,
     /// How many of the nodes are done, such as 2/3. Before the point of no return, a node is done
@@ -50,6 +50,11 @@ pub struct Group0UpgradeStatus {
     #[schemars(length(max = 1024))]
     #[serde(default)]
     pub message: String,
+    /// One line for each pod, for people: its step, its part in group 0, and what it waits for.
+    /// Programs read the field nodes.
+    #[schemars(length(max = 100), inner(length(max = 512)))]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub cluster: Vec<String>,
     /// The problems of a ScyllaDB cluster, the most important first. If blockedBy is
     /// ClusterNotReady or RecoveryRefused, it stands for the first of them.
     #[schemars(length(max = 16))]
@@ -198,7 +203,7 @@ pub struct Group0UpgradeStatus {
     #[serde(default)]
     #[schemars(with = "Vec<ConditionSchema>")]
     pub conditions: Vec<Condition>,
-    /// For ScyllaDB clusters only: the release of the nodes, or their oldest and their newest.
+    /// The release of the nodes, or their oldest and their newest.
     #[schemars(length(max = 80))]
     pub release: Option<String>,
     /// With spec.rollout: the release of all nodes, while no rollout and no move is left.

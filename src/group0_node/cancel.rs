@@ -21,7 +21,7 @@ pub(super) fn next(input: &PlanInput<'_>) -> Plan {
     if let Some(plan) = restart::recreate_corrected(input, Phase::Cancelling) {
         return plan;
     }
-    match restart::next_pod(input, |pod| pod.flag || pod.hold) {
+    match restart::next_pod(input, |_, pod| pod.flag || pod.hold) {
         Some(next) => {
             restart::recreate_gated(input, Phase::Cancelling, next, &[UpgradeState::PreRaft])
         }

@@ -178,7 +178,7 @@ pub(super) fn retry(input: &PlanInput<'_>, plan: &mut Plan, member: &Member<'_>)
 /// node cannot take part in the upgrade. The health check of the rolling restart must pass first,
 /// but here it also accepts nodes that are upgrading or have completed the upgrade.
 fn flag_missing(input: &PlanInput<'_>) -> Option<Plan> {
-    let (name, view) = restart::next_pod(input, |pod| !pod.flag)?;
+    let (name, view) = restart::next_pod(input, |_, pod| !pod.flag)?;
     if view.node.known()?.feature_enabled {
         return None;
     }

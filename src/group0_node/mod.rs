@@ -8,6 +8,7 @@
 //! - [`rolling`], which restarts each node with the Raft flag, its setting
 //!   `consistent_cluster_management`.
 //! - [`forming`], from the point of no return on. It follows the nodes while they upgrade.
+//! - [`rollout`], after the upgrade. It brings each new pod template to the pods.
 //! - [`cancel`], which restarts the nodes without the Raft flag.
 //!
 //! [`restart`] restarts one pod at a time, after the health check in [`gate`] has passed. [`intents`]
@@ -37,6 +38,7 @@ mod removal;
 pub(crate) mod report;
 mod restart;
 mod rolling;
+mod rollout;
 mod stall;
 mod template;
 

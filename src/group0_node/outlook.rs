@@ -1,6 +1,6 @@
 //! Describes the steps that are still to come, one line each, for `status.plan`.
 
-use super::{guard, input::PlanInput, node::NodeView, restart};
+use super::{guard, input::PlanInput, node::NodeView, restart, rollout};
 use crate::{
     crd::{Mode, OtherWriter, Phase},
     observation::NodeName,
@@ -15,7 +15,14 @@ const WAIT_FOR_UPGRADE: &str =
 /// Lists the remaining steps of the upgrade, from first to last. Before the first restart, the list
 /// begins with the result of each safety check.
 pub(super) fn lines(input: &PlanInput<'_>, plan: &Plan) -> Vec<String> {
+    if plan.journal.rolls_out() {
+        let mut pods: Vec<_> = rollout::outdated(input).map(|(name, _)| name).collect();
+        pods.sort_by_key(|name| (name.rack, Reverse(name.ordinal)));
+        return pods.iter().map(|pod| recreate(&pod.name)).collect();
+    }
+
     match plan.report.phase {
+        Phase::Rolling if plan.journal.completed_at.is_some() => Vec::new(),
         Phase::Complete | Phase::Cancelled | Phase::Failed => Vec::new(),
         Phase::Forming | Phase::Synchronizing => {
             vec![WAIT_FOR_UPGRADE.into()]

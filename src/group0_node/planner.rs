@@ -6,7 +6,7 @@ use super::{
     input::PlanInput,
     intents,
     node::Observation,
-    outlook, preflight, quorum, record, recovery, rolling, stall, template,
+    outlook, preflight, quorum, record, recovery, report, rolling, rollout, stall, template,
 };
 use crate::{
     crd::{Group0UpgradeSpec, Phase},
@@ -45,6 +45,11 @@ pub(crate) fn plan(
     writers::note_contest(observed, &plan.report.blockers, &mut plan.journal);
     watch_progress(input, &mut plan);
     plan.report_failure(false);
+
+    // No work is left, but nobody must take that for a cluster that works.
+    if plan.report.phase == Phase::Complete && report::has_quorum(observed) == Some(false) {
+        plan.report.phase = Phase::Stalled;
+    }
     plan
 }
 
@@ -94,10 +99,12 @@ fn watch_progress(input: &PlanInput<'_>, plan: &mut Plan) {
 }
 
 fn fields_of_scylla(spec: &Group0UpgradeSpec) -> Vec<&'static str> {
+    let rollout = spec.restarts().rollout;
     let fields = [
         ("clusterRef.scylla", spec.cluster_ref.scylla.is_some()),
         ("roll", spec.roll.as_ref().is_some_and(|roll| roll.enabled)),
-        ("rollout", spec.restarts().rollout.enabled == Some(true)),
+        ("rollout.requireClients", rollout.require_clients == Some(true)),
+        ("rollout.snapshotOnlySystem", rollout.snapshot_only_system),
     ];
     fields.into_iter().filter_map(|(path, is_set)| is_set.then_some(path)).collect()
 }
@@ -107,6 +114,9 @@ fn without_recovery(input: &PlanInput<'_>) -> Plan {
         let mut plan = forming::follow(input);
         if input.spec.cancel && plan.report.phase != Phase::Complete {
             plan.report.blockers.insert(0, Blocker::CancelRefused);
+        }
+        if plan.report.phase == Phase::Complete {
+            return rollout::follow(input, plan);
         }
         return plan;
     }

@@ -29,16 +29,14 @@ pub(super) fn unreadable_pods(input: &PlanInput<'_>) -> Option<Vec<Blocker>> {
 /// any case. The others follow rack by rack, from the highest ordinal down.
 pub(super) fn next_pod<'a>(
     input: &PlanInput<'a>,
-    needs_recreation: impl Fn(&Pod) -> bool,
+    needs_recreation: impl Fn(&NodeName, &Pod) -> bool,
 ) -> Option<(&'a NodeName, &'a NodeView)> {
     let order = |name: &NodeName, view: &NodeView| {
         (!input.needs_restart(name, view), name.rack, Reverse(name.ordinal))
     };
-    let candidates = input
-        .observed
-        .nodes
-        .iter()
-        .filter(|(name, view)| input.current_pod(name, view).is_ok_and(&needs_recreation));
+    let candidates = input.observed.nodes.iter().filter(|(name, view)| {
+        input.current_pod(name, view).is_ok_and(|pod| needs_recreation(name, pod))
+    });
     candidates.min_by_key(|(name, view)| order(name, view))
 }
 

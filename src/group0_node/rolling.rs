@@ -40,7 +40,7 @@ pub(super) fn next(input: &PlanInput<'_>) -> Plan {
     let corrected = after_correction(input);
     let input = &input.with(corrected.as_ref().unwrap_or(input.journal));
     let verdicts = guard::evaluate(input, |guard| guard.timing() == GuardTiming::EachRestart);
-    let next = restart::next_pod(input, |pod| !(pod.flag && pod.hold));
+    let next = restart::next_pod(input, |_, pod| !(pod.flag && pod.hold));
     let mut waiting = gate::blockers(input, next.map(|(name, _)| name), &[UpgradeState::PreRaft]);
     waiting.splice(0..0, guard::refusals(&verdicts));
     if let Some((name, view)) = next {
@@ -115,7 +115,7 @@ fn after_correction(input: &PlanInput<'_>) -> Option<Journal> {
 
 fn roll_back(input: &PlanInput<'_>, halt: &Halt) -> Plan {
     let failed = Blocker::CanaryFailed { node: halt.node.clone(), why: halt.why.clone() };
-    let next = restart::next_pod(input, |pod| pod.flag || pod.hold);
+    let next = restart::next_pod(input, |_, pod| pod.flag || pod.hold);
     let mut plan =
         restart::templates_first(input, Phase::Rolling, false).unwrap_or_else(|| match next {
             Some(next) => {

@@ -66,7 +66,7 @@ pub(super) fn answer(
         plan.report.stall.get_or_insert(Stall { class, evidence, since });
         return;
     }
-    let is_complete = plan.report.phase == Phase::Complete;
+    let is_complete = plan.report.phase == Phase::Complete || plan.journal.rolls_out();
     plan.report.stall = Some(Stall { class, evidence, since });
     if !is_complete || class == StallClass::QuorumLost {
         plan.report.phase = Phase::Stalled;
@@ -74,7 +74,7 @@ pub(super) fn answer(
     act_on(input, plan, class, is_complete);
 }
 
-/// Adds the actions that this stall class allows. Once the upgrade is complete, the operator
+/// Adds the actions that this stall class allows. Once the upgrade is complete, a stall
 /// restarts a node only to take it out of recovery mode or as part of a recovery plan.
 fn act_on(input: &PlanInput<'_>, plan: &mut Plan, class: StallClass, is_complete: bool) {
     if let Some(stray) = diagnosis::stray(input) {

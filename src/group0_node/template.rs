@@ -48,6 +48,7 @@ pub(super) fn defended(input: &PlanInput<'_>, mut plan: Plan) -> Plan {
         Phase::Complete => {
             advise(Need::Resumption(&format!(", once its source does not set {FLAG} to false")))
         }
+        Phase::Rolling if plan.journal.completed_at.is_some() => Vec::new(),
         Phase::Preflight | Phase::Rolling if is_opposed || is_synced => {
             advise(Need::Change(&format!("leave {FLAG} out of the pod template")))
         }

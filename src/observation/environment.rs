@@ -1,6 +1,7 @@
 //! The facts around a cluster that only Kubernetes shows.
 
 use super::{Diagnostics, Places, Shared};
+use crate::crd::Dialect;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -17,6 +18,12 @@ pub struct Environment {
     pub sets_against_flag: BTreeSet<String>,
     /// The diagnostics of the pods whose nodes do not serve, by their names.
     pub diagnostics: BTreeMap<String, Diagnostics>,
+    /// The annotation `group0.dev/revision` of the templates of `group0-node`, if all have the same.
+    pub revision: Option<String>,
+    /// The first StatefulSet whose pods run another database than `clusterRef.dialect` says.
+    pub other_database: Option<(String, Dialect)>,
+    /// The names of the other `Group0Upgrade` objects that own a StatefulSet, by their UIDs.
+    pub owner_names: BTreeMap<String, String>,
     /// The Lease of the operator, as `NAMESPACE/NAME`.
     pub lease: Option<String>,
     /// Why a Secret or a ConfigMap of `spec.clusterRef` cannot be used.

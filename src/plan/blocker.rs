@@ -9,7 +9,7 @@ use super::{
     step_failure::StepFailure,
 };
 use crate::{
-    crd::{FLAG, HOLD},
+    crd::{Dialect, FLAG, HOLD},
     observation::{HostId, NodeName, UpgradeState},
     stored::journal::{Action, ReplanEvent, ReplanReason},
     text::runbook::{Deployment, Runbook},
@@ -331,8 +331,18 @@ blockers! {
     /// Another `Group0Upgrade` owns a StatefulSet. Ends when the owner's run is cancelled, or when
     /// one of the two `Group0Upgrade` objects is deleted.
     ClusterTaken { set: String, by: String }: ByDecision => row(format!(
-        "the StatefulSet {set} belongs to another Group0Upgrade, with UID {by}: \
+        "the StatefulSet {set} belongs to another Group0Upgrade, {by}: \
          delete one of the two Group0Upgrades, and keep the StatefulSet"
+    )),
+    /// The pods run another database than `clusterRef.dialect` says. Ends when the `Group0Upgrade` is
+    /// created again with the right dialect.
+    OtherDatabase { set: String, runs: Dialect }: ByRepair => row(format!(
+        "the StatefulSet {set} runs {}. A dialect cannot be changed, so delete this Group0Upgrade, \
+         and create it again",
+        match runs {
+            Dialect::Group0 => "group0-node, which needs spec.clusterRef.dialect: Group0",
+            Dialect::ScyllaDb => "ScyllaDB, which needs spec.clusterRef.dialect: ScyllaDB",
+        }
     )),
     /// A StatefulSet restarts its pods by itself. Ends when `updateStrategy.type` is `OnDelete`.
     NotOnDelete { set: String }: ByRepair => row(format!(
@@ -539,7 +549,7 @@ blockers! {
     /// Nodes are permanently lost, and group 0 works without them. Ends when the lost nodes are
     /// [removed from the ring](../node/stalls.md#minoritylost).
     ReplaceLost { lost: Vec<String>, by: Remover }: ByRepair => row(format!(
-        "{} permanently lost, but group 0 still has a majority and needs no recovery: {by}. A new \
+        "{} permanently lost, but group 0 still has a majority: {by}. A new \
          node can then join",
         are(lost)
     )),

@@ -117,7 +117,7 @@ impl Report {
         (!tables.is_empty()).then(|| {
             format!(
                 "rows were lost: restore {} from a backup, as status.recovery.plan says. Then \
-             empty spec.recovery.confirmDead",
+             remove confirmDead and approvedPlanHash from spec.recovery",
                 crate::text::listed(tables)
             )
         })
@@ -176,7 +176,7 @@ impl Plan {
 
     /// Returns the plan of a dry run.
     pub(crate) fn dry_run(self, before: &Journal) -> Self {
-        let is_open = self.report.phase != Phase::Complete;
+        let is_open = !matches!(self.report.phase, Phase::Complete | Phase::Failed);
         self.suspended(before, is_open.then_some(Blocker::DryRun))
     }
 

@@ -2,7 +2,7 @@
 
 use super::blocker::Blocker;
 use crate::{
-    observation::{Observation, Part, Set},
+    observation::{Environment, Observation, Part, Set},
     stored::journal::Action,
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 pub(crate) struct Racks<'a> {
     names: &'a [String],
     sets: &'a [Part<Set>],
+    environment: &'a Environment,
     /// The UID of our `Group0Upgrade`.
     uid: &'a str,
     /// The newest version of each that was ever observed.
@@ -27,7 +28,8 @@ impl<'a> Racks<'a> {
         newest: &'a BTreeMap<String, u64>,
         age_max: SignedDuration,
     ) -> Self {
-        Self { names, sets: &observed.sets, uid: &observed.object.uid, newest, age_max }
+        let Observation { sets, environment, object, .. } = observed;
+        Self { names, sets, environment, uid: &object.uid, newest, age_max }
     }
 
     pub const fn len(self) -> usize {
@@ -74,7 +76,11 @@ impl<'a> Racks<'a> {
     /// Returns a blocker if another `Group0Upgrade` owns this StatefulSet.
     pub fn taken_by(self, set: &Set) -> Option<Blocker> {
         let other = set.owner.as_ref().filter(|owner| owner.exists && owner.uid != self.uid)?;
-        Some(Blocker::ClusterTaken { set: set.name.clone(), by: other.uid.clone() })
+        let by = match self.environment.owner_names.get(&other.uid) {
+            Some(name) => format!("named {name}"),
+            None => format!("with UID {}", other.uid),
+        };
+        Some(Blocker::ClusterTaken { set: set.name.clone(), by })
     }
 
     /// Returns a blocker for each StatefulSet that another object owns, or that cannot be read.
@@ -82,8 +88,12 @@ impl<'a> Racks<'a> {
         self.all().filter_map(|set| set.map_or_else(Some, |set| self.taken_by(set))).collect()
     }
 
-    /// Returns the same, but only if another object owns any.
+    /// Returns the same, but only if another object owns any, or if the pods run the other database.
     pub fn taken(self) -> Option<Vec<Blocker>> {
+        if let Some((set, runs)) = self.environment.other_database.clone() {
+            return Some(vec![Blocker::OtherDatabase { set, runs }]);
+        }
+
         let blockers = self.unavailable();
         let is_taken = blockers.iter().any(|why| matches!(why, Blocker::ClusterTaken { .. }));
         is_taken.then_some(blockers)

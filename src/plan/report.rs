@@ -126,9 +126,14 @@ impl<N> Observation<N> {
     }
 }
 
-/// Returns the id of a recovery in the history: the start of the run's id, and the plan's name.
+/// Returns the id of a recovery in the history.
 pub(crate) fn recovery_id(run_id: &str, plan: &str) -> String {
-    /// With the name of a plan, the id stays within the limit of the CRD.
+    child_run_id(run_id, &format!("plan-{plan}"))
+}
+
+/// Returns the id of work that follows a run: the start of the run's id, and this name.
+pub(crate) fn child_run_id(run_id: &str, name: &str) -> String {
+    /// With the name, the id stays within the limit of the CRD.
     const RUN_ID_CHARS: usize = 40;
-    format!("{}/plan-{plan}", run_id.chars().take(RUN_ID_CHARS).collect::<String>())
+    format!("{}/{name}", run_id.chars().take(RUN_ID_CHARS).collect::<String>())
 }

@@ -91,7 +91,7 @@ pub fn start(
     let mut status = object.status.clone().unwrap_or_default();
     let sets = &object.spec.cluster_ref.stateful_sets;
     let stored = status::journal(&status, observed.observation().nodes.keys()).for_racks(sets);
-    let rollout_default = object.spec.first_rollout_default();
+    let rollout_default = Some(object.spec.first_rollout_default());
     let begin_if_new = |journal: Journal| match journal.started_at {
         Some(_) => journal,
         None => {

@@ -8,6 +8,7 @@ use crate::{
     plan::{
         Plan,
         act::Event,
+        approval::Approval,
         blocker::Blocker,
         finding::{Code, Severity},
     },
@@ -28,13 +29,22 @@ pub(super) fn of_waits(plan: &Plan, before: &Group0UpgradeStatus) -> Vec<Event> 
         reason: why.reason(),
         pod: why.node().map(|pod| pod.name.clone()),
         message: why.to_string(),
-        is_warning: why.needs_human(),
+        is_warning: why.needs_human() && !is_planned_approval(why),
     };
     let is_new = before.recovery.as_ref().is_none_or(|it| it.to_restore.is_empty());
     let loss = plan.report.restore_needed().filter(|_| is_new);
     let loss =
         loss.map(|message| Event { reason: "RestoreNeeded", pod: None, message, is_warning: true });
     first.map(event).into_iter().chain(loss).chain(health_events(plan, before)).collect()
+}
+
+/// A healthy run asks for its approval, too. Only a recovery asks after a fault.
+fn is_planned_approval(why: &Blocker) -> bool {
+    let Blocker::AwaitingApproval { of } = why else { return false };
+    !matches!(
+        of,
+        Approval::DatabaseRecovery { .. } | Approval::Plan { .. } | Approval::Removal { .. }
+    )
 }
 
 /// Returns an event for each new fault of the members or of a Secret.
@@ -143,7 +153,7 @@ pub(super) fn milestones(object: &Group0Upgrade, now: &Group0UpgradeStatus) -> V
     };
 
     if let Some(change) = &now.change
-        && before.run_id != *run
+        && (before.run_id != *run || (before.change.is_none() && now.health.is_none()))
     {
         add("RolloutBegan", false, format!("run {run} brings the pods {change}"));
     }

@@ -78,6 +78,7 @@ fn recorded(
     }
 
     hosts::record(inventory, &mut journal);
+    recovery::run::automatic::record_proven_loss(request, inventory, &mut journal, now);
     upgrade::record_control(inventory, &mut journal);
     journal
 }

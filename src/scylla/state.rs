@@ -50,6 +50,8 @@ pub(crate) struct Known {
     pub declared_lost: BTreeSet<HostId>,
     /// Those that have.
     pub returned: BTreeSet<HostId>,
+    /// See [`Journal::proven_loss`]. It is among `declared_lost`.
+    pub proven_loss: Option<HostId>,
 }
 
 impl State {
@@ -79,6 +81,7 @@ impl State {
                 unresponsive: unresponsive.collect(),
                 declared_lost,
                 returned,
+                proven_loss: journal.proven_loss,
             },
         }
     }

@@ -44,10 +44,12 @@ spec:
     - name: access
       expression: >-
         variables.old.?clusterRef == variables.spec.?clusterRef ? dyn({}) : variables.spec.clusterRef
+    - name: isScylla
+      expression: variables.spec.clusterRef.?dialect.orValue('') == 'ScyllaDB'
     # An object has the defaults of spec.rollout unless a release without them has served it first.
     - name: hasRolloutDefaults
       expression: >-
-        variables.spec.clusterRef.?dialect.orValue('') == 'ScyllaDB' &&
+        variables.isScylla &&
         (oldObject == null || !oldObject.?status.?startedAt.hasValue() ||
         oldObject.status.?journal.?rolloutDefault.hasValue())
     {{- range $name, $spec := dict "rollsOut" "variables.spec" "rolledOut" "variables.old" }}
@@ -63,12 +65,13 @@ spec:
       expression: >-
         variables.rollsOut && !variables.spec.?rollout.?enabled.hasValue()
         ? '. That is the default: to decline, set spec.rollout.enabled to false' : ''
-    # An earlier approval of the run covers the roll, too.
+    # An earlier approval of the run covers the roll, too. Each object for group0-node restarts its
+    # pods, so the right to patch its StatefulSets covers a rollout.
     - name: rolls
       expression: >-
-        variables.rollsOut && !variables.rolledOut ||
+        variables.isScylla && (variables.rollsOut && !variables.rolledOut ||
         (variables.rollsOut || variables.spec.?roll.?enabled.orValue(false)) &&
-        (variables.old.?roll != variables.spec.?roll || variables.old.?clusterRef != variables.spec.?clusterRef)
+        (variables.old.?roll != variables.spec.?roll || variables.old.?clusterRef != variables.spec.?clusterRef))
     - name: mayApprove
       expression: >-
         authorizer.group('group0.dev').resource('group0upgrades').namespace(request.namespace)
@@ -100,8 +103,7 @@ spec:
         ? 'rollout.requireClients' : '',
         variables.old.?mode.orValue('') == 'Supervised' && variables.spec.?mode.orValue('') != 'Supervised'
         ? 'mode' : '',
-        oldObject == null && variables.spec.?mode.orValue('') != 'Supervised' &&
-        variables.spec.clusterRef.?dialect.orValue('') != 'ScyllaDB'
+        oldObject == null && variables.spec.?mode.orValue('') != 'Supervised' && !variables.isScylla
         ? 'mode, whose default Automatic passes the point of no return unasked. Or set it to Supervised' : '',
         variables.spec.?recovery.?mode.orValue('') == 'Automatic' && variables.old.?recovery.?mode.orValue('') != 'Automatic'
         ? 'recovery.mode' : '',

@@ -175,18 +175,22 @@ impl Audit<'_> {
 
     /// Returns a violation if the plan needlessly recreates a pod after the point of no return. A
     /// pod needs to be recreated if it runs without the Raft flag
-    /// (`consistent_cluster_management`). It also needs to be recreated if it cannot run and its
-    /// template has changed since the pod was created.
+    /// (`consistent_cluster_management`). It also needs to be recreated if its template has
+    /// changed since the pod was created, and it cannot run or the object asks for rollouts.
     fn no_recreation_after_no_return(&self) -> Option<String> {
         let begun = self.before.point_of_no_return_at.is_some() || self.past_no_return();
         let recreated =
             self.plan.actions.iter().filter(|action| matches!(action, Action::Recreate { .. }));
         let mut nodes = recreated.filter_map(Action::disrupts);
+        let rolls_out = self.spec.restarts().rolls_out(self.before.rollout_default);
         let needs_it = |name: &NodeName| {
             let pod = self.observed.nodes.get(name).and_then(|view| view.pod.known());
             let set = self.observed.sets.get(name.rack).and_then(Part::known);
             let is_old =
                 pod.zip(set).is_some_and(|(pod, set)| pod.template_hash != set.template_hash);
+            if self.plan.journal.completed_at.is_some() && rolls_out {
+                return is_old;
+            }
             pod.is_some_and(|pod| !pod.flag) || (self.broken(name) && is_old)
         };
         let wrong = nodes.find(|name| begun && !needs_it(name))?;

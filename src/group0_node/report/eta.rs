@@ -21,7 +21,7 @@ pub(super) fn eta(plan: &Plan, observed: &Observation, now: Timestamp) -> Option
     let (began, last) = (journal.preflight_passed_at?, journal.last_restart_at?);
     let is_paced = |why: &Blocker| matches!(why, Blocker::Pacing { .. } | Blocker::Baking { .. });
     let is_held = plan.report.blockers.iter().any(|why| why.is_intended() && !is_paced(why));
-    if plan.report.phase != Phase::Rolling || is_held {
+    if plan.report.phase != Phase::Rolling || journal.completed_at.is_some() || is_held {
         return None;
     }
     let has_flag = |view: &&NodeView| view.pod.known().is_some_and(|pod| pod.flag && pod.hold);

@@ -9,14 +9,18 @@ use super::{
 };
 use crate::{
     crd::{NodeRaft, Phase},
-    observation::{NodeName, Pod, Procedure, UpgradeState},
+    observation::{NodeName, Part, Pod, Procedure, UpgradeState},
     plan::{
         Plan,
         report::{ClusterReport, NodeAnswer, NodeReport},
     },
+    text::shortened,
 };
 use k8s_openapi::jiff::Timestamp;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The CRD allows slightly more.
+const RELEASE_CHARS_MAX: usize = 72;
 
 pub(crate) fn report(plan: &Plan, observed: &Observation, now: Timestamp) -> ClusterReport {
     let is_final = |node: &ObservedNode| node.state == Ok(UpgradeState::PostRaft);
@@ -29,14 +33,16 @@ pub(crate) fn report(plan: &Plan, observed: &Observation, now: Timestamp) -> Clu
     ClusterReport {
         removed: super::quorum::removed(observed),
         remote: BTreeMap::new(),
-        release: None,
-        revision: None,
+        release: release(observed),
+        revision: observed.environment.revision.clone(),
         nodes: observed
             .nodes
             .iter()
             .map(|(name, view)| (name.clone(), node(plan, name, view)))
             .collect(),
-        done: if has_begun {
+        done: if plan.journal.rolls_out() {
+            observed.nodes.iter().filter(|(name, view)| has_change(observed, name, view)).count()
+        } else if has_begun {
             observed.answers().filter(|node| is_final(node)).count()
         } else {
             pods(|pod| pod.flag)
@@ -56,9 +62,26 @@ pub(crate) fn report(plan: &Plan, observed: &Observation, now: Timestamp) -> Clu
     }
 }
 
+/// Returns the release of the nodes, or all their releases.
+fn release(observed: &Observation) -> Option<String> {
+    let releases: BTreeSet<_> = observed.answers().map(|node| node.release.as_str()).collect();
+    let text = Vec::from_iter(releases).join(", ");
+
+    (!text.is_empty()).then(|| shortened(&text, RELEASE_CHARS_MAX))
+}
+
+/// Whether this pod has the present template, and its node serves.
+fn has_change(observed: &Observation, name: &NodeName, view: &NodeView) -> bool {
+    let set = observed.sets.get(name.rack).and_then(Part::known);
+    let is_current =
+        set.zip(view.pod.known()).is_some_and(|(set, pod)| set.template_hash == pod.template_hash);
+
+    is_current && view.node.known().is_some_and(|node| node.ready.is_ok())
+}
+
 /// Whether a majority of the voters answers and is not in recovery mode. Unknown while no node
 /// reports a group.
-fn has_quorum(observed: &Observation) -> Option<bool> {
+pub(super) fn has_quorum(observed: &Observation) -> Option<bool> {
     let removed = quorum::removed(observed);
     let votes = |node: &&ObservedNode| {
         !removed.contains(&node.host) && node.state != Ok(UpgradeState::Recovery)

@@ -36,6 +36,7 @@ use tokio::{
     sync::Notify,
     task::{AbortHandle, JoinSet},
 };
+use tracing::Instrument as _;
 
 /// The metadata of a `Group0Upgrade`. Its task reads the rest, so an object that cannot be parsed does
 /// not end the watch.
@@ -196,7 +197,12 @@ impl Tasks<'_> {
             metrics: self.leader.metrics.clone(),
         };
         let object = ObjectRef::new(&name.1).within(&name.0);
-        let task = self.set.spawn(task::reconcile_until_deleted(platform, object, context));
+
+        // The level keeps the span in every line, whatever the filter of the log is.
+        let span = tracing::error_span!("upgrade", namespace = %name.0, name = %name.1);
+        let task = self
+            .set
+            .spawn(task::reconcile_until_deleted(platform, object, context).instrument(span));
         self.running.insert(name.clone(), Running { task, generation, wake });
     }
 

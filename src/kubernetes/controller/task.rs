@@ -76,7 +76,7 @@ pub async fn reconcile_until_deleted(
             }
             Ok(Reconciled::Deleted) => return,
             Err(failure) => {
-                tracing::warn!(%object, %failure, "a reconcile of this Group0Upgrade has failed \
+                tracing::warn!(%failure, "a reconcile of this Group0Upgrade has failed \
                                                    and will be repeated");
                 context.metrics.failed(&object);
                 failures += 1;
@@ -99,11 +99,7 @@ async fn stand_by(platform: &mut KubernetesPlatform) {
         && presence::is_attended(&stored.object)
     {
         if !std::mem::replace(&mut is_logged, true) {
-            let object = stored.object.metadata.name;
-            tracing::info!(
-                object,
-                "kubectl group0 recover serves this object, so the operator stands by"
-            );
+            tracing::info!("kubectl group0 recover serves this object, so the operator stands by");
         }
         sleep(RECONCILE_EVERY.unsigned_abs()).await;
     }

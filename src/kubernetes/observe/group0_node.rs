@@ -2,6 +2,7 @@
 
 use super::{
     followed::Followed,
+    layout::USERS_REVISION,
     reader::{Cached, Member, Reader},
     template, writers,
 };
@@ -15,7 +16,12 @@ use crate::{
 };
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
-use std::{collections::BTreeMap, net::SocketAddr, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::SocketAddr,
+    sync::Arc,
+    time::Duration,
+};
 use tokio::sync::Notify;
 
 /// The nodes that are followed.
@@ -68,9 +74,17 @@ impl Nodes {
     }
 }
 
-/// Returns the other writers of the pod templates, and whether they switch the Raft flag off.
+/// Returns the revision and the other writers of the pod templates, and whether they switch the Raft flag off.
 pub(crate) fn environment(reader: &Reader, cluster: &ClusterRef) -> Environment {
-    let mut environment = Environment::default();
+    let revision = |name: &String| {
+        let set = reader.set(name).ok()?;
+        let metadata = set.spec.as_ref()?.template.metadata.as_ref()?;
+        metadata.annotations.as_ref()?.get(USERS_REVISION).cloned()
+    };
+    let mut revisions: BTreeSet<_> = cluster.stateful_sets.iter().map(revision).collect();
+    let revision = if revisions.len() == 1 { revisions.pop_first().flatten() } else { None };
+
+    let mut environment = Environment { revision, ..Environment::default() };
     for set in cluster.stateful_sets.iter().flat_map(|it| reader.set(it)) {
         environment.shared.extend(writers::of(&*set, |fields| {
             fields.pointer("/f:spec/f:template/f:spec/f:containers").is_some()

@@ -100,9 +100,19 @@ impl Journal {
     }
 
     /// Returns the hosts that a person has declared permanently lost, and that have not returned since.
+    /// A proven loss counts as a declaration.
     pub(crate) fn declared_lost(&self, spec: &Recovery) -> impl Iterator<Item = HostId> {
         let holding = spec.confirm_dead.iter().filter(|entry| !self.has_outlived(entry));
-        holding.filter_map(|entry| entry.host_id.parse().ok().map(HostId))
+        holding.filter_map(|entry| entry.host_id.parse().ok().map(HostId)).chain(self.proven_loss)
+    }
+
+    /// Returns the proven loss until its recovery has ended.
+    pub(crate) fn open_proven_loss(&self) -> Option<HostId> {
+        let host = self.proven_loss?;
+        let is_settled =
+            self.recovery_state().is_some_and(|last| last.settled_hosts().contains(&host));
+
+        (!is_settled).then_some(host)
     }
 
     /// Whether the spec names this host as lost, although it has returned since.

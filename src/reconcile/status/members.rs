@@ -25,9 +25,15 @@ pub(super) fn add(
     status.unlisted_stateful_sets =
         census.unlisted_sets().into_iter().take(UNLISTED_MAX).map(String::from).collect();
 
+    // A proven loss gives up its PVCs only with the approval of its plan.
     let journal = &plan.journal;
+    let mut declared = status.declared_lost.clone();
+    if journal.active_database_recovery().is_some() {
+        declared.extend(journal.proven_loss.map(|host| host.to_string()));
+    }
+
     status.admission = Some(census.admission(&Losses {
-        declared: &status.declared_lost,
+        declared: &declared,
         is_recovering: journal.active_recovery().is_some()
             || journal.active_database_recovery().is_some(),
         before: before.admission.as_ref(),

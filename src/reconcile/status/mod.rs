@@ -58,6 +58,7 @@ pub fn render(
     status.operator_lease.clone_from(&observed.environment.lease);
 
     nodes::add_diagnostics(&mut status.nodes, &observed.environment.diagnostics);
+    status.cluster = status.nodes.iter().map(nodes::summary).collect();
     status.message = message::of(plan, cluster, &status.nodes);
 
     let approval = message::approval(plan, observed);
@@ -90,11 +91,11 @@ fn of_report(
     let first = plan.report.blockers.first();
     let mut recovered = cluster.recovery.as_ref().and_then(|recovery| recovery.ended.clone());
     let schema_outage = outage::measure(plan, cluster, before, recovered.as_mut(), now);
-    let looks_well = plan.report.phase == Phase::Complete;
+    let is_upgraded = plan.report.phase == Phase::Stalled && plan.journal.completed_at.is_some();
 
     let mut status = Group0UpgradeStatus {
         phase: plan.report.phase,
-        alarm: (looks_well && cluster.has_quorum == Some(false)).then(|| "NoQuorum".into()),
+        alarm: (is_upgraded && cluster.has_quorum == Some(false)).then(|| "NoQuorum".into()),
         schema_outage,
         progress: format!("{}/{}", cluster.done, cluster.nodes.len()),
         step: step(plan),

@@ -2,7 +2,7 @@
 
 use super::cut;
 use crate::{
-    crd::{Group0UpgradeStatus, NodeStatus},
+    crd::{Group0UpgradeStatus, NodeRaft, NodeStatus},
     observation::{Diagnostics, NodeName},
     plan::{
         Plan,
@@ -62,6 +62,15 @@ fn one(plan: &Plan, name: &NodeName, node: &NodeReport, old: Option<&NodeStatus>
     status.message =
         blocked.map_or_else(String::new, |why| cut(&why.to_string(), MAX_NODE_MESSAGE_CHARS));
     status
+}
+
+/// Returns the line of `status.cluster`.
+pub(super) fn summary(node: &NodeStatus) -> String {
+    let mut parts = vec![node.step.as_str()];
+    parts.extend(node.raft.as_ref().map(NodeRaft::role));
+    parts.extend((!node.blocked_by.is_empty()).then_some(node.blocked_by.as_str()));
+
+    format!("{}: {}", node.pod_name, parts.join(", "))
 }
 
 pub(super) fn add_diagnostics(nodes: &mut [NodeStatus], all: &BTreeMap<String, Diagnostics>) {

@@ -39,6 +39,7 @@ pub(super) fn journal<'a>(
         maintenance: None,
         rollout: None,
         rollout_default: None,
+        proven_loss: None,
         contested: None,
         logins: None,
         comparison: None,

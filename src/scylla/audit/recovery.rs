@@ -4,7 +4,7 @@
 
 use crate::{
     crd::{Dialect, RecoveryMode},
-    observation::{NodeFacts as _, NodeName, Part},
+    observation::{HostId, NodeFacts as _, NodeName, Part},
     plan::Plan,
     scylla::{
         facts::{
@@ -15,7 +15,9 @@ use crate::{
         procedure::writes::is_in_recovery_mode,
         request::PlanRequest,
     },
-    stored::journal::{Action, DatabaseTask, Journal, RecoveryPhase, RecoveryState, Write},
+    stored::journal::{
+        Action, DatabaseTask, Exposure, Journal, RecoveryPhase, RecoveryState, TableLoss, Write,
+    },
 };
 use std::{collections::BTreeSet, time::Duration};
 use uuid::Uuid;
@@ -130,9 +132,32 @@ impl Audit<'_> {
                 .iter()
                 .any(|host| self.journal.has_returned(&self.request.recovery, *host))
             && self.request.recovery.mode != RecoveryMode::Disabled
-            && self.request.recovery.approved_plan_hash.as_ref() == Some(&self.recovery.plan_hash);
+            && (self.request.recovery.approved_plan_hash.as_ref()
+                == Some(&self.recovery.plan_hash)
+                || self.is_automatic());
         (!is_approved && !self.recovery.is_irreversible())
             .then(|| "to recover the cluster without approval".into())
+    }
+
+    /// Whether the mode `Automatic` covers this recovery.
+    fn is_automatic(&self) -> bool {
+        let is_proven = |host: &HostId| {
+            let record = self.journal.unresponsive.get(host);
+            record.is_some_and(|record| record.since.is_some() && record.evidence.is_some())
+        };
+        let is_retained = |host: &HostId| {
+            let member = self.inventory.places().and_then(|places| places.remembered.get(host));
+            member.is_some_and(|member| member.volumes.iter().any(|volume| volume.retained))
+        };
+        let keeps_rows = |tables: &TableLoss| {
+            tables.billionths.keys().all(|exposure| *exposure == Exposure::One)
+        };
+
+        self.request.recovery.mode == RecoveryMode::Automatic
+            && self.recovery.keeps_group()
+            && self.recovery.lost.len() == 1
+            && self.recovery.lost.iter().all(|host| is_proven(host) && !is_retained(host))
+            && self.recovery.loss.as_ref().is_some_and(|loss| loss.iter().all(keeps_rows))
     }
 
     /// Returns a violation if the plan recovers the cluster although a majority of the voters

@@ -22,7 +22,7 @@ pub(crate) fn without_effect(spec: &Group0UpgradeSpec, has_rollouts: bool) -> Ve
         deadlines: Deadlines { pod_ready, no_progress: _, rpc: _ },
         recovery:
             Recovery {
-                dead_after,
+                dead_after: _,
                 replace_lost_nodes: _,
                 mode: _,
                 confirm_dead: _,
@@ -63,7 +63,6 @@ pub(crate) fn without_effect(spec: &Group0UpgradeSpec, has_rollouts: bool) -> Ve
         ),
         ("overrides", !overrides.is_empty()),
         ("backup", backup.enabled && *backup != usual.backup),
-        ("recovery.deadAfter", *dead_after != usual.recovery.dead_after),
     ];
     fields.into_iter().filter_map(|(path, is_set)| is_set.then_some(path)).collect()
 }

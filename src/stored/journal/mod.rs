@@ -129,6 +129,9 @@ pub struct Journal {
     /// Whether each entry of `spec.recovery.confirmDead` still holds.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub declarations: Vec<Declaration>,
+    /// The member of a ScyllaDB cluster that counts as lost without a declaration, because Kubernetes
+    /// shows that its volume is gone. It stays after its replacement.
+    pub proven_loss: Option<HostId>,
     /// The recovery that is under way, or the last one.
     pub recovery: Option<Recovery>,
     /// The recovery of a ScyllaDB cluster that is under way, or the last one.
@@ -265,6 +268,7 @@ impl Journal {
             commit: self.commit,
             unresponsive: self.unresponsive,
             declarations: self.declarations,
+            proven_loss: self.proven_loss,
             recovery: self.recovery,
             database_recovery: self.database_recovery,
             own_hosts: self.own_hosts,

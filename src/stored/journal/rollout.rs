@@ -55,6 +55,8 @@ pub(crate) struct RolloutHistory {
     /// The generation of the spec. A new one gives a halted pod another bake time.
     pub generation: i64,
     pub ended: Option<Ended>,
+    /// When the present rollout of `group0-node` began. Its rollouts follow one run.
+    pub started_at: Option<Timestamp>,
     /// The release of this run, if changed pods have reported it, and no image names it.
     pub reported: Option<Target>,
     /// The settings of one server of each rack before this run, as `KEY=HASH`.

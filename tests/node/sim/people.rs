@@ -4,7 +4,7 @@
 
 use crate::{
     kubernetes::{
-        BAD_TEMPLATE, FIRST_TEMPLATE,
+        BAD_TEMPLATE, FIRST_TEMPLATE, NEXT_TEMPLATE,
         api::{self, ManualChange, Reply, Request},
         names, set_name,
     },
@@ -65,6 +65,8 @@ pub struct People {
     member_change: Option<MemberChange>,
     /// Whether they may delete the object, which then forgets the volumes.
     recreates: bool,
+    /// Whether they approve the operator's plan for a lost minority. Otherwise they remove it by hand.
+    approves_removals: bool,
     complete: Result<(), String>,
 }
 
@@ -103,6 +105,7 @@ impl People {
             follow_ups: Vec::new(),
             member_change: MemberChange::draw(setup),
             recreates: setup.has(Fault::Recreate),
+            approves_removals: Dice::of(setup.seed, 8).coin(),
             complete,
         }
     }
@@ -176,7 +179,7 @@ impl People {
         if let Some((_, change)) = self.random_changes.pop_if(|(at, _)| *at <= moment.now)
             && moment.faults_occur
         {
-            self.make_random_change(change, spec, out);
+            self.make_random_change(change, spec, &status, out);
         } else if !moment.faults_occur || self.dice.chance(300_000) {
             self.repair(moment, spec, &status, out);
         }
@@ -255,7 +258,13 @@ impl People {
         self.act(ManualChange::Destroy { machines: lost, with_disks: returns.is_none() }, out);
     }
 
-    fn make_random_change(&mut self, change: Fault, mut spec: Group0UpgradeSpec, out: &mut Outbox) {
+    fn make_random_change(
+        &mut self,
+        change: Fault,
+        mut spec: Group0UpgradeSpec,
+        status: &Group0UpgradeStatus,
+        out: &mut Outbox,
+    ) {
         out.event(format!("people: {}", change.name()));
         let pid = self.dice.index(self.names.len());
         match change {
@@ -270,6 +279,10 @@ impl People {
             Fault::DeletePod => return self.act(ManualChange::DeletePod(pid), out),
             Fault::Drain => return self.act(ManualChange::Drain(pid), out),
             Fault::Recreate => return self.act(ManualChange::Delete, out),
+            _ if status.completed_at.is_some() && self.dice.coin() => {
+                out.event("people: a good template after the upgrade");
+                return self.act(ManualChange::Template(NEXT_TEMPLATE.into()), out);
+            }
             _ => return self.act(ManualChange::Template(BAD_TEMPLATE.into()), out),
         }
         self.act(ManualChange::Edit(Box::new(spec)), out);
@@ -401,7 +414,13 @@ impl People {
                     self.act(ManualChange::Discard(pid), out);
                 }
             }
-            (_, "ReplaceLost" | "RemoveLost") => self.replace_lost(moment, status, out),
+            (_, "ReplaceLost" | "RemoveLost") => match &status.recovery {
+                Some(removal) if removal.keeps_group && self.approves_removals => {
+                    out.event("a removal approved");
+                    spec.recovery.approved_plan_hash = Some(removal.plan_hash.clone());
+                }
+                _ => self.replace_lost(moment, status, out),
+            },
             (_, "AwaitingApproval") => spec.approved_run_id = Some(status.run_id.clone()),
             // Sometimes people delete the broken pod instead of correcting the template.
             (_, "PodBroken") if self.dice.chance(250_000) => {
@@ -421,7 +440,7 @@ impl People {
                     expires_at,
                 }];
             }
-            (_, "TemplateChanged" | "PodBroken" | "CanaryFailed") => {
+            (_, "TemplateChanged" | "PodBroken" | "CanaryFailed" | "RolloutHalted") => {
                 self.act(ManualChange::Template(FIRST_TEMPLATE.into()), out);
                 if blocked_by == "CanaryFailed" {
                     spec.pacing.bake_seconds = (spec.pacing.bake_seconds + 1) % 3;

@@ -88,7 +88,8 @@ impl Focus {
         let active = journal.and_then(|journal| journal.active_database_recovery());
         let spec = work.recovery;
         let has_returned = |host: &_| journal.is_some_and(|it| it.has_returned(spec, *host));
-        let lost: Vec<_> = spec.declared_dead().filter(|host| !has_returned(host)).collect();
+        let mut lost: Vec<_> = spec.declared_dead().filter(|host| !has_returned(host)).collect();
+        lost.extend(journal.and_then(Journal::open_proven_loss));
         *self.lost.lock().unwrap_or_else(PoisonError::into_inner) =
             lost.iter().map(|host| host.0).collect();
         let leader = active.and_then(|it| it.led.as_ref()).map(|led| led.leader);

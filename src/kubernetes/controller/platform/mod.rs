@@ -4,13 +4,14 @@
 mod scylla_pods;
 
 use crate::{
-    crd::{Dialect, Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
+    crd::{ClusterRef, Dialect, Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
     error::api_error_text,
     kubernetes::{
         actions::{backup, event, preconditions::Preconditions, requests},
         api::{errors, upgrades},
         observe::{
             caches::{Caches, ClusterCaches},
+            database,
             diagnostics::recent::RecentDiagnostics,
             group0_node, member_volumes,
             network::Network,
@@ -160,7 +161,9 @@ impl KubernetesPlatform {
     /// Takes the measurements of a rollout for the next observation.
     pub(crate) async fn measure(&mut self, needs: &Needs) {
         if let Some(cached) = &self.cached
-            && self.object.as_ref().is_some_and(Group0Upgrade::wants_rollouts)
+            && let Some(object) = &self.object
+            && object.spec.cluster_ref.dialect == Dialect::ScyllaDb
+            && object.wants_rollouts()
         {
             Box::pin(self.scylla.measure(cached, needs)).await;
         }
@@ -190,31 +193,40 @@ impl KubernetesPlatform {
         self.reader.read(&object.spec, object.status.as_ref())
     }
 
-    /// Returns the UIDs of existing `Group0Upgrade` objects, to check whether the owner of a
-    /// StatefulSet still exists. Requests the list of these objects only if a StatefulSet names an
-    /// owner other than this upgrade.
-    async fn existing_upgrades(&self, spec: &Group0UpgradeSpec) -> BTreeSet<String> {
+    /// Returns the existing `Group0Upgrade` objects by their UIDs, each with its name if that is known.
+    /// Requests their list only if a StatefulSet names an owner other than this upgrade.
+    async fn existing_upgrades(
+        &self,
+        spec: &Group0UpgradeSpec,
+    ) -> BTreeMap<String, Option<String>> {
         let own = self.uid();
         let sets: Vec<_> =
             spec.cluster_ref.stateful_sets.iter().map(|name| self.reader.set(name)).collect();
-        let mut existing = BTreeSet::from([own.clone()]);
+        let mut existing = BTreeMap::from([(own.clone(), None)]);
         let owners =
             sets.iter().flatten().filter_map(|set| set.annotations().get(stateful_set::OWNED_BY));
 
         if owners.clone().any(|owner| !owner.is_empty() && *owner != own) {
             match self.upgrades().list_metadata(&ListParams::default()).await {
-                Ok(list) => existing.extend(
-                    list.items
-                        .into_iter()
-                        .filter(is_not_being_deleted)
-                        .filter_map(|object| object.metadata.uid),
-                ),
+                Ok(list) => {
+                    let objects = list.items.into_iter().filter(is_not_being_deleted);
+                    existing.extend(
+                        objects.filter_map(|it| Some((it.metadata.uid?, it.metadata.name))),
+                    );
+                }
                 // The upgrades could not be listed, so each owner that a StatefulSet names counts
                 // as existing.
-                Err(_) => existing.extend(owners.cloned()),
+                Err(_) => existing.extend(owners.map(|uid| (uid.clone(), None))),
             }
         }
         existing
+    }
+
+    fn other_database(&self, cluster: &ClusterRef) -> Option<(String, Dialect)> {
+        cluster.stateful_sets.iter().find_map(|name| {
+            let runs = database::of(&*self.reader.set(name).ok()?)?;
+            (runs != cluster.dialect).then(|| (name.clone(), runs))
+        })
     }
 
     /// Waits until the cached objects of this cluster differ from those that the last reconcile
@@ -386,7 +398,8 @@ impl Platform for KubernetesPlatform {
         };
 
         let spec = &upgrade.spec;
-        self.reader.upgrades = self.existing_upgrades(spec).await;
+        let upgrades = self.existing_upgrades(spec).await;
+        self.reader.upgrades = upgrades.keys().cloned().collect();
         let mut cached = self.read_caches(&upgrade);
         let object = Object {
             uid: self.uid(),
@@ -420,16 +433,21 @@ impl Platform for KubernetesPlatform {
         };
 
         let api = (&self.client, &self.reader);
-        match &mut observed {
+        let environment = match &mut observed {
             Observed::Group0(observed) => {
                 self.diagnostics
                     .add(api, &spec.cluster_ref, observed, |node| node.ready.is_ok())
                     .await;
+                &mut observed.environment
             }
             Observed::Scylla(pods) => {
                 self.diagnostics.add(api, &spec.cluster_ref, &mut pods.observed, |_| true).await;
+                &mut pods.observed.environment
             }
-        }
+        };
+        environment.other_database = self.other_database(&spec.cluster_ref);
+        environment.owner_names =
+            upgrades.into_iter().filter_map(|(uid, name)| Some((uid, name?))).collect();
 
         self.cached = Some(cached);
         observed

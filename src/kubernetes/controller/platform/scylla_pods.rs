@@ -64,7 +64,10 @@ impl KubernetesPlatform {
         };
 
         // Only a rollout reports the guard, and a recovery must not wait for its proof.
-        let is_recovering = lacks_member && upgrade.spec.recovery.declared_dead().next().is_some();
+        let journal = upgrade.status.as_ref().and_then(|status| status.journal.as_ref());
+        let has_loss = upgrade.spec.recovery.declared_dead().next().is_some()
+            || journal.is_some_and(|journal| journal.open_proven_loss().is_some());
+        let is_recovering = lacks_member && has_loss;
         if upgrade.wants_rollouts() && !is_recovering {
             webhook.renew(client, &reader.namespace).await;
         }

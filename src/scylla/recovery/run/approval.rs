@@ -1,6 +1,7 @@
 //! Follows a plan as far as the spec and a person's approval permit.
 
 use super::{
+    automatic::{self, Verdict},
     changes,
     context::Context,
     due, hash, minority,
@@ -158,7 +159,8 @@ pub(super) fn follow(
         Outcome::without_recovery(input.state.clone(), vec![blocker], Some(report))
     };
 
-    let mut planned = match proposal.standing() {
+    let verdict = automatic::judge(input, plan, &proposal.lost, proposal.begun(), &report);
+    let mut planned = match proposal.standing(&verdict) {
         Standing::Finished(state) => {
             return summary::after_last_step(Context { input, state }, situation);
         }
@@ -195,7 +197,13 @@ pub(super) fn follow(
                 .active
                 .and_then(|state| changes::between(state, plan, proposal.new_release));
             report.sections.splice(0..0, changes.clone());
-            proposal.question(&remarks, changes)
+
+            let mut asking = proposal.question(&remarks, changes);
+            if let Verdict::NeedsPerson(why) = verdict {
+                asking.report.status.remark =
+                    Some(format!("The mode Automatic does not approve this plan, because {why}"));
+            }
+            asking
         }
         Standing::Approved(group) => {
             let (planned, due) = proposal.carry_out(group);
@@ -241,7 +249,7 @@ impl<'a> Proposal<'a> {
         self.active.filter(|state| state.plan_hash == self.hash)
     }
 
-    fn standing(&self) -> Standing<'a> {
+    fn standing(&self, verdict: &Verdict) -> Standing<'a> {
         if let Some(state) = self.frozen
             && self.plan.steps.iter().all(RecoveryStep::is_done)
         {
@@ -279,7 +287,8 @@ impl<'a> Proposal<'a> {
             return Standing::Unread;
         }
 
-        if must_finish || spec.approved_plan_hash.as_ref() == Some(&self.hash) {
+        let is_approved = spec.approved_plan_hash.as_ref() == Some(&self.hash);
+        if must_finish || is_approved || matches!(verdict, Verdict::Approved) {
             Standing::Approved(group)
         } else {
             Standing::Unapproved

@@ -118,7 +118,12 @@ pub(super) fn after(input: &PlanInput<'_>, step_failure: &StepFailure) -> Option
     match step_failure {
         StepFailure::ReplacementEnded { host, node } => {
             let entry = serde_json::json!({"hostID": host, "reason": "the replacement has ended"});
-            let patch = serde_json::json!([{"op": "add", "path": "/spec/recovery/confirmDead/-", "value": entry}]);
+            let (pointer, value) = if input.request.recovery.confirm_dead.is_empty() {
+                ("/spec/recovery/confirmDead", serde_json::json!([entry]))
+            } else {
+                ("/spec/recovery/confirmDead/-", entry)
+            };
+            let patch = serde_json::json!([{"op": "add", "path": pointer, "value": value}]);
             let name = shell_word(&commands(input).0.upgrade?);
             Some(DueCommand {
                 kind: DueKind::DeclareLost,

@@ -1,5 +1,5 @@
-//! Carries a recovery out, for the operator and for `recover` on servers. Without a person's
-//! approval, it only shows the plan.
+//! Carries a recovery out, for the operator and for `recover` on servers. Without an approval,
+//! by a person or by the mode [`automatic`], it only shows the plan.
 //!
 //! Each reconcile refreshes the [`RecoveryState`], finds its [`stage`], and takes the first open one of
 //! its [`steps`]. The [`approval`] says whether a plan may be followed. The [`Supervisor`] knows what
@@ -7,6 +7,7 @@
 
 mod absent;
 mod approval;
+pub(in crate::scylla) mod automatic;
 mod changes;
 mod cleanup;
 mod context;

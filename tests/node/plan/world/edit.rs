@@ -25,6 +25,9 @@ impl World {
             "supervised" => self.spec.mode = Mode::Supervised,
             "approve" => self.spec.approved_run_id = Some(value.into()),
             "backup" => self.spec.backup.enabled = value.parse().unwrap(),
+            "rollout" => {
+                self.spec.rollout.get_or_insert_default().enabled = Some(value.parse().unwrap());
+            }
             "touch" => {}
             "recovery" => {
                 self.spec.recovery.mode = match value {

@@ -163,7 +163,8 @@ impl World {
     /// The node has started and answers. All members see it up and have exchanged schemas with it.
     pub fn up(&mut self, name: &str) {
         let (name, pod) = (self.name(name), self.pod(name).clone());
-        let before = self.view(&name.name).node.known().cloned();
+        let disk = self.disks.remove(&name.name);
+        let before = self.view(&name.name).node.known().cloned().or(disk);
         let generation = pod.uid.parse().unwrap();
         let own = before.as_ref().map_or_else(|| host(&name), |node| node.host);
         let removed = before.as_ref().map(|node| node.evidence.removed.clone()).unwrap_or_default();

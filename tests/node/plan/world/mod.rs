@@ -11,7 +11,7 @@ mod recover;
 pub use parts::{host, known, new_node, new_pod, new_set, peer};
 
 use group0_operator::testing::{
-    crd::{ClusterRef, Group0UpgradeSpec, Group0UpgradeStatus, Mode},
+    crd::{ClusterRef, Dialect, Group0UpgradeSpec, Group0UpgradeStatus, Mode},
     group0_node::{NodeView, Observation, ObservedNode, Peer},
     observation::{GroupId, HostId, NodeName, Owner, Part, Pod, Procedure, Set},
     plan::Plan,
@@ -36,6 +36,8 @@ pub struct World {
     status: Group0UpgradeStatus,
     /// The last status of each node that does not answer now.
     silenced: BTreeMap<String, ObservedNode>,
+    /// The last status of each node whose pod was recreated after the upgrade.
+    disks: BTreeMap<String, ObservedNode>,
 }
 
 impl Default for World {
@@ -50,6 +52,7 @@ impl Default for World {
             planned: Vec::new(),
             status: Group0UpgradeStatus::default(),
             silenced: BTreeMap::new(),
+            disks: BTreeMap::new(),
         }
     }
 }
@@ -92,6 +95,9 @@ impl World {
                 self.seen.budgets = known(budgets.iter().map(|name| (*name).to_owned()).collect());
             }
             ["unread-budgets", why] => self.seen.budgets = Part::Unknown((*why).into()),
+            ["runs-scylla", set] => {
+                self.seen.environment.other_database = Some(((*set).into(), Dialect::ScyllaDb));
+            }
             ["foreign", node] => drop(self.node(node).peers.insert(HostId::of(0xf), peer(1))),
             [verb, node, rest @ ..] => self.happen(verb, node, rest),
             other => panic!("unknown command {other:?}"),
@@ -259,6 +265,10 @@ impl World {
                 Action::Backup { node } => {
                     self.journal.nodes.get_mut(&node).unwrap().backed_up = true;
                 }
+                Action::Recreate { node, .. } if self.journal.completed_at.is_some() => {
+                    self.keep_disk(&node.name);
+                    self.remake(&node.name);
+                }
                 Action::Recreate { node, .. } => self.remake(&node.name),
                 Action::Restart { node, .. } => self.restart(&node.name),
                 Action::Proceed { node } => self.node(&node.name).proceed = true,
@@ -274,6 +284,13 @@ impl World {
                     panic!("these nodes have no such request")
                 }
             }
+        }
+    }
+
+    /// Lets the next node of this pod start as the member of group 0 that it is now.
+    fn keep_disk(&mut self, name: &str) {
+        if let Some(node) = self.view(name).node.known().cloned() {
+            self.disks.insert(name.to_owned(), node);
         }
     }
 

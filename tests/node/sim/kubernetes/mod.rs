@@ -41,6 +41,8 @@ const LEASE: Duration = Duration::from_secs(4);
 const OTHER_UPGRADE: &str = "another-uid";
 /// The template of all StatefulSets at the start.
 pub const FIRST_TEMPLATE: &str = "v1";
+/// The hash of another template that works.
+pub const NEXT_TEMPLATE: &str = "v2";
 /// A template with which no pod can run.
 pub const BAD_TEMPLATE: &str = "bad";
 

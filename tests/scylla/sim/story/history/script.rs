@@ -32,6 +32,8 @@ pub struct Start {
     pub patch_enables_feature: bool,
     /// Whether the team respects the admission policies for members. Otherwise it overrules each refusal.
     pub guards_members: bool,
+    /// Whether `recovery.mode` is `Automatic`.
+    pub is_automatic: bool,
     /// The flaw that all nodes have from the start.
     pub flaw: Option<Flaw>,
     /// The node that is down from the start, for lack of memory.
@@ -127,6 +129,7 @@ impl History {
 
         let mut history = Self { seed, start, events, hides_volumes: false };
         history.add_member_events(&mut Dice::of(seed, 92));
+        history.start.is_automatic = Dice::of(seed, 93).coin();
         history
     }
 
@@ -193,6 +196,7 @@ impl History {
         add(&|history| history.start.is_supervised = false);
         add(&|history| history.start.patch_enables_feature = false);
         add(&|history| history.start.guards_members = false);
+        add(&|history| history.start.is_automatic = false);
 
         for index in 0..self.events.len() {
             add(&|history| history.events[index].0 = 0);

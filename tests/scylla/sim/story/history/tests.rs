@@ -99,6 +99,27 @@ fn without_the_volumes_and_the_places_of_the_members_rules_break() {
 }
 
 #[test]
+fn only_the_mode_automatic_replaces_a_node_without_a_person_and_only_one_whose_volume_is_gone() {
+    // Returns whether the first node was replaced before the faults ended.
+    let is_replaced = |is_automatic, faults: &[Event]| {
+        let mut events: Vec<_> = faults.iter().map(|fault| (0, *fault)).collect();
+        events.push((900, Event::ClientsCome));
+        let start = Start { has_clients: true, is_automatic, ..Start::default() };
+        let history = History { seed: 0, start, events, hides_volumes: false };
+
+        let team = play(&history, true).story;
+        assert!(team.violation.is_none(), "{}", told(&history, true));
+        let mut early = team.log.iter().take_while(|(_, line)| line != "ClientsCome");
+        early.any(|(_, line)| line.contains("takes the place"))
+    };
+
+    assert!(is_replaced(true, &[Event::LoseVolume(0)]));
+    assert!(!is_replaced(false, &[Event::LoseVolume(0)]));
+    assert!(!is_replaced(true, &[Event::Starve(0)]));
+    assert!(!is_replaced(true, &[Event::Starve(1), Event::LoseVolume(0)]));
+}
+
+#[test]
 fn drawn_histories_hold_in_pods() {
     assert_drawn_histories_hold(true);
 }

@@ -220,6 +220,7 @@ impl World<Team> {
                     let is_released = self.volumes(true).may_delete(&self.api.object, &pod);
                     self.demand(Rule::Heals, is_released, || format!("{pod} keeps its PVC"));
 
+                    self.note(format!("a new node takes the place of {pod}"));
                     self.delete_claim(of);
                     self.delete_pod(of);
                 }

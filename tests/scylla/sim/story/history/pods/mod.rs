@@ -58,6 +58,9 @@ impl World<Team> {
         spec["rollout"] =
             json!({"enabled": true, "requireClients": self.story.history.start.requires_clients});
         spec["pacing"]["bakeSeconds"] = 10.into();
+        if self.story.history.start.is_automatic {
+            spec["recovery"] = json!({"mode": "Automatic", "deadAfter": "30s"});
+        }
         spec["deadlines"]["podReady"] = "60s".into();
 
         // Git keeps the list of the StatefulSets.
