@@ -11,6 +11,7 @@ from support.paths import ROOT
 
 SCRIPTS = ROOT / "tests/support/cluster"
 OPERATOR_NAMESPACE = "group0-system"
+WORKERS = ["group0-worker", "group0-worker2", "group0-worker3"]
 # From linux/sched.h.
 CLONE_NEWNET = 0x40000000
 OWN_NETWORK = "/proc/thread-self/ns/net"
@@ -43,6 +44,16 @@ def install_operator(values, *options, charts=ROOT / "charts"):
 def worker(action, name, *addresses):
     """Makes a Kubernetes node fail, or brings it back. The script explains the actions cut, part, kill, lose and back."""
     run(SCRIPTS / "machine", action, name, *addresses)
+
+
+def second_name(image):
+    """Gives an image of the workers a second repository, and returns it with the same tag."""
+    repository, _, tag = image.rpartition(":")
+    prefix = "" if "." in repository.partition("/")[0] else "docker.io/" if "/" in repository else "docker.io/library/"
+
+    for name in WORKERS:
+        run("docker", "exec", name, "ctr", "--namespace=k8s.io", "images", "tag", "--force", prefix + image, f"{prefix}{repository}-next:{tag}")
+    return f"{repository}-next:{tag}"
 
 
 @contextlib.contextmanager

@@ -15,6 +15,7 @@ mod idle;
 mod killed;
 mod kubelet;
 mod leaders;
+mod lifecycle;
 mod members;
 mod operator;
 mod people;

@@ -23,7 +23,7 @@ pub fn hosts(status: &Group0UpgradeStatus) -> BTreeSet<String> {
     status.nodes.iter().filter_map(|node| node.host_id.clone()).collect()
 }
 
-fn groups(status: &Group0UpgradeStatus) -> BTreeSet<String> {
+pub fn groups(status: &Group0UpgradeStatus) -> BTreeSet<String> {
     status.nodes.iter().filter_map(|node| Some(node.raft.as_ref()?.group_id.clone())).collect()
 }
 

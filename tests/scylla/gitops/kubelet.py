@@ -70,9 +70,13 @@ class Kubelet:
             self.start(name, uid)
 
     def start(self, name: str, uid: str) -> None:
-        box, node = self.box, f"{self.box.name}-{name}"
+        box = self.box
         status, claim = box.plane.request("GET", box.path(f"persistentvolumeclaims/data-{name}"))
         if status != 200 or "deletionTimestamp" in claim["metadata"]:
+            return
+
+        node = self.machine(name, claim)
+        if not self.may_start_on(node):
             return
         self.api.register(node)
         if box.plane.request("POST", box.path(f"pods/{name}/binding"), {"metadata": {"name": name, "uid": uid}, "target": {"name": node}})[0] != 201:
@@ -86,6 +90,12 @@ class Kubelet:
         self.launch(name, self.disk(claim))
         self.starts.append(name)
         self.report(name, self.running[name])
+
+    def machine(self, name: str, claim: Json) -> str:
+        return f"{self.box.name}-{name}"
+
+    def may_start_on(self, machine: str) -> bool:
+        return True
 
     def disk(self, claim: Json) -> str:
         return str(claim["metadata"]["uid"])

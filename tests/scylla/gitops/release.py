@@ -66,7 +66,7 @@ class Release:
     def change_webhook(self, **fields: object) -> None:
         self.box.plane.call("PATCH", f"{CONFIGURATIONS}/{self.configuration}", {"webhooks": [self.webhook() | fields]})
 
-    def start(self, server: str = "") -> Replica:
+    def start(self, server: str = "", **variables: str) -> Replica:
         """`server` is another address of the API server."""
         box, number = self.box, len(self.replicas)
         kubeconfig = self.kubeconfig.with_suffix(f".{number}")
@@ -74,7 +74,7 @@ class Release:
         address = f"{self.host}:{HTTP_PORT + number}"
         command = [box.plane.program, "run", "--namespace", box.name, "--lease", box.name, "--http-address", address,
                    "--webhook", self.configuration, "--webhook-address", f"{self.host}:{WEBHOOK_PORT + number}"]
-        process = box.spawn(command, box.log, KUBECONFIG=str(kubeconfig), POD_NAMESPACE=self.namespace, POD_NAME=f"operator-{number}", NO_COLOR="1")
+        process = box.spawn(command, box.log, KUBECONFIG=str(kubeconfig), POD_NAMESPACE=self.namespace, POD_NAME=f"operator-{number}", NO_COLOR="1", **variables)
         self.replicas.append(replica := Replica(process, address))
         box.until("a ready operator", lambda: replica.get("/ready")[0] == 200)
         return replica

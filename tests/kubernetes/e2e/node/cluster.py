@@ -82,8 +82,10 @@ class Cluster:
         """Installs both charts, and starts the client. `values` are arguments for the chart of the cluster."""
         self.values = ["--set", f"replicas={replicas}", *values]
         self.operator_chart()
-        self.cluster_chart()
-        self.await_ready(replicas, 120)
+        self.cluster_chart("--wait")
+
+        # With the chart of 0.5.0, Helm returns at once.
+        self.await_ready(replicas, 0 if self.charts == ROOT / "charts" else 120)
 
         manifest = (ROOT / "tests/kubernetes/e2e/client.yaml").read_text().replace("NODES", self.contact_points())
         run("kubectl", "--namespace", self.namespace, "apply", "--filename=-", given=manifest)

@@ -58,7 +58,7 @@ def test_runbook(cluster):
     await_members(5)
 
     # The chart's own values have three replicas.
-    with pytest.raises(OSError, match="Begin with pod/db-4"):
+    with pytest.raises(OSError, match="Begin with `kubectl group0 decommission .* db-4`"):
         cluster.cluster_chart()
 
     for ordinal in 4, 3:

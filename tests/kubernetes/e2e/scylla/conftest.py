@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from kubernetes.e2e.kind import OPERATOR_NAMESPACE, install_operator, kubectl, run, worker
+from kubernetes.e2e.kind import OPERATOR_NAMESPACE, WORKERS, install_operator, kubectl, run, worker
 from kubernetes.e2e.scylla import histories, outages
 from kubernetes.e2e.scylla.database import Database
 from scylla.real.harness.cluster import until
@@ -14,7 +14,7 @@ from scylla.real.harness.cluster import until
 # No test loses this Kubernetes node.
 SAFE = {"nodeSelector": {"node-role.kubernetes.io/control-plane": ""}, "tolerations": [{"operator": "Exists"}]}
 NAMESPACE = "e2e-scylla"
-LAYOUTS = ["racks", "five", "plain", "seeded", "members", "old", "usual", "lasting", "foreign", "jump", "jump5"]
+LAYOUTS = ["racks", "five", "plain", "seeded", "members", "old", "usual", "lasting", "foreign", "jump", "jump5", "life"]
 
 
 def pytest_addoption(parser):
@@ -59,7 +59,7 @@ def further_namespaces():
 @pytest.fixture
 def new_database(database, further_namespaces):
     """Brings the Kubernetes nodes back, empties the namespaces, and installs the operator for them."""
-    for node in "group0-worker", "group0-worker2", "group0-worker3":
+    for node in WORKERS:
         worker("back", node)
     outages.provisioner(1)
     until("the Kubernetes nodes", lambda: run("kubectl", "get", "nodes").count(" Ready ") == 4)

@@ -28,7 +28,7 @@ class Database:
     def __init__(self, namespace, image, program):
         self.namespace, self.image = namespace, image
         self.plugin = [program, "kubectl", "-n", namespace]
-        self.set = "db" if namespace.endswith(("plain", "seeded", "old", "members", "usual", "lasting", "foreign", "jump", "jump5")) else "db-dc-a"
+        self.set = "db" if namespace.endswith(("plain", "seeded", "old", "members", "usual", "lasting", "foreign", "jump", "jump5", "life")) else "db-dc-a"
         self.pods = [f"{self.set}-{ordinal}" for ordinal in range(5 if namespace.endswith(("five", "jump5")) else 3)]
         self.racks = "abc" if namespace.endswith("racks") else "a"
         if len(self.racks) > 1:
@@ -88,11 +88,14 @@ class Database:
         self.kubectl("wait", "pod/shipped", "--for=jsonpath={.status.phase}=Succeeded", "--timeout=10m")
         return self.kubectl("logs", "shipped")
 
-    def plain(self, is_seed_in_template):
+    def plain(self, is_seed_in_template, is_on_gossip=False):
         """Pod 0 is the only seed, and each container keeps the scylla.yaml of its start. That is the file of the image."""
         seed = f"db-0.db.{self.namespace}.svc.cluster.local"
         own = {"endpoint_snitch": "GossipingPropertyFileSnitch"} | ({} if is_seed_in_template else {"seeds": seed})
+        if is_on_gossip:
+            own |= {"force_gossip_topology_changes": True, "tablets_mode_for_new_keyspaces": "disabled"}
         self.configure(changed(self.shipped(), own | (WITHOUT_RAFT if self.is_old else {})))
+        joins_singly = is_on_gossip or self.is_old
         labels = {"app": "scylla"}
         self.apply("v1", "Service", "db", spec={"clusterIP": "None", "selector": labels, "publishNotReadyAddresses": True})
         start = ("printf 'dc=dc\\nrack=a\\n' >/etc/scylla/cassandra-rackdc.properties; SCYLLA_CONF=/etc/scylla exec scylla --smp=1 "
@@ -107,11 +110,11 @@ class Database:
         pod = {"affinity": SPREAD, "containers": [container], "volumes": [{"name": "settings", "configMap": {"name": "scylla-config"}}]}
         claim = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
         self.apply("apps/v1", "StatefulSet", "db", spec={
-            "replicas": 1 if self.is_old else 3, "serviceName": "db", "podManagementPolicy": "Parallel", "selector": {"matchLabels": labels},
+            "replicas": 1 if joins_singly else 3, "serviceName": "db", "podManagementPolicy": "Parallel", "selector": {"matchLabels": labels},
             "template": {"metadata": {"labels": labels}, "spec": pod}, "volumeClaimTemplates": [claim]})
         self.apply("policy/v1", "PodDisruptionBudget", "db", spec={"maxUnavailable": 1, "selector": {"matchLabels": labels}})
         # On gossip, only one node may join at a time.
-        for count in (1, 2) if self.is_old else ():
+        for count in (1, 2) if joins_singly else ():
             self.kubectl("wait", "sts/db", f"--for=jsonpath={{.status.readyReplicas}}={count}", "--timeout=20m")
             self.kubectl("scale", "sts/db", f"--replicas={count + 1}")
         self.ready()

@@ -132,7 +132,7 @@ def add_and_retire_rack(database):
     with writes.application(database):
         follow(database, "Add a node or a rack")
         settled(database, 4)
-        assert "db-b-0 -- nodetool decommission" in refusal(database, "scale", "statefulset/db-b", "--replicas=0")
+        assert f"decommission -n {database.namespace} db-b-0" in refusal(database, "scale", "statefulset/db-b", "--replicas=0")
 
         follow(database, "Remove a node or a rack")
         settled(database, 3)

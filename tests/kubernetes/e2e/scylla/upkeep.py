@@ -95,7 +95,7 @@ def close_webhook(database: Database) -> None:
 def grow_and_shrink(database: Database) -> None:
     database.kubectl("scale", "statefulset/db", "--replicas=4")
     membership.settled(database, 4)
-    assert "db-3 -- nodetool decommission" in membership.refusal(database, "scale", "statefulset/db", "--replicas=3")
+    assert f"decommission -n {database.namespace} db-3" in membership.refusal(database, "scale", "statefulset/db", "--replicas=3")
 
     say(until("a yes", lambda: run(*database.plugin, "ok-to-remove", "db-3"), 180))
     database.kubectl("exec", "db-3", "--", "nodetool", "decommission")
