@@ -40,7 +40,7 @@ async fn an_upgrade_and_a_recovery_need_no_plugin() {
 
     lose_a_majority(&scene).await;
     assert_own_messages(&scene.until("no quorum", |status| status.alarm.is_some()).await);
-    assert_eq!(phase_column(&scene).await, "NoQuorum");
+    assert_eq!(phase_column(&scene).await, "Stalled");
 
     scene.edit(json!({"recovery": {"deadAfter": "1s", "replaceLostNodes": true}})).await;
     let stalled = scene.until("a plan", |status| is_true(status, "AwaitingApproval")).await;

@@ -211,15 +211,16 @@ async fn a_person_recovers_a_lost_majority_with_the_plugin() {
     let text = person.does("status");
     assert!(text.contains("kubectl group0 confirm-dead db-1 -n"), "{text}");
     assert!(text.contains("NO QUORUM"), "{text}");
-    person.does("confirm-dead db-1 --reason mistaken");
+    assert!(person.is_refused("confirm-dead db-1 --reason mistaken").contains("--yes"));
+    person.does(&format!("confirm-dead db-1 --reason mistaken --confirm {UPGRADE}"));
     person.does("confirm-alive db-1");
     for pod in ["db-1", "db-2"] {
-        person.does(&format!("confirm-dead {pod} --reason burnt"));
+        person.does(&format!("confirm-dead {pod} --reason burnt --yes"));
     }
     scene.until("planned", |status| is_true(status, "AwaitingApproval")).await;
     assert!(person.does("status").contains("kubectl group0 approve -n"));
     let plan = person.does("approve --yes");
-    assert!(plan.contains("permanently removed") && plan.contains("(burnt)"), "{plan}");
+    assert!(plan.contains("permanently removed") && plan.contains("burnt"), "{plan}");
     assert!(!plan.contains("mistaken"), "{plan}");
     let is_over =
         |status: &Group0UpgradeStatus| status.history.iter().any(|run| run.result == "Recovered");

@@ -30,6 +30,7 @@ def test_decommission(box):
     world = start_fourth_pod(box)
     assert "kubectl scale" not in world.plugin("decommission", "db-3", "--yes", code=REFUSED)
     finish_join(world)
+    world.until("the end of the first run", lambda it: it["phase"] == "Complete")
 
     expect(world.plugin("decommission", "db-2", "--yes", code=REFUSED), "begin with db-3")
     expect(world.plugin("decommission", "db-3", code=REFUSED), "--confirm db-3")

@@ -8,7 +8,7 @@ use crate::{
     scylla::{
         cluster::members::State,
         findings::{self, STUCK_AFTER, finding::Finding},
-        stop_check::StopCheck,
+        stop_check::{StopCheck, verdict::StopReason},
     },
 };
 use uuid::Uuid;
@@ -98,7 +98,7 @@ pub(super) fn may_leave(
         )
     {
         reasons.push(format!(
-            "The Group0Upgrade is in the phase {}. Let that end first.",
+            "The Group0Upgrade is in the phase {}. Let that end first: `kubectl group0 status` shows it.",
             status.phase
         ));
     }
@@ -107,7 +107,7 @@ pub(super) fn may_leave(
     let levels = &[Consistency::Quorum, Consistency::LocalQuorum];
     let verdict =
         StopCheck { view: &view, findings, levels, ignored: &[], allowed: &[] }.removal(host);
-    reasons.extend(verdict.reasons.into_iter().map(|reason| reason.message));
+    reasons.extend(verdict.reasons.iter().map(StopReason::while_waiting));
     if !reasons.is_empty() {
         return Err(reasons);
     }

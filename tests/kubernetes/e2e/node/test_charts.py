@@ -106,10 +106,9 @@ def test_former_release(cluster, former_tag):
 
     cluster.operator_chart(REUSE)
     cluster.cluster_chart(REUSE)
-    for pod in reversed(PODS):
-        cluster.kubectl("delete", "pod", pod)
-        cluster.await_ready(3, 120)
-    assert former_tag not in cluster.kubectl("get", "pods", SELECTOR, "--output=jsonpath={..image}"), "a node still runs the former release"
+    cluster.edit(rollout={"enabled": True})
+    until("the rollout", lambda: former_tag not in cluster.kubectl("get", "pods", SELECTOR, "--output=jsonpath={..image}"), 240)
+    cluster.await_ready(3, 120)
     cluster.await_status("blockedBy", "", 60)
     cluster.verify(faults=1)
 

@@ -34,12 +34,13 @@ def runbook(heading, ordinal):
     return lines
 
 
-def test_runbook(cluster):
+def test_runbook(cluster, operator_program):
     """The cluster goes from three nodes to five and back by the commands of the runbook.
     A scale-down without a decommission is refused. At the end, a Kubernetes node is drained."""
     def follow(heading, ordinal):
         for line in runbook(heading, ordinal):
             say(line)
+            line = re.sub(r"^kubectl group0 (.*)", rf"{operator_program} kubectl \1 --yes", line)
             until(line, lambda line=line: run("env", f"KUBECONFIG={kubeconfig}", "bash", "-ec", line, given="") is not None, 60)
 
     def await_members(count):

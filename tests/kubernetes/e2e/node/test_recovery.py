@@ -219,7 +219,7 @@ def test_kubectl_alone(cluster):
     until("a schema change", accepted, 30)
 
     cluster.lose_disks("db-1", "db-2")
-    await_row("NoQuorum|Stalled", 60)
+    await_row("Stalled", 60)
     await_event("Warning +QuorumLost", 60)
     approve("recovery.approvedPlanHash")
     cluster.await_recovery()

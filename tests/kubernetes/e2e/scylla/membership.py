@@ -25,8 +25,11 @@ def follow(database, heading):
         if words[1] == "group0":
             words = [database.plugin[0], "kubectl", *words[2:]]
 
-        # The runbook says that these three can need a moment.
-        if {"health", "ok-to-remove", "scale"} & set(words):
+        if "decommission" in words:
+            words.append("--yes")
+
+        # These two refuse while the new node settles.
+        if {"health", "decommission"} & set(words):
             say(until(line, lambda words=words: run(*words), 180))
         else:
             say(run(*words))

@@ -71,7 +71,7 @@ def test_waiting_alter(user, program):
     healthy(user)
 
     # The same load after the repair brings the deleted rows back.
-    late = ["load", "--name", re.search(r"clearsnapshot -t (\S+-loaded)", ending)[1], "--table", "shop.rows"]
+    late = ["load", "--name", re.search(r"clearsnapshot -t (\S+-loaded)", ending)[1], "--table", "shop.rows", "--yes"]
     refused = user.run("snapshot", *late)
     assert refused.returncode == 2 and "has released tombstones" in one_line(refused.stderr), refused
     assert not read(survivor, "shop.rows").keys() & set(DELETED)
@@ -98,7 +98,7 @@ def test_rows_left_in_snapshot(user, program):
     assert report["exit"] == 1 and read(survivor, "shop.rows") != loss.tokens["shop.rows"]
 
     for each in finding["commands"]:
-        user.say(user.shell_here(each["command"]))
+        user.say(user.shell_here(each["command"].replace("snapshot load", "snapshot load --yes")))
     assert {table: read(survivor, table) for table in loss.tokens} == loss.tokens
     healthy(user)
 

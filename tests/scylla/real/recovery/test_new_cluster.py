@@ -96,7 +96,7 @@ def test_rows_schema_and_roles(user, program):
     first, second = found_anew(user, program, 2)
     first.cql(f"CREATE KEYSPACE shop WITH {replication(2)} AND tablets = {{'initial': 8}}")
     for _ in range(2):
-        user.say(user.shell_here(load, NODE=first.address))
+        user.say(user.shell_here(f"{load} --yes", NODE=first.address))
         assert {table: read(second, table) for table in loss.tokens} == loss.tokens
 
     assert second.cql("SELECT b FROM shop.pairs", "ALL") == [["tea"]] and not second.cql('SELECT id FROM shop."Empty"')
@@ -114,7 +114,7 @@ def test_rows_schema_and_roles(user, program):
         assert "no SELECT permission" in as_clerk(node, "SELECT id FROM ring.rows")["error"]
     healthy(user)
 
-    nothing = user.run("snapshot", "load", "--name", "none", "--table", "shop.absent")
+    nothing = user.run("snapshot", "load", "--name", "none", "--table", "shop.absent", "--yes")
     assert nothing.returncode == 2 and "no table was loaded" in nothing.stderr, nothing
 
 
