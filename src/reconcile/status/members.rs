@@ -2,7 +2,7 @@
 
 use super::{bounded, faults::Conditions};
 use crate::{
-    crd::Group0UpgradeStatus,
+    crd::{Group0UpgradeStatus, MemberStatus},
     members::{Census, admission::Losses, faults::MemberFinding},
     observation::NodeFacts,
     plan::{Plan, blocker::Blocker},
@@ -20,7 +20,15 @@ pub(super) fn add(
     before: &Group0UpgradeStatus,
     now: Timestamp,
 ) {
-    status.members = census.members.values().cloned().collect();
+    // The last answer of a host stays known for a while after its end.
+    let is_unresponsive =
+        |host| plan.journal.unresponsive.get(host).is_some_and(|record| record.since.is_some());
+    let members = census.members.iter().map(|(host, member)| MemberStatus {
+        answers: member.answers && !is_unresponsive(host),
+        ..member.clone()
+    });
+
+    status.members = members.collect();
     status.former_members = census.former_members().collect();
     status.unlisted_stateful_sets =
         census.unlisted_sets().into_iter().take(UNLISTED_MAX).map(String::from).collect();

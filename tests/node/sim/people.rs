@@ -67,6 +67,8 @@ pub struct People {
     recreates: bool,
     /// Whether they approve the operator's plan for a lost minority. Otherwise they remove it by hand.
     approves_removals: bool,
+    /// The template that they will commit once the upgrade is complete.
+    next_template: Option<&'static str>,
     complete: Result<(), String>,
 }
 
@@ -106,6 +108,7 @@ impl People {
             member_change: MemberChange::draw(setup),
             recreates: setup.has(Fault::Recreate),
             approves_removals: Dice::of(setup.seed, 8).coin(),
+            next_template: next_template(setup),
             complete,
         }
     }
@@ -169,6 +172,11 @@ impl People {
             }
             return self.act(change, out);
         }
+        if let Some(template) = self.next_template.take_if(|_| status.completed_at.is_some()) {
+            self.complete = Err("a rollout begins".into());
+            out.event(format!("people: the template {template} after the upgrade"));
+            return self.act(ManualChange::Template(template.into()), out);
+        }
         if !self.follow_ups.is_empty() {
             self.complete = Err("more will come of what was lost".into());
         }
@@ -179,7 +187,7 @@ impl People {
         if let Some((_, change)) = self.random_changes.pop_if(|(at, _)| *at <= moment.now)
             && moment.faults_occur
         {
-            self.make_random_change(change, spec, &status, out);
+            self.make_random_change(change, spec, out);
         } else if !moment.faults_occur || self.dice.chance(300_000) {
             self.repair(moment, spec, &status, out);
         }
@@ -258,13 +266,7 @@ impl People {
         self.act(ManualChange::Destroy { machines: lost, with_disks: returns.is_none() }, out);
     }
 
-    fn make_random_change(
-        &mut self,
-        change: Fault,
-        mut spec: Group0UpgradeSpec,
-        status: &Group0UpgradeStatus,
-        out: &mut Outbox,
-    ) {
+    fn make_random_change(&mut self, change: Fault, mut spec: Group0UpgradeSpec, out: &mut Outbox) {
         out.event(format!("people: {}", change.name()));
         let pid = self.dice.index(self.names.len());
         match change {
@@ -279,10 +281,6 @@ impl People {
             Fault::DeletePod => return self.act(ManualChange::DeletePod(pid), out),
             Fault::Drain => return self.act(ManualChange::Drain(pid), out),
             Fault::Recreate => return self.act(ManualChange::Delete, out),
-            _ if status.completed_at.is_some() && self.dice.coin() => {
-                out.event("people: a good template after the upgrade");
-                return self.act(ManualChange::Template(NEXT_TEMPLATE.into()), out);
-            }
             _ => return self.act(ManualChange::Template(BAD_TEMPLATE.into()), out),
         }
         self.act(ManualChange::Edit(Box::new(spec)), out);
@@ -454,6 +452,14 @@ impl People {
     }
 }
 
+/// A smaller cluster gets no rollout.
+fn next_template(setup: &Setup) -> Option<&'static str> {
+    let is_good = Dice::of(setup.seed, 9).coin();
+    let template = if is_good { NEXT_TEMPLATE } else { BAD_TEMPLATE };
+
+    (setup.has(Fault::BadTemplate) && setup.nodes >= 3).then_some(template)
+}
+
 /// The spec that people create. Its deadlines are short enough to pass within a run.
 fn spec(setup: &Setup) -> Group0UpgradeSpec {
     let cluster_ref = ClusterRef::new((0..setup.racks).map(set_name).collect());
@@ -462,6 +468,7 @@ fn spec(setup: &Setup) -> Group0UpgradeSpec {
     spec.deadlines.no_progress = Duration::from_secs(20).into();
     spec.pacing.min_seconds_between_nodes = setup.between;
     spec.deadlines.rpc = Duration::from_secs(2).into();
+    spec.rollout.get_or_insert_default().watch_seconds = Some(2);
     spec.recovery.dead_after = Duration::from_secs(5).into();
     if (setup.up_to(Fault::Disaster, 100) + setup.up_to(Fault::Wipe, 100)).is_multiple_of(3) {
         spec.recovery.mode = RecoveryMode::Automatic;

@@ -24,7 +24,8 @@ impl Invariant for Approved {
             return Ok(());
         };
         let passed = |status: &Option<group0_operator::testing::crd::Group0UpgradeStatus>| {
-            status.as_ref().is_some_and(|status| status.point_of_no_return_at.is_some())
+            let journal = status.as_ref().and_then(|status| status.journal.as_ref());
+            journal.is_some_and(|journal| journal.point_of_no_return_at.is_some())
         };
         match (passed(&before.status), passed(&object.status)) {
             (true, false) => return Err("the journal forgets the point of no return".into()),
