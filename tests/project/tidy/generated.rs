@@ -19,8 +19,10 @@ pub fn stale() -> Vec<String> {
     );
 
     let generated = String::from_utf8_lossy(&output.stdout);
-    let complaint =
-        |path| difference(path, &fs::read_to_string(root().join(path)).unwrap(), &generated);
+    let complaint = |path| match fs::read_to_string(root().join(path)) {
+        Ok(committed) => difference(path, &committed, &generated),
+        Err(error) => Some(format!("{path}: {error}")),
+    };
     CRDS.into_iter().filter_map(complaint).collect()
 }
 

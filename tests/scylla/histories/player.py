@@ -65,6 +65,8 @@ class Player:
     def create_object(self):
         rollout = {"enabled": True, "watchSeconds": self.stage.watch_seconds, "requireClients": bool(self.start.get("requiresClients"))}
         spec = {"clusterRef": {"dialect": "ScyllaDB", "statefulSets": self.members.listed}, "rollout": rollout} | self.stage.pace
+        if self.start.get("isAutomatic"):
+            spec["recovery"] = {"mode": "Automatic", "deadAfter": "10s"}
         self.stage.apply([{"apiVersion": "group0.dev/v1alpha1", "kind": "Group0Upgrade", "metadata": {"name": "db"}, "spec": spec}])
 
     def found(self):
