@@ -4,7 +4,7 @@
 # Each image contains one program and its libraries. It runs as user 65532. The root file system may
 # be read-only; a node writes only to /var/lib/group0. `make images` builds the same images without
 # Docker.
-FROM rust:1.95-slim-bookworm AS build
+FROM rust:1.100-slim-bookworm AS build
 WORKDIR /source
 COPY . .
 # For --version: --build-arg GROUP0_COMMIT=$(git rev-parse --short=8 HEAD)

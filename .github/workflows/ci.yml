@@ -30,7 +30,15 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-go@v5
-        with: {go-version: stable, cache: false}
+        with: {go-version: '1.27', cache: false}
+      - uses: actions/setup-python@v5
+        with: {python-version-file: .python-version}
+      - if: matrix.suites == 'all'
+        uses: actions/setup-java@v4
+        with: {distribution: temurin, java-version: 25}
+      - if: matrix.suites == 'all'
+        uses: actions/setup-node@v4
+        with: {node-version: 26}
       - id: rust
         run: echo "version=$(rustc --version | cut -d' ' -f2)" >>"$GITHUB_OUTPUT"
       - uses: actions/cache@v4

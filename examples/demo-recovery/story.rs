@@ -60,8 +60,7 @@ async fn recover(cluster: &mut Cluster, number: usize) -> Result<(), Why> {
     let mut step = String::new();
     loop {
         let status = until(cluster, |_| true).await?;
-        let present =
-            status.recovery.as_ref().map(|recovery| recovery.step.clone()).unwrap_or_default();
+        let present = status.recovery.as_ref().map_or_default(|recovery| recovery.step.clone());
         if present != step && !present.is_empty() {
             say(&format!("recovery {number}: {present}"));
         }

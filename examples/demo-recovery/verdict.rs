@@ -41,7 +41,7 @@ impl Verdict {
             .filter(|table| !everywhere.contains(**table))
             .map(|table| (*table).clone())
             .collect();
-        let history = cluster.status().map(|status| status.history).unwrap_or_default();
+        let history = cluster.status().map_or_default(|status| status.history);
         let recoveries = history.into_iter().filter(|run| !run.excluded.is_empty()).collect();
         Ok(Self { recoveries, acknowledged: acknowledged.len(), lost, refused })
     }

@@ -201,7 +201,7 @@ impl Progress {
     /// because the log continues in the segment that it reads.
     fn next_checkpoint(&mut self) -> Result<Checkpoint, redb::Error> {
         self.checkpointer.wait()?;
-        let records = self.wal.as_mut().map(Wal::next_segment).unwrap_or_default();
+        let records = self.wal.as_mut().map_or_default(Wal::next_segment);
         Ok(Checkpoint { records, meta: self.meta, witness: self.witness.clone() })
     }
 

@@ -51,14 +51,14 @@ fn group(group: &GroupStatus) -> v1::Group {
         id: group.group.to_string(),
         incarnation: group.incarnation.0,
         term: group.term,
-        leader: group.leader.map(|host| host.to_string()).unwrap_or_default(),
+        leader: group.leader.map_or_default(|host| host.to_string()),
         commit_index: group.commit,
         applied_index: group.applied,
         log_length: group.log_length,
         voters: texts(&group.voters),
         learners: texts(&group.learners),
         joint: group.joint,
-        state_id: group.state_id.map(|state| state.to_string()).unwrap_or_default(),
+        state_id: group.state_id.map_or_default(|state| state.to_string()),
     }
 }
 
@@ -69,7 +69,7 @@ fn peer(host_id: String, peer: &PeerStatus) -> v1::PeerStatus {
         up: peer.up,
         status: peer.status.clone(),
         generation: peer.generation.0,
-        schema_version: peer.schema_version.map(|version| version.to_string()).unwrap_or_default(),
+        schema_version: peer.schema_version.map_or_default(|version| version.to_string()),
         pulled_from_generation: peer.pulled_from_generation.map_or(0, |generation| generation.0),
     }
 }

@@ -2,9 +2,9 @@
 
 use group0_core::store::{Persist, Table, Write};
 use group0_node::disk::{Disk, DiskError, FILE};
-use redb::{StorageBackend, backends::InMemoryBackend};
+use redb::{BackendError, StorageBackend, backends::InMemoryBackend};
 use std::{
-    fs, io,
+    fs,
     path::Path,
     sync::{Arc, Mutex},
 };
@@ -84,25 +84,25 @@ impl Recording {
 }
 
 impl StorageBackend for Recording {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         self.memory.len()
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         self.memory.read(offset, out)
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
         self.record(Call::SetLen);
         self.memory.set_len(length)
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         self.record(Call::Sync);
         Ok(())
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         self.record(Call::Write);
         self.memory.write(offset, data)
     }
@@ -232,5 +232,6 @@ fn an_idle_store_shrinks_after_most_rows_are_deleted() {
     disk.tidy().expect("a healthy disk");
     assert!(size() < before / 20, "{before} bytes before, {} after", size());
     drop(disk);
-    assert!(Disk::open(workdir.path()).and_then(|disk| disk.load()).expect("it opens") == expected);
+    let loaded = Disk::open(workdir.path()).and_then(|disk| disk.load()).expect("it opens");
+    assert!(loaded == expected, "the store has other rows");
 }

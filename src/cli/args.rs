@@ -31,7 +31,7 @@ fn overview() -> String {
     for (heading, names) in GROUPS {
         text.extend(["\n", heading, ":\n"]);
         for command in names.iter().filter_map(|name| all.find_subcommand(name)) {
-            let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+            let about = command.get_about().map_or_default(ToString::to_string);
             text += &wrapped(
                 &about,
                 &format!("  {:15}", command.get_name()),

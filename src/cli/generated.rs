@@ -123,8 +123,7 @@ fn ending(command: &Command) -> String {
     };
     command
         .get_after_help()
-        .map(|it| it.to_string().split("\n\n").map(paragraph).collect())
-        .unwrap_or_default()
+        .map_or_default(|it| it.to_string().split("\n\n").map(paragraph).collect())
 }
 
 /// Adds an item to its group. The groups keep the order of their first items.
@@ -151,6 +150,6 @@ fn row(option: &Arg) -> String {
             let _ = write!(help, ". {label}: `{}`", all.join("`, `"));
         }
     }
-    let short = option.get_short().map(|it| format!("`-{it}`, ")).unwrap_or_default();
+    let short = option.get_short().map_or_default(|it| format!("`-{it}`, "));
     format!("| {short}`{option}` | {} |\n", help.replace('|', "\\|"))
 }

@@ -100,7 +100,7 @@ fn completed(command: Command, program: &str, all: &[Entry]) -> Command {
         return command;
     };
     let examples: Vec<_> = examples.iter().map(|it| format!("  {program} {name} {it}")).collect();
-    let own = command.get_after_help().map(|it| format!("{it}\n\n")).unwrap_or_default();
+    let own = command.get_after_help().map_or_default(|it| format!("{it}\n\n"));
     command.after_help(format!(
         "Examples:\n{}\n\n{own}{MANUAL}{program} explain {page}",
         examples.join("\n")

@@ -120,8 +120,7 @@ async fn ended_server(
     ));
 
     let next_step = recovery
-        .map(|state| snapshot::from_safety_snapshots(state, &source.commands(cluster)))
-        .unwrap_or_default();
+        .map_or_default(|state| snapshot::from_safety_snapshots(state, &source.commands(cluster)));
     if !next_step.is_empty() {
         text += ".\n";
         text += terminal::plan(&Section::lines(&next_step), "", WIDTH).trim_end();

@@ -147,7 +147,7 @@ impl Group0Upgrade {
     /// Returns the hosts that the journal knows to be of the ScyllaDB cluster.
     pub(crate) fn own_hosts(&self) -> std::collections::BTreeSet<uuid::Uuid> {
         let journal = self.status.as_ref().and_then(|status| status.journal.as_ref());
-        journal.map(|journal| journal.own_hosts.clone()).unwrap_or_default()
+        journal.map_or_default(|journal| journal.own_hosts.clone())
     }
 }
 

@@ -236,12 +236,8 @@ fn blockers_of_sets(
 }
 
 fn template(input: &PlanInput<'_>) -> Vec<Blocker> {
-    let began_with: Vec<&str> = input
-        .journal
-        .template_hash
-        .as_deref()
-        .map(|text| text.split(' ').collect())
-        .unwrap_or_default();
+    let began_with: Vec<&str> =
+        input.journal.template_hash.as_deref().map_or_default(|text| text.split(' ').collect());
     blockers_of_sets(input, |rack, set| {
         let differs = began_with.get(rack).is_some_and(|hash| *hash != set.template_hash);
         match (set.settled, differs) {

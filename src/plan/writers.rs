@@ -81,13 +81,13 @@ fn advice(
 pub(crate) fn reverted(action: Action, object: Option<&Shared>, namespace: &str) -> Blocker {
     let object = object.filter(|shared| !shared.is_suspended());
 
-    let who = object.map(|shared| format!("{shared}. ")).unwrap_or_default();
+    let who = object.map_or_default(|shared| format!("{shared}. "));
     let either = match action {
         Action::RecoverDatabase { .. } => "Suspend that writer",
         _ => "Make the change in its source, such as Git, or suspend that writer",
     };
     let suspension = object.and_then(Shared::suspension);
-    let how = suspension.map(|command| format!(" with `{command}`")).unwrap_or_default();
+    let how = suspension.map_or_default(|command| format!(" with `{command}`"));
     let then = match object.map(|shared| &shared.writer) {
         Some(Writer::Flux { .. }) => ". The operator then goes on by itself".into(),
         _ => format!(", and run `kubectl group0 retry -n {}`", shell_word(namespace)),

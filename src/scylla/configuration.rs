@@ -14,7 +14,7 @@ use super::{
     },
 };
 use crate::stored::request::Settings;
-use sha2::{Digest as _, Sha256};
+use crate::text::sha256;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Moves and recoveries write these keys, and make the restarts that they need.
@@ -28,7 +28,7 @@ const NOT_ROLLED_OUT: [&str; 6] = [
 ];
 
 fn hash(text: &str) -> String {
-    format!("{:.8x}", Sha256::digest(text))
+    format!("{:.8}", sha256(text))
 }
 
 impl Configuration {

@@ -10,6 +10,7 @@ pub(crate) mod yaml;
 
 use console::{Alignment::Left, measure_text_width, pad_str};
 use k8s_openapi::jiff::Timestamp;
+use sha2::{Digest as _, Sha256};
 use std::fmt::Write as _;
 
 /// Leaves out the lines of a log that may follow an error.
@@ -139,6 +140,11 @@ pub fn near(text: &str, known: impl IntoIterator<Item = String>) -> Option<Strin
     let alike = |name: String| (strsim::jaro_winkler(&text, &name.to_lowercase()), name);
     let best = known.into_iter().map(alike).max_by(|a, b| a.0.total_cmp(&b.0))?;
     (best.0 >= SIMILAR).then_some(best.1)
+}
+
+/// Returns SHA-256 of these bytes in hexadecimal digits, as `sha256sum` prints it.
+pub(crate) fn sha256(bytes: impl AsRef<[u8]>) -> String {
+    data_encoding::HEXLOWER.encode(&Sha256::digest(bytes))
 }
 
 #[cfg(test)]

@@ -80,8 +80,7 @@ impl Acceptor {
         let now = Instant::now();
         if self.last_logged.is_none_or(|last_logged| now - last_logged >= LOG_EVERY) {
             self.last_logged = Some(now);
-            let at =
-                self.listener.local_addr().map(|address| address.to_string()).unwrap_or_default();
+            let at = self.listener.local_addr().map_or_default(|address| address.to_string());
             tracing::warn!(
                 target: "rpc", at, %error,
                 "accepting a connection failed; trying again"

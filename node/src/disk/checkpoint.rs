@@ -80,7 +80,7 @@ impl Checkpointer {
             }
             if may_compact && size.take_compaction() {
                 let start = Instant::now();
-                database.compact()?;
+                database.compact(redb::CompactionMode::Balanced)?;
                 tracing::info!(target: "storage", took = ?start.elapsed(), "compacted the database");
             }
             Ok(())

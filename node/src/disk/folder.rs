@@ -46,7 +46,7 @@ impl Directory {
         let mut options = fs::File::options();
         options.read(true).write(true).create(is_new).truncate(is_new);
         let file = locked(options.open(self.path.join(name))?)?;
-        Ok(Arc::new(FileBackend::new(file).map_err(io::Error::other)?))
+        Ok(Arc::new(FileBackend::new(file)))
     }
 }
 

@@ -2,7 +2,7 @@
 //! database that it opens, and a refused one must stay as it was.
 
 use super::{File, lock};
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 use std::{
     io::{self, ErrorKind},
     sync::{Arc, Mutex},
@@ -63,16 +63,16 @@ fn distance(start: u64, position: u64, most: usize) -> usize {
 }
 
 impl StorageBackend for Held {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         Ok(lock(&self.waiting).iter().flatten().fold(self.file.len()?, length_after))
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let waiting = lock(&self.waiting);
         let Some(calls) = waiting.as_ref() else { return self.file.read(offset, out) };
         let (stored, size) = (self.file.len()?, out.len());
         if offset.saturating_add(size as u64) > calls.iter().fold(stored, length_after) {
-            return Err(ErrorKind::UnexpectedEof.into());
+            return Err(io::Error::from(ErrorKind::UnexpectedEof).into());
         }
         let (old, new) = out.split_at_mut(distance(offset, stored, size));
         self.file.read(offset.min(stored), old)?;
@@ -92,20 +92,20 @@ impl StorageBackend for Held {
         Ok(())
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
         if self.holds(|| Call::SetLen(length)) { Ok(()) } else { self.file.set_len(length) }
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         if self.holds(|| Call::Sync) { Ok(()) } else { self.file.sync_data() }
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         let is_held = self.holds(|| Call::Write(offset, data.to_vec()));
         if is_held { Ok(()) } else { self.file.write(offset, data) }
     }
 
-    fn close(&self) -> io::Result<()> {
+    fn close(&self) -> Result<(), BackendError> {
         self.file.close()
     }
 }

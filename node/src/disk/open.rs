@@ -138,7 +138,7 @@ fn create(folder: &dyn Folder, path: &Path) -> Result<File, DiskError> {
     let file = folder.create(UNFINISHED).map_err(failed)?;
     let created = Verified::of(file.clone(), path, FORMAT)?.absorb(Found::Missing, false);
     drop(created.map_err(|error| redb_error(path, error))?);
-    file.sync_data().map_err(failed)?;
+    file.sync_data().map_err(|error| failed(error.into()))?;
     folder.rename(UNFINISHED, FILE).and_then(|()| folder.sync()).map_err(failed)?;
     Ok(file)
 }

@@ -49,11 +49,11 @@ impl Witness {
     }
 
     pub fn record(&self, count: Count) -> io::Result<()> {
-        self.0.write(0, &count.stamp.seal([count.commits, count.checkpointed]))
+        Ok(self.0.write(0, &count.stamp.seal([count.commits, count.checkpointed]))?)
     }
 
     /// Makes the recorded count durable.
     pub fn sync(&self) -> io::Result<()> {
-        self.0.sync_data()
+        Ok(self.0.sync_data()?)
     }
 }

@@ -46,7 +46,7 @@ async fn leader(State(sources): State<Sources>, Query(asked): Query<Group>) -> A
     }
     let leader = status.group.as_ref().and_then(|group| group.leader);
     let unknown = status.stands_in_for.as_ref().map(|_| HostId::of(0));
-    Ok(Json(json!(leader.or(unknown).map(|host| host.to_string()).unwrap_or_default())))
+    Ok(Json(json!(leader.or(unknown).map_or_default(|host| host.to_string()))))
 }
 
 #[derive(Deserialize)]

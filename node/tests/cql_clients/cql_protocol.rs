@@ -35,7 +35,7 @@ async fn drivers_see_a_node_of_scylladb_with_one_shard() {
     let mut socket = TcpStream::connect(address).await.unwrap();
     let (_, response) = exchange(&mut socket, &Request::Options.write(1)).await;
     let Response::Supported(options) = response else { panic!("{response:?}") };
-    let of = |name: &str| options.get(name).map(|values| values.join(" ")).unwrap_or_default();
+    let of = |name: &str| options.get(name).map_or_default(|values| values.join(" "));
     assert_eq!(of("COMPRESSION"), "lz4 snappy");
     assert_eq!(of("PROTOCOL_VERSIONS"), "3/v3 4/v4");
     assert_eq!((of("SCYLLA_SHARD"), of("SCYLLA_NR_SHARDS")), ("0".to_owned(), "1".to_owned()));

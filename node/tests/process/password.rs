@@ -66,7 +66,7 @@ impl Node {
 
     /// Returns the status code and the body of a REST request.
     async fn rest(&self, method: &str, port: u16, path: &str, password: &str) -> (u16, String) {
-        let credentials = Some(("ann", password)).filter(|_| !password.is_empty());
+        let credentials = (!password.is_empty()).then_some(("ann", password));
         http::call_as(credentials, method, self.at(port), path).await.unwrap()
     }
 }

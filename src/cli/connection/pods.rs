@@ -285,7 +285,7 @@ impl Namespace {
         obstacles.extend(refusal::replaced(remedies));
 
         add_remote(&mut nodes, remote);
-        let container = pods.first().map(|pod| pod.container.clone()).unwrap_or_default();
+        let container = pods.first().map_or_default(|pod| pod.container.clone());
         let (namespace, options) = (self.name.clone(), self.options.clone());
         self.add_crashes(&mut facts, &nodes, running, &container).await;
         let diagnostics = Box::pin(self.diagnose(&pods, &nodes, running, &reference)).await;

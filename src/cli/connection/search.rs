@@ -291,7 +291,7 @@ mod tests {
             }
         }
         let line = |(node, _): (Node, Address)| {
-            let why = node.answer.err().map(|why| format!("{why:?}")).unwrap_or_default();
+            let why = node.answer.err().map_or_default(|why| format!("{why:?}"));
             let class = why.split([' ', '(']).next().unwrap().to_owned();
             let host = node.host_id.map_or(0, |host| host.as_u128());
             format!("{} {host} {class}", node.name.replace("192.0.2.", "")).trim().to_owned()

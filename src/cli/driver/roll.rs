@@ -349,7 +349,7 @@ impl Rolling {
         };
 
         for turn in &roll.turns {
-            let former = before.turn(turn.host).map(|turn| turn.stage).unwrap_or_default();
+            let former = before.turn(turn.host).map_or_default(|turn| turn.stage);
             if former != turn.stage {
                 show_turn(events, roll, turn, former);
             }

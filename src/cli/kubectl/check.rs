@@ -88,7 +88,7 @@ pub(super) async fn source(
     }
 
     let mut source = Source::of_namespace(namespace.by(&cluster.choice), access);
-    source.own_hosts = object.map(Group0Upgrade::own_hosts).unwrap_or_default();
+    source.own_hosts = object.map_or_default(Group0Upgrade::own_hosts);
     Ok(source)
 }
 

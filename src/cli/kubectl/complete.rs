@@ -46,7 +46,7 @@ pub fn answer_kubectl() {
     );
     let line = |candidate: &CompletionCandidate| {
         let value = candidate.get_value().to_string_lossy().into_owned();
-        let help = candidate.get_help().map(ToString::to_string).unwrap_or_default();
+        let help = candidate.get_help().map_or_default(ToString::to_string);
         format!("{value}\t{}\n", help.lines().next().unwrap_or_default())
     };
     // kubectl offers flags only to a person who has begun one.
@@ -82,7 +82,7 @@ pub fn script(shell: Shell) -> Result<(), Error> {
 /// The contexts of the kubeconfig.
 pub fn contexts() -> Vec<CompletionCandidate> {
     let file = typed().choice().file().ok().flatten();
-    let contexts = file.map(|file| file.contexts).unwrap_or_default();
+    let contexts = file.map_or_default(|file| file.contexts);
     candidates(contexts.into_iter().map(|context| context.name))
 }
 

@@ -138,7 +138,5 @@ fn table(status: &Group0UpgradeStatus) -> String {
         let state = node.upgrade_state.as_deref().unwrap_or("-");
         let _ = writeln!(text, "  {:<12} {flag:<5} {state:<26} {}", node.pod_name, node.step);
     }
-    text + &call(status)
-        .map(|it| terminal::wrapped(it, "", "", terminal::text_width()))
-        .unwrap_or_default()
+    text + &call(status).map_or_default(|it| terminal::wrapped(it, "", "", terminal::text_width()))
 }

@@ -92,7 +92,7 @@ impl Watch {
             StepFailure::SettingIgnored { .. } => (String::new(), None),
             StepFailure::NoRoom { host, .. } => (format!("--replace-host {host}"), None),
         };
-        let log = error.map(|error| format!(" Its log says: {error}.")).unwrap_or_default();
+        let log = error.map_or_default(|error| format!(" Its log says: {error}."));
 
         // A script that repeats the command must not wipe a server each time, so --yes does not answer this.
         let is_of_earlier_run = begun.replacing().is_some_and(|(_, last)| last.at < started_at);

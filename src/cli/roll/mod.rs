@@ -79,7 +79,7 @@ pub(super) async fn start(
         (Some(file), local)
     };
 
-    let addresses = local.as_ref().map(|journal| journal.addresses(&request)).unwrap_or_default();
+    let addresses = local.as_ref().map_or_default(|journal| journal.addresses(&request));
     let mut members = MemberReader::new(source, addresses, options.hooks.unit.clone());
     let cluster = members.first(&options.cluster.hosts).await?;
     if let Some((arguments, view)) = roll.zip(cluster.view()) {

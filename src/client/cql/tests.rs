@@ -30,7 +30,7 @@ fn error(code: i32, message: &str) -> (u8, Vec<u8>) {
 /// A page with one column `v` of this type. `rest` has the number of rows, and the cells.
 fn page(next: Option<&[u8]>, kind: &[u8], rest: &[u8]) -> (u8, Vec<u8>) {
     let flags = if next.is_some() { 3 } else { 1 };
-    let head = [int(2), int(flags), int(1), next.map(cell).unwrap_or_default()];
+    let head = [int(2), int(flags), int(1), next.map_or_default(cell)];
     (RESULT, [&head.concat(), &string("k"), &string("t"), &string("v"), kind, rest].concat())
 }
 

@@ -182,7 +182,7 @@ impl<'a> Sampler<'a> {
             let mut vitals = Vitals { unreachable, ..session.vitals(&facts, &api, true).await };
             Box::pin(self.access.add_audit_writes(route, &mut vitals)).await;
             let heartbeats =
-                session.heard_at.map(|_| gossip::heartbeats(&session.gossip)).unwrap_or_default();
+                session.heard_at.map_or_default(|_| gossip::heartbeats(&session.gossip));
             self.close(route, session);
             let stillness = Stillness::of(&vitals, Instant::now().into_std());
             Ok((facts, api, Reading { at, vitals, heartbeats, stillness }))

@@ -16,7 +16,7 @@ use tokio_rustls::{
     TlsConnector,
     rustls::{
         AlertDescription, CertificateError, ClientConfig, Error as TlsError, client::Resumption,
-        crypto::ring, pki_types::ServerName, sign::SingleCertAndKey,
+        pki_types::ServerName, sign::SingleCertAndKey,
     },
 };
 pub(crate) use verify::verifier_of_own_certificate;
@@ -78,7 +78,7 @@ impl Tls {
 
     /// Reads the certificates and the key. An error names the part that cannot be used.
     pub(crate) fn with(pem: &Pem<'_>, options: Options<'_>) -> Result<Self, SetupError> {
-        let provider = Arc::new(ring::default_provider());
+        let provider = group0_api::tls::provider();
         let algorithms = provider.signature_verification_algorithms;
         let trusted = match options.checks {
             Checks::None => Ok(Vec::new()),

@@ -73,7 +73,7 @@ impl Files {
     ) -> Result<(), String> {
         let tls = Tls::with(&Pem { ca: &self.read(ca), identity: None }, options).unwrap();
         let attempt = async |version: &'static SupportedProtocolVersion| {
-            let server = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+            let server = ServerConfig::builder_with_provider(group0_api::tls::provider())
                 .with_protocol_versions(&[version])
                 .unwrap()
                 .with_no_client_auth()

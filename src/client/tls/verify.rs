@@ -15,7 +15,7 @@ use tokio_rustls::rustls::{
         danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
         verify_server_cert_signed_by_trust_anchor,
     },
-    crypto::{WebPkiSupportedAlgorithms, ring, verify_tls13_signature_with_raw_key},
+    crypto::{WebPkiSupportedAlgorithms, verify_tls13_signature_with_raw_key},
     pki_types::{
         CertificateDer, ServerName, SignatureVerificationAlgorithm, SubjectPublicKeyInfoDer,
         UnixTime,
@@ -144,7 +144,7 @@ fn check_dates(own: &X509Certificate<'_>, now: UnixTime) -> Result<(), Error> {
         return Err(flaw(format!("expired on {}; renew it", validity.not_after)));
     }
     if seconds < validity.not_before.timestamp() {
-        let now = ASN1Time::from_timestamp(seconds).map(|it| it.to_string()).unwrap_or_default();
+        let now = ASN1Time::from_timestamp(seconds).map_or_default(|it| it.to_string());
         let from = validity.not_before;
         return Err(flaw(format!(
             "is valid only from {from}, but this machine's clock says {now}"
@@ -194,7 +194,7 @@ pub(crate) fn verifier_of_own_certificate(
     name: &ServerName<'static>,
 ) -> Option<Arc<dyn ServerCertVerifier>> {
     let certificates = trusted.iter().cloned().map(CertificateDer::from).collect();
-    let algorithms = ring::default_provider().signature_verification_algorithms;
+    let algorithms = group0_api::tls::provider().signature_verification_algorithms;
     let trust = Trust::new(certificates, algorithms, Checks::All).ok()?;
 
     let has_name =

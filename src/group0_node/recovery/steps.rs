@@ -312,7 +312,7 @@ fn replace(context: &mut StepContext<'_>) -> Option<Missing> {
         .filter_map(|(host, pod)| Some((*host, pod.as_ref()?)))
         .filter(is_open);
     let gone = lost.filter(|(_, pod)| !answers(input, pod));
-    let uid = |pod: &NodeName| input.pod(pod).map(|pod| pod.uid.clone()).unwrap_or_default();
+    let uid = |pod: &NodeName| input.pod(pod).map_or_default(|pod| pod.uid.clone());
     let left = gone.map(|(_, pod)| pod).filter(|pod| is_left_behind(input, pod));
     let to_be = left
         .chain(pods_without_known_host(context))

@@ -122,7 +122,7 @@ fn proxy(server: &Uri, variable: impl Fn(&str) -> Option<String>) -> Option<Stri
     let exceptions: Vec<_> = exceptions.split(',').map(str::trim).collect();
     let plain = exceptions.iter().map(|it| it.trim_end_matches(&port).trim_start_matches("*."));
     let plain = plain.collect::<Vec<_>>().join(",");
-    let matcher = Matcher::builder().all("http://proxy").no(plain).build();
+    let matcher = Matcher::builder().all("http://proxy").no(plain).build_lossy();
     matcher.intercept(server).filter(|_| !exceptions.contains(&"*"))?;
     Some(match proxy.split_once("://") {
         None => format!("http://{proxy}"),

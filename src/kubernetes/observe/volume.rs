@@ -16,8 +16,7 @@ pub(super) const HOSTNAME: &str = "kubernetes.io/hostname";
 pub fn is_out_of_service(volume: &PersistentVolume, nodes: &[Arc<Node>]) -> bool {
     let affinity =
         volume.spec.as_ref().and_then(|spec| spec.node_affinity.as_ref()?.required.as_ref());
-    let terms =
-        affinity.map(|affinity| affinity.node_selector_terms.as_slice()).unwrap_or_default();
+    let terms = affinity.map_or_default(|affinity| affinity.node_selector_terms.as_slice());
     let is_out = |name: &String| {
         let mut named =
             nodes.iter().filter(|node| node.labels().get(HOSTNAME) == Some(name)).peekable();

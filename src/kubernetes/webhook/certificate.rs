@@ -11,7 +11,7 @@ use rcgen::{CertificateParams, DnType, KeyPair};
 use std::{error::Error, sync::Arc, time::Duration};
 use tokio_rustls::{
     TlsAcceptor,
-    rustls::{ServerConfig, crypto::ring, pki_types::PrivatePkcs8KeyDer},
+    rustls::{ServerConfig, pki_types::PrivatePkcs8KeyDer},
 };
 
 const DAY: Duration = Duration::from_hours(24);
@@ -41,7 +41,7 @@ impl Certificate {
 
         let key = KeyPair::generate()?;
         let signed = parameters.self_signed(&key)?;
-        let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let config = ServerConfig::builder_with_provider(group0_api::tls::provider())
             .with_safe_default_protocol_versions()?
             .with_no_client_auth()
             .with_single_cert(
@@ -110,7 +110,7 @@ fn a_certificate_is_renewed_long_before_its_end_and_its_predecessor_stays() {
     let start = Timestamp::now();
     for day in (0..1200).step_by(10) {
         let now = start + day * DAY;
-        let former = own.clone().map(|certificate| certificate.pem).unwrap_or_default();
+        let former = own.clone().map_or_default(|certificate| certificate.pem);
         assert_eq!(update(&mut own, &mut config, now), Ok(day % 30 == 0));
         let bundle = String::from_utf8(config.ca_bundle.clone().unwrap().0).unwrap();
         assert!(bundle.contains(&former) && bundle.matches(PEM_END).count() <= BUNDLE_MAX);

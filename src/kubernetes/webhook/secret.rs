@@ -10,7 +10,6 @@ use k8s_openapi::api::admissionregistration::v1::WebhookClientConfig;
 use sha2::{Digest as _, Sha256};
 use std::time::Duration;
 use tokio::time::Instant;
-use tokio_rustls::rustls::crypto::ring;
 
 /// An API server learns of a new path within this time.
 const FORMER_LASTS: Duration = Duration::from_secs(10);
@@ -29,7 +28,7 @@ pub(super) fn of(config: &WebhookClientConfig) -> Option<&str> {
 /// Gives this configuration a new secret.
 pub(super) fn replace(config: &mut WebhookClientConfig) -> Result<(), String> {
     let mut random = [0; 16];
-    let source = ring::default_provider().secure_random;
+    let source = group0_api::tls::provider().secure_random;
     source.fill(&mut random).map_err(|_| "the system gives no random numbers")?;
     let path = format!("{WEBHOOK_PATH}{:032x}", u128::from_be_bytes(random));
 

@@ -51,7 +51,7 @@ pub(crate) fn main_cluster<'a>(
 
     // Of equal ones, the first wins.
     let largest = clusters.into_iter().rev().max_by_key(|cluster| (cluster.members, cluster.nodes));
-    largest.map(|cluster| cluster.ids).unwrap_or_default()
+    largest.map_or_default(|cluster| cluster.ids)
 }
 
 /// Whether the node belongs to the cluster that [`main_cluster`] has returned.

@@ -238,7 +238,7 @@ impl Facts {
             Migration::Recovery if self.stored_topology != Migration::Absent => Migration::Recovery,
             _ => self.stored_topology.clone(),
         };
-        let features = own.get("enabled_features").map(String::as_str).unwrap_or_default();
+        let features = own.get("enabled_features").map_or_default(String::as_str);
         self.can_upgrade_topology = features.split(',').any(|one| one == TOPOLOGY_FEATURE);
         self.has_raft_feature = features.split(',').any(|one| one == SCHEMA_FEATURE);
         self.group = own.get("raft_group0_id").and_then(|id| id.parse().ok());

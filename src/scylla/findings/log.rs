@@ -81,7 +81,7 @@ impl Cluster<'_> {
 
     fn lag_text(&self, member: &Member) -> String {
         let changed = self.vitals(member).and_then(Vitals::changed);
-        let age = changed.map(|at| self.ago(at)).unwrap_or_default();
+        let age = changed.map_or_default(|at| self.ago(at));
         let text = format!("in both samples its newest change is {age} old");
 
         match member.lag.map(usize::try_from) {

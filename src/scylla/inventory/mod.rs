@@ -147,7 +147,7 @@ impl Inventory<'_> {
             Self::Servers(servers) => {
                 let node = servers.all.get(name)?.answer.known();
                 let started = node.and_then(|node| node.samples.vitals.as_ref()?.started);
-                Some(started.map(|at| at.as_second().to_string()).unwrap_or_default())
+                Some(started.map_or_default(|at| at.as_second().to_string()))
             }
             Self::Pods(_) => Some(self.pod(name)?.uid.clone()),
         }

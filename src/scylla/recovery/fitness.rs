@@ -212,7 +212,7 @@ impl SafetyChecks<'_> {
             }
         }
 
-        let release = self.new_release.map(|target| format!(" with {target}")).unwrap_or_default();
+        let release = self.new_release.map_or_default(|target| format!(" with {target}"));
         let mut refusals = Vec::new();
         for (violation, nodes) in violations {
             let (nodes, remedy, next_step) = if violation.needs_majority {

@@ -207,7 +207,7 @@ pub(super) fn afterwards(
             );
         }
         let copies: usize =
-            survivors.first().map(|node| node.facts.auth_copies.values().sum()).unwrap_or_default();
+            survivors.first().map_or_default(|node| node.facts.auth_copies.values().sum());
         let on_raft = survivors.iter().any(|node| node.facts.stored_topology == Migration::Raft);
         if !on_raft && copies <= lost {
             left.push(

@@ -194,7 +194,7 @@ impl SafetyChecks<'_> {
 
     /// The view of the witnesses lacks the times and the tables.
     fn start_warning(&self) -> String {
-        View::of(self.situation.cluster_facts).map(|view| view.start_warning()).unwrap_or_default()
+        View::of(self.situation.cluster_facts).map_or_default(|view| view.start_warning())
     }
 
     fn has_forgotten(&self) -> bool {

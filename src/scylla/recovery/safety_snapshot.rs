@@ -41,7 +41,7 @@ pub(super) fn step<'s>(
 
     let begun = situation.begun.as_ref().filter(|begun| begun.snapshot_tag() == tag);
     let placement = situation.details.values().find_map(|details| details.placement.as_deref());
-    let keyspaces = placement.map(Placement::keyspaces_for_snapshot).unwrap_or_default();
+    let keyspaces = placement.map_or_default(Placement::keyspaces_for_snapshot);
     let request = Request::Snapshot { tag, keyspaces };
 
     let order = |node: &Survivor<'_>| NodeRequest {

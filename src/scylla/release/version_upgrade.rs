@@ -64,7 +64,7 @@ pub(crate) fn product(series: Series) -> &'static str {
 
 /// Names the versions of scylla-operator that support both series.
 pub(crate) fn operators(from: Series, to: Series) -> String {
-    let of = |series| row(series).map(|row| row.operators.clone()).unwrap_or_default();
+    let of = |series| row(series).map_or_default(|row| row.operators.clone());
     let both: Vec<_> = of(from).filter(|minor| of(to).contains(minor)).collect();
     match both[..] {
         [] => "No scylla-operator from 1.13 to 1.21 supports both releases.".into(),

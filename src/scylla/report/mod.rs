@@ -169,7 +169,7 @@ fn answer(node: &ScyllaNode) -> NodeAnswer {
         generation: node.generation(),
         upgrade_state: facts.upgrade_state().map(Into::into),
         topology_state: facts.stored_topology.word(["not_upgraded", "done"]).map(Into::into),
-        schema_version: facts.schema_version.map(|it| it.to_string()).unwrap_or_default(),
+        schema_version: facts.schema_version.map_or_default(|it| it.to_string()),
         // A node in recovery mode has the id of its group, but takes no part in it.
         raft: facts.group.filter(|_| !facts.voters.is_empty()).map(|group| NodeRaft {
             group_id: group.to_string(),

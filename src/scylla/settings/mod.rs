@@ -27,7 +27,7 @@ pub(crate) fn with_seed(text: &str, seed: Option<IpAddr>) -> String {
         let (start, value) =
             line.split_once("seeds:").filter(|it| it.0.trim_matches([' ', '-']).is_empty())?;
         let former = value.split_once(KEPT).map_or(value, |it| it.1);
-        let new = seed.map(|seed| format!(" \"{seed}\"{KEPT}")).unwrap_or_default();
+        let new = seed.map_or_default(|seed| format!(" \"{seed}\"{KEPT}"));
         Some(format!("{start}seeds:{new}{former}"))
     };
     let result: String = text

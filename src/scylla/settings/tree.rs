@@ -131,24 +131,24 @@ impl Reader<'_> {
         let mut place = span.byte_range()?;
 
         let (kind, anchor) = match event {
-            Event::Alias(anchor) => {
+            Event::Alias { anchor_id: anchor, .. } => {
                 let kind = self.anchors.get(&anchor)?.kind.clone();
                 return Some(Node { place, is_alias: true, kind });
             }
-            Event::Scalar(text, style, anchor, tag) => {
+            Event::Scalar { value: text, style, anchor_id: anchor, tag, .. } => {
                 let mut spelling = spelling(self.source.get(place.clone())?, &text, style);
                 if let Some(tag) = span.tag_span().and_then(|tag| tag.slice(self.source)) {
                     spelling = format!("{tag} {spelling}");
                 }
-                let is_null = style == ScalarStyle::Plain
+                let is_null = matches!(style, ScalarStyle::Plain { .. })
                     && tag.is_none()
                     && matches!(&*text, "" | "~" | "null" | "Null" | "NULL");
                 (Kind::Scalar { text: (!is_null).then(|| text.into_owned()), spelling }, anchor)
             }
-            Event::SequenceStart(style, anchor, _) => {
+            Event::SequenceStart { style, anchor_id: anchor, .. } => {
                 (Kind::List(self.children(style, &mut place)?), anchor)
             }
-            Event::MappingStart(style, anchor, _) => {
+            Event::MappingStart { style, anchor_id: anchor, .. } => {
                 let mut children = self.children(style, &mut place)?.into_iter();
                 let entries = std::iter::from_fn(|| children.next().zip(children.next())).collect();
                 (Kind::Map { entries, has_braces: style == StructureStyle::Flow }, anchor)
@@ -172,7 +172,7 @@ impl Reader<'_> {
             if let Some((_, span)) = self.events.next_if(|(event, _)| is_end(event)) {
                 place.end = match style {
                     StructureStyle::Flow => span.start.byte_offset()? + 1,
-                    StructureStyle::Block => place.start,
+                    _ => place.start,
                 };
                 return Some(children);
             }
@@ -182,32 +182,32 @@ impl Reader<'_> {
 }
 
 const fn is_end(event: &Event<'_>) -> bool {
-    matches!(event, Event::SequenceEnd | Event::MappingEnd)
+    matches!(event, Event::SequenceEnd { .. } | Event::MappingEnd { .. })
 }
 
 const fn is_data(event: &Event<'_>) -> bool {
     is_end(event)
         || matches!(
             event,
-            Event::Alias(_)
-                | Event::Scalar(..)
-                | Event::SequenceStart(..)
-                | Event::MappingStart(..)
+            Event::Alias { .. }
+                | Event::Scalar { .. }
+                | Event::SequenceStart { .. }
+                | Event::MappingStart { .. }
         )
 }
 
 /// Returns the source of a scalar if that is valid on one line between brackets, and else its text in quotes.
 fn spelling(source: &str, text: &str, style: ScalarStyle) -> String {
     let stays = match style {
-        ScalarStyle::Plain if source.is_empty() => return "~".into(),
+        ScalarStyle::Plain { .. } if source.is_empty() => return "~".into(),
         // Between brackets, ScyllaDB's parser also ends a plain scalar at a question mark.
-        ScalarStyle::Plain => {
+        ScalarStyle::Plain { .. } => {
             !source.contains([',', '?', '[', ']', '{', '}'])
                 && !source.starts_with(':')
                 && !source.ends_with(':')
                 && source != "-"
         }
-        ScalarStyle::SingleQuoted | ScalarStyle::DoubleQuoted => true,
+        ScalarStyle::SingleQuoted { .. } | ScalarStyle::DoubleQuoted { .. } => true,
         _ => false,
     };
     if stays && !source.contains(['\n', '\r']) {

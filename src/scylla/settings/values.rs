@@ -38,7 +38,7 @@ pub(crate) fn keys(text: &str) -> Result<Keys, u64> {
         duplicate_keys: DuplicateKeyPolicy::LastWins,
         strict_booleans: true,
         leading_zero_numbers_as_strings: true,
-        underscored_numbers_as_strings: true,
+        allow_numeric_underscores: false,
     };
     serde_saphyr::from_str_with_options::<Option<Document>>(
         text.trim_start_matches('\u{feff}'),

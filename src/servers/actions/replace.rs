@@ -53,10 +53,10 @@ impl Execution<'_> {
             lost,
             is_arbiter,
             seeds: seeds.join(","),
-            release: releases.min().map(|release| release.to_string()).unwrap_or_default(),
+            release: releases.min().map_or_default(|release| release.to_string()),
             ignored: self.ignored_hosts(lost)?,
             location,
-            settings: options.map(|options| options.shared_by_members()).unwrap_or_default(),
+            settings: options.map_or_default(|options| options.shared_by_members()),
         })
     }
 

@@ -19,10 +19,9 @@ use crate::{
         settings::{as_text, seeds::without_lost},
     },
     stored::{journal::Failure, request::Settings},
-    text::counted,
+    text::{counted, sha256},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use sha2::{Digest as _, Sha256};
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -252,7 +251,7 @@ impl Systemd<'_> {
         after: &[u8],
         copy: &str,
     ) -> Result<(), Failure> {
-        let sum = format!("{:x}", Sha256::digest(&file.bytes));
+        let sum = sha256(&file.bytes);
         let variables = [
             ("file", file.place.as_bytes()),
             ("sum", sum.as_bytes()),

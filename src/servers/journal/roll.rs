@@ -413,7 +413,7 @@ impl RollJournal {
             halt,
             held: held.map(|turn| turn.host).collect(),
             can_roll_back,
-            options: intent.map(|intent| intent.options.clone()).unwrap_or_default(),
+            options: intent.map_or_default(|intent| intent.options.clone()),
             has_own_commands: intent.is_some_and(|intent| intent.has_hooks || intent.has_check),
             ..OpenRun::default()
         }

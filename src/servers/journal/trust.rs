@@ -10,10 +10,10 @@ use crate::{
         journal::Job,
         request::{Changes, Origin, is_setting_key},
     },
+    text::sha256,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sha2::{Digest as _, Sha256};
 use std::collections::BTreeSet;
 
 /// The key of [`Trusted`] in the local journal.
@@ -82,7 +82,7 @@ impl Command {
 
     fn digest(&self, place: Place) -> String {
         let text = json!([place, self.option, self.line, self.script]).to_string();
-        format!("{:x}", Sha256::digest(text))
+        sha256(text)
     }
 }
 

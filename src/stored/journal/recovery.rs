@@ -2,11 +2,11 @@
 
 use super::StallClass;
 use crate::stored::names::{HostId, NodeName};
+use crate::text::sha256;
 use group0_types::RecoveryPlan;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
-use sha2::{Digest as _, Sha256};
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::Write as _,
@@ -99,10 +99,7 @@ pub fn plan_hash(plan: &RecoveryPlan) -> String {
 
 /// Returns SHA-256 of this text, in hexadecimal digits.
 pub fn approval_hash(text: &str) -> String {
-    Sha256::digest(text.as_bytes()).iter().fold(String::new(), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
+    sha256(text)
 }
 
 /// Why a plan replaces an earlier one that was not finished.

@@ -4,8 +4,6 @@
 //! [`kubelet`] simulates the scheduler and the kubelets. Everything else is the same as in a user's
 //! cluster. The tests need `tests/support/cluster/tools kube helm prometheus gitops`, and fail without it.
 
-#![expect(clippy::unwrap_used, clippy::panic, reason = "a panic reports the failure of a test")]
-
 mod authors;
 mod control_plane;
 mod dashboard;

@@ -363,9 +363,8 @@ async fn kubectl_runs_the_plugin_and_completes_its_arguments() {
     assert!(names.contains("second") && names.contains("upgrade"), "{names}");
     assert!(completed(&["override", "-n", namespace, "Clock"]).contains("ClockOff"));
     for shell in ["bash", "zsh", "fish"] {
-        assert!(
-            person.run(&person.folder.join("kubectl-group0"), &["completion", shell]).code == 0
-        );
+        let ended = person.run(&person.folder.join("kubectl-group0"), &["completion", shell]);
+        assert_eq!(ended.code, 0);
     }
     let text = person.does("explain NodeLost");
     assert!(text.contains("permanently lost"), "{text}");

@@ -102,7 +102,7 @@ async fn scylla_operator_gets_the_host_from_a_label_and_not_from_the_shared_file
 /// Returns why the dry runs fail, or nothing.
 async fn rehearsal(client: &Client, set: &StatefulSet) -> String {
     let result = rehearse(client, (set, &scylla_spec().cluster_ref)).await;
-    result.err().map(|it| it.to_string()).unwrap_or_default()
+    result.err().map_or_default(|it| it.to_string())
 }
 
 #[tokio::test(flavor = "multi_thread")]

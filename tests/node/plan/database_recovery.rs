@@ -265,7 +265,7 @@ fn the_journal_tells_the_only_survivor_from_an_empty_cluster() {
         let planned = plan(&scylla_spec(), observed, journal, now());
         let findings = planned.report.health.unwrap().findings;
         let found = findings.into_iter().find(|it| it.code == "Stranger");
-        (found.map(|it| it.message).unwrap_or_default(), planned.journal)
+        (found.map_or_default(|it| it.message), planned.journal)
     };
     let (_, before) = stranger(&in_the_last_pod("r0-majority-lost"), &journal());
     let mut both = recovered_in_the_last_pod(true);

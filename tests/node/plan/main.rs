@@ -5,7 +5,6 @@
 //! A transcript is a list of blocks with an empty line between them. A block has commands, a line
 //! `----`, and the output of the last command. Lines that begin with `#` before a block are
 //! comments. `world/` implements the commands.
-#![expect(clippy::unwrap_used, clippy::panic, reason = "in tests a panic reports a failure")]
 
 mod database_recovery;
 mod fields;

@@ -1,8 +1,6 @@
 //! Tests how `group0-operator local` reports user errors and unsuitable machines. Also tests which
 //! files the command leaves in its folder.
 
-#![expect(clippy::unwrap_used, reason = "in tests a panic reports a failure")]
-
 use group0_testkit::local::{Folder, UPGRADE};
 use std::{fs, net::TcpListener, path::Path};
 

@@ -2,8 +2,6 @@
 //! cover a dry run, approval, cancellation, and a second upgrade after the cancellation. Another
 //! test kills the operator at random moments.
 
-#![expect(clippy::unwrap_used, reason = "in tests a panic reports a failure")]
-
 use group0_core::random::Random;
 use group0_operator::testing::crd::Phase;
 use group0_testkit::{

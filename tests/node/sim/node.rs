@@ -225,8 +225,7 @@ impl NodeProcess {
         else {
             return Ok(());
         };
-        let members =
-            node.consensus().map(|(_, status)| status.configuration.members()).unwrap_or_default();
+        let members = node.consensus().map_or_default(|(_, status)| status.configuration.members());
         let ring = node.ring();
         if members == ring {
             return Ok(());

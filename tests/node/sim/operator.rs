@@ -313,7 +313,7 @@ fn lock(mailbox: &Mutex<Mailbox>) -> std::sync::MutexGuard<'_, Mailbox> {
 fn report_plan(name: &str, plan: &Plan, out: &mut Outbox) {
     let report = &plan.report;
     let done: Vec<_> = plan.actions.iter().map(ToString::to_string).collect();
-    let why = report.blockers.first().map(ToString::to_string).unwrap_or_default();
+    let why = report.blockers.first().map_or_default(ToString::to_string);
     out.line(format!("{name} {}: [{}] {why}", report.phase, done.join("; ")));
     out.event(format!("phase {}", report.phase));
     for action in &plan.actions {

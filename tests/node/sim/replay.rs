@@ -173,11 +173,7 @@ impl Cluster for Simulated {
                 Request::Evict { pod: pod(number), uid, version }
             }
             Deed::Write => Request::Write {
-                version: self
-                    .object
-                    .as_ref()
-                    .map(|stored| stored.version.clone())
-                    .unwrap_or_default(),
+                version: self.object.as_ref().map_or_default(|stored| stored.version.clone()),
                 status: Box::new(Group0UpgradeStatus {
                     message: self.written.to_string(),
                     ..Group0UpgradeStatus::default()
@@ -201,7 +197,7 @@ impl Cluster for Simulated {
         let uid = |seen: &Observed| -> Vec<_> {
             seen.pods.values().map(|pod| pod.known().map(|pod| pod.uid.clone())).collect()
         };
-        let before = self.seen.as_ref().map(uid).unwrap_or_default();
+        let before = self.seen.as_ref().map_or_default(uid);
         State {
             flag: set.flag,
             owner: match &set.owner {

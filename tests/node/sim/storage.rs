@@ -3,11 +3,13 @@
 //! not.
 
 use group0_testkit::dice::Dice;
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 use std::{
-    io::{Error, ErrorKind, Result},
+    io::{Error, ErrorKind},
     sync::{Arc, Mutex, PoisonError},
 };
+
+type Result<T> = std::result::Result<T, BackendError>;
 
 /// The number of bytes that a disk writes completely or not at all.
 const SECTOR: usize = 512;
@@ -76,7 +78,11 @@ impl SimulatedStorage {
 
     fn alive<T>(&self, use_it: impl FnOnce(&mut State) -> T) -> Result<T> {
         self.state(|state| {
-            if state.dead { Err(Error::other("the process is gone")) } else { Ok(use_it(state)) }
+            if state.dead {
+                Err(Error::other("the process is gone").into())
+            } else {
+                Ok(use_it(state))
+            }
         })
     }
 }
@@ -114,7 +120,7 @@ impl StorageBackend for SimulatedStorage {
             let found = state.seen.get(offset..offset + out.len());
             found
                 .map(|found| out.copy_from_slice(found))
-                .ok_or_else(|| Error::from(ErrorKind::UnexpectedEof))
+                .ok_or_else(|| Error::from(ErrorKind::UnexpectedEof).into())
         })?
     }
 
@@ -129,7 +135,7 @@ impl StorageBackend for SimulatedStorage {
         self.alive(|state| {
             if state.syncs_left == Some(0) {
                 state.dead = true;
-                return Err(Error::other("the process is gone"));
+                return Err(Error::other("the process is gone").into());
             }
             state.syncs_left = state.syncs_left.map(|left| left - 1);
             for change in std::mem::take(&mut state.since) {

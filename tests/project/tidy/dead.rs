@@ -24,7 +24,7 @@ pub fn unreachable(files: &BTreeMap<String, String>, roots: &[String]) -> Vec<St
 
 /// The folder of a path.
 pub fn folder_of(path: &str) -> String {
-    path.rsplit_once('/').map(|(folder, _)| folder.to_owned()).unwrap_or_default()
+    path.rsplit_once('/').map_or_default(|(folder, _)| folder.to_owned())
 }
 
 /// Appends `name` to the path of `folder` and resolves each `..`.

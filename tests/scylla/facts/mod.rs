@@ -1,7 +1,5 @@
 //! Judges facts that release 0.4 has saved on real servers, in states for which its verdict was wrong.
 
-#![expect(clippy::unwrap_used, reason = "a panic reports the failure of a test")]
-
 mod absent;
 mod replacement;
 

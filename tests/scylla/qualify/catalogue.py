@@ -105,7 +105,7 @@ class Release:
     numbers: tuple[int, ...]
 
     @staticmethod
-    def parse(text: str) -> "Release":
+    def parse(text: str) -> Release:
         return Release(tuple(int(number) for number in text.split(".")))
 
     @property

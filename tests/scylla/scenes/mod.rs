@@ -1,8 +1,6 @@
 //! Runs the commands that read a cluster against recorded answers of real ScyllaDB clusters. Each folder
 //! has the scenes of one release, and `verdicts.txt` says what must be found in each.
 
-#![expect(clippy::unwrap_used, reason = "a panic reports the failure of a test")]
-
 mod absence;
 mod advice;
 mod commands;

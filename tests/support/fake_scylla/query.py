@@ -29,7 +29,7 @@ def is_select(statement: str) -> bool:
 
 def rows_of(table: Table) -> list[Row]:
     names = [name for name, _ in table["columns"]]
-    return [dict(zip(names, row)) for row in table["rows"]]  # noqa: B905, for Python 3.9
+    return [dict(zip(names, row, strict=True)) for row in table["rows"]]
 
 
 def with_rows(table: Table, rows: list[Row]) -> Table:

@@ -1,6 +1,4 @@
 """Runs one job, and measures it."""
-from __future__ import annotations
-
 import contextlib
 import json
 import os

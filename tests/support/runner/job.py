@@ -1,6 +1,4 @@
 """Describes a build or a suite, and its result."""
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum, IntEnum

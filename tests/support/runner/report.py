@@ -1,6 +1,4 @@
 """Prints the result of each job, and the table at the end."""
-from __future__ import annotations
-
 import os
 import re
 import textwrap
@@ -42,7 +40,7 @@ def summary(results: Sequence[Result], seconds: float, left_out: Sequence[str]) 
     if setup := os.environ.get("GROUP0_SETUP_TIMES"):
         wall, user, system = map(float, setup.replace(",", ".").split())
         results, seconds = [Result("install-tools", Outcome.OK, "", wall, user + system), *results], seconds + wall
-    passed, failed = (sum(column) for column in zip(*map(counts, results)))  # noqa: B905, for Python 3.9
+    passed, failed = (sum(column) for column in zip(*map(counts, results), strict=True))
     row = "{:<22}{:<8}{:>6}{:>8}{:>11}".format
     print("\n" + row("BUILD OR SUITE", "RESULT", "TESTS", "WALL", "PROCESSOR"))
     for it in results:

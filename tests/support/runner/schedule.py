@@ -1,6 +1,4 @@
 """Starts each job as soon as its builds are done and its slots are free, in the order of the list."""
-from __future__ import annotations
-
 import signal
 import time
 from collections.abc import Callable, Sequence

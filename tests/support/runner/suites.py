@@ -1,6 +1,4 @@
 """The builds and suites. tests/README.md says what each shows. Of two that could start, the upper one goes first."""
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

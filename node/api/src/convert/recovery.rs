@@ -13,7 +13,7 @@ impl From<&Evidence> for v1::Evidence {
         };
         let stored = evidence.plan.as_ref();
         Self {
-            group_id: evidence.group.map(|group| group.to_string()).unwrap_or_default(),
+            group_id: evidence.group.map_or_default(|group| group.to_string()),
             incarnation: evidence.incarnation.0,
             last_term: evidence.last.term,
             last_index: evidence.last.index,

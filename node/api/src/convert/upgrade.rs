@@ -93,7 +93,7 @@ impl From<&Wait> for v1::Wait {
             WaitKind::Surplus => Kind::Surplus,
             WaitKind::Unknown => Kind::Unspecified,
         };
-        let host_id = wait.host.map(|host| host.to_string()).unwrap_or_default();
+        let host_id = wait.host.map_or_default(|host| host.to_string());
         Self { kind: kind.into(), host_id, text: wait.text.clone() }
     }
 }

@@ -46,7 +46,7 @@ impl TlsError {
 }
 
 fn place(path: Option<&PathBuf>) -> String {
-    path.map(|path| format!(" {}", path.display())).unwrap_or_default()
+    path.map_or_default(|path| format!(" {}", path.display()))
 }
 
 /// Returns the reason why a handshake failed, for people.

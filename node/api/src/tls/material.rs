@@ -9,7 +9,7 @@ use std::sync::Arc;
 use tokio_rustls::rustls::{
     ClientConfig, Error, RootCertStore, ServerConfig, SupportedProtocolVersion,
     client::Resumption,
-    crypto::{CryptoProvider, ring},
+    crypto::CryptoProvider,
     pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject},
     server::{NoServerSessionStorage, WebPkiClientVerifier},
     sign::{CertifiedKey, SingleCertAndKey},
@@ -43,7 +43,7 @@ pub(super) struct Material {
 
 impl Material {
     pub(super) fn parse(pem: &Pem<'_>) -> Result<Self, TlsError> {
-        let provider = Arc::new(ring::default_provider());
+        let provider = super::provider();
         let key = Arc::new(SingleCertAndKey::from(certified_key(pem, &provider)?));
         let trusted = Arc::new(authorities(pem.truststore)?);
         Ok(Self {

@@ -27,7 +27,17 @@ pub use material::{Pem, is_of_nodes};
 pub use server::Server;
 pub use tokio_rustls::rustls::pki_types::ServerName;
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
+use tokio_rustls::rustls::crypto::{CryptoProvider, ring};
+
+/// The cryptography of each TLS connection of the node and the operator.
+#[expect(
+    deprecated,
+    reason = "ring has no post-quantum key exchange; `deny.toml` says why it stays"
+)]
+pub fn provider() -> Arc<CryptoProvider> {
+    Arc::new(ring::default_provider())
+}
 
 /// The default DNS name that clients expect in the certificate of every node. The configuration can
 /// set another name.

@@ -56,7 +56,7 @@ impl Position {
     /// Returns the paging state that describes this position.
     pub fn encode(&self) -> Vec<u8> {
         let mut state = vec![BY_KEY];
-        state.extend(postcard::to_allocvec(self).unwrap_or_default());
+        state.extend(postcard::to_vec(self).unwrap_or_default());
         state
     }
 }

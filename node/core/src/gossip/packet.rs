@@ -63,10 +63,7 @@ pub(super) struct Delta {
 impl Packet {
     /// Encodes the packet. `None` if it is too large.
     pub fn encode(&self) -> Option<Bytes> {
-        postcard::to_allocvec(self)
-            .ok()
-            .filter(|bytes| bytes.len() <= PACKET_BYTES_MAX)
-            .map(Bytes::from)
+        postcard::to_vec(self).ok().filter(|bytes| bytes.len() <= PACKET_BYTES_MAX).map(Bytes::from)
     }
 
     /// Decodes a packet. `None` unless the bytes are exactly one packet within the limits.
@@ -99,8 +96,7 @@ impl Delta {
         let mut part = Self { endpoints: Vec::new(), wants: self.wants, removed: self.removed };
         let mut bytes = 0;
         for endpoint in self.endpoints {
-            let size =
-                postcard::experimental::serialized_size(&endpoint).unwrap_or(PACKET_BYTES_MAX);
+            let size = postcard::serialized_size(&endpoint).unwrap_or(PACKET_BYTES_MAX);
             if bytes > 0 && bytes + size > DELTA_BYTES {
                 parts.push(std::mem::take(&mut part));
                 bytes = 0;

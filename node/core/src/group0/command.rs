@@ -33,7 +33,7 @@ impl Command {
     /// Encodes the command as the data of a log entry.
     pub fn encode(&self) -> Vec<u8> {
         let Self { rows, previous, state, creator, description } = self;
-        let rest = postcard::to_allocvec(&(previous, state, creator, description));
+        let rest = postcard::to_vec(&(previous, state, creator, description));
         let rest = rest.unwrap_or_default();
         let mut bytes = Vec::with_capacity(rows.encoded_size_max() + rest.len());
         rows.encode_into(&mut bytes);

@@ -184,7 +184,7 @@ impl History {
         if self.latest.len() >= block::ROWS {
             self.pack(persist);
         }
-        let value = postcard::to_allocvec(&row).unwrap_or_default();
+        let value = postcard::to_vec(&row).unwrap_or_default();
         persist.writes.push(Write::Put(Table::History, row_key(self.end()), value));
         self.push(row);
     }
@@ -241,7 +241,7 @@ impl History {
     fn pack(&mut self, persist: &mut Persist) {
         let from = self.end() - self.latest.len() as u64;
         let block = Block::pack(self.latest.slice(..block::ROWS).into_iter());
-        let value = postcard::to_allocvec(&block).unwrap_or_default();
+        let value = postcard::to_vec(&block).unwrap_or_default();
         persist.writes.extend([
             Write::DeleteRange(Table::History, row_key(from), row_key(from + block::ROWS as u64)),
             Write::Put(Table::History, block_key(from), value),

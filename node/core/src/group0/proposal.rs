@@ -35,7 +35,7 @@ impl Source {
     /// result would be too large for a log entry. Release 0.1.0 ignores bytes after a command, so
     /// nodes of that release accept the proposal too.
     pub fn append_to(&self, command: &mut Vec<u8>) {
-        let source = postcard::to_allocvec(self).unwrap_or_default();
+        let source = postcard::to_vec(self).unwrap_or_default();
         if command.len() + source.len() <= MAX_COMMAND_BYTES {
             command.extend(source);
         }

@@ -166,8 +166,7 @@ impl Boot {
                     JoinStep::Barrier => format!("for a read barrier of group 0 {group}"),
                     JoinStep::Voter => format!("to become a voter of group 0 {group}"),
                 };
-                let last_error =
-                    last_error.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
+                let last_error = last_error.as_ref().map_or_default(|why| format!(": {why}"));
                 Some(format!("waiting {goal}{last_error}"))
             }
         }

@@ -142,9 +142,8 @@ impl Node {
             _ if self.has_departed(host) => Ok(()),
             _ => {
                 let failed = self.departures.failed.as_ref().filter(|(failed, _)| *failed == host);
-                let failed = failed
-                    .map(|(_, why)| format!("; the last attempt failed: {why}"))
-                    .unwrap_or_default();
+                let failed =
+                    failed.map_or_default(|(_, why)| format!("; the last attempt failed: {why}"));
                 Err(format!(
                     "host {host} is being removed. After that, the new host can replace it{failed}"
                 ))
@@ -219,7 +218,7 @@ impl Node {
     }
 
     fn may_depart(&self, host: HostId) -> Result<(), String> {
-        let members = self.group0.configuration().map(Configuration::members).unwrap_or_default();
+        let members = self.group0.configuration().map_or_default(Configuration::members);
         let is_gossiped = self.cluster.endpoints().contains_key(&host);
         let is_known = host == self.host
             || members.contains(&host)

@@ -150,7 +150,7 @@ impl Node {
             writes.push(Write::Put(
                 Table::Discovery,
                 key,
-                postcard::to_allocvec(peer).unwrap_or_default(),
+                postcard::to_vec(peer).unwrap_or_default(),
             ));
         }
         self.effects.persist.points.push(Point::DiscoveryPeers);

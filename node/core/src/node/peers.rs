@@ -51,7 +51,7 @@ impl Peers {
         let lasting =
             |e: &Endpoint| Endpoint { version: 0, schema_version: uuid::Uuid::nil(), ..e.clone() };
         if self.rows.get(&endpoint.host).map(lasting) != Some(lasting(endpoint)) {
-            let value = postcard::to_allocvec(endpoint).unwrap_or_default();
+            let value = postcard::to_vec(endpoint).unwrap_or_default();
             persist.writes.push(Write::Put(
                 Table::Peers,
                 endpoint.host.0.as_bytes().to_vec(),

@@ -248,12 +248,8 @@ impl Node {
         let mut members = group.configuration().members();
         members.remove(&self.host);
         for host in members {
-            let generation = self
-                .cluster
-                .endpoints()
-                .get(&host)
-                .map(|endpoint| endpoint.generation)
-                .unwrap_or_default();
+            let generation =
+                self.cluster.endpoints().get(&host).map_or_default(|endpoint| endpoint.generation);
             if self.upgrade.watched.insert(host, generation) != Some(generation) {
                 self.forget_calls(
                     |purpose| matches!(purpose, Purpose::WatchState(of) if *of == host),

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 /// Encodes a value. `postcard` fails only if a length is not known in advance, which does not occur
 /// in our types.
 pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
-    postcard::to_allocvec(value).unwrap_or_default()
+    postcard::to_vec(value).unwrap_or_default()
 }
 
 pub fn message_in(names: &Names, message: RaftMessage) -> Option<eraftpb::Message> {

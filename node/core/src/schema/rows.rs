@@ -501,7 +501,7 @@ fn keys_below<T>(map: &OrdMap<RowKey, T>, above: &RowKey) -> Vec<RowKey> {
 }
 
 pub(super) fn encoded_size<T: Serialize>(value: &T) -> usize {
-    postcard::experimental::serialized_size(value).unwrap_or_default()
+    postcard::serialized_size(value).unwrap_or_default()
 }
 
 /// Encodes rows or a part of them. Encoding to memory does not fail for their types.
@@ -514,7 +514,7 @@ pub(super) fn encoded<T: Serialize>(value: &T) -> Vec<u8> {
 
 /// Like [`encoded`], but appends to `bytes`.
 pub(super) fn append<T: Serialize>(bytes: &mut Vec<u8>, value: &T) {
-    *bytes = postcard::to_extend(value, std::mem::take(bytes)).unwrap_or_default();
+    let _ = postcard::to_extend(value, bytes);
 }
 
 /// The hash of these bytes, one after the other.

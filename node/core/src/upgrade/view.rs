@@ -23,7 +23,7 @@ pub struct View<'a> {
 impl View<'_> {
     /// The members of the applied configuration, without this host.
     pub fn others(&self) -> BTreeSet<HostId> {
-        let mut members = self.configuration.map(Configuration::members).unwrap_or_default();
+        let mut members = self.configuration.map_or_default(Configuration::members);
         members.remove(&self.me);
         members
     }

@@ -1,7 +1,7 @@
 //! A folder in memory that records each call, and knows what a power failure may leave of it.
 
 use crate::disk::{File, folder::Folder, lock};
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 use std::{
     collections::BTreeMap,
     io,
@@ -174,34 +174,34 @@ impl Folder for Memory {
 struct Open(Memory, usize);
 
 impl StorageBackend for Open {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         Ok(lock(&self.0.0.0).now.files[&self.1].len() as u64)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let (state, offset) = (lock(&self.0.0.0), usize::try_from(offset).unwrap());
         let bytes = state.now.files[&self.1].get(offset..offset + out.len());
-        out.copy_from_slice(bytes.ok_or(io::ErrorKind::UnexpectedEof)?);
+        out.copy_from_slice(bytes.ok_or(io::Error::from(io::ErrorKind::UnexpectedEof))?);
         Ok(())
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
         self.0.call(Call::SetLen(self.1, length.try_into().unwrap()));
         Ok(())
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         let (state, changed) = &*self.0.0;
         let state = changed.wait_while(lock(state), |state| state.stalled == Some(self.1)).unwrap();
         if state.broken == Some(self.1) {
-            return Err(io::Error::other("the disk is broken"));
+            return Err(io::Error::other("the disk is broken").into());
         }
         drop(state);
         self.0.call(Call::Sync(self.1));
         Ok(())
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         self.0.call(Call::Write(self.1, offset.try_into().unwrap(), data.to_vec()));
         Ok(())
     }

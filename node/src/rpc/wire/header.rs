@@ -41,7 +41,7 @@ pub const fn path_to(path: Path) -> v1::Path {
 /// Converts from the gRPC message. A missing path counts as zero, since it is only used for
 /// statistics.
 pub fn path_from(path: Option<v1::Path>) -> Path {
-    path.map(|path| Path { hops: path.hops, fsyncs: path.fsyncs }).unwrap_or_default()
+    path.map_or_default(|path| Path { hops: path.hops, fsyncs: path.fsyncs })
 }
 
 /// Converts to the gRPC message.

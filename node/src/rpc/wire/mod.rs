@@ -68,7 +68,8 @@ pub fn versioned<T: Serialize>(value: &T) -> Bytes {
     // Serialization fails only if the buffer is full or a sequence has an unknown length. Neither
     // can happen here: the vector grows as needed, and these types contain no such sequence. If
     // serialization did fail, the result would be empty, which the receiver refuses.
-    postcard::to_extend(value, vec![FORMAT]).map(Bytes::from).unwrap_or_default()
+    let mut bytes = vec![FORMAT];
+    postcard::to_extend(value, &mut bytes).map_or_default(|()| bytes.into())
 }
 
 /// The reverse of [`versioned`]. Fails if bytes are left over.
@@ -83,7 +84,7 @@ pub fn from_versioned<T: DeserializeOwned>(
 /// function is faster and allocates less than `versioned`, which matters because the rows may be a
 /// whole schema.
 fn versioned_schema(rows: &Rows, history: &[HistoryRow]) -> Bytes {
-    let history = postcard::to_allocvec(history).unwrap_or_default();
+    let history = postcard::to_vec(history).unwrap_or_default();
     let mut bytes = Vec::with_capacity(1 + rows.encoded_size_max() + history.len());
     bytes.push(FORMAT);
     rows.encode_into(&mut bytes);

@@ -77,7 +77,7 @@ fn has_topic(dialect: Dialect, name: &str) -> bool {
 pub(super) fn command(topic: &str, dialect: Dialect) -> String {
     let is_ambiguous = DIALECTS.iter().any(|(it, _)| *it != dialect && has_topic(*it, topic));
     let value = DIALECTS.iter().find(|(it, _)| is_ambiguous && *it == dialect);
-    let option = value.map(|(_, value)| format!(" --dialect {value}")).unwrap_or_default();
+    let option = value.map_or_default(|(_, value)| format!(" --dialect {value}"));
     format!("{NAME} explain {}{option}", crate::text::shell_word(topic))
 }
 

@@ -105,7 +105,7 @@ impl Focus {
         let mut nodes: Vec<_> = nodes.collect();
         *self.hurry.lock().unwrap_or_else(PoisonError::into_inner) =
             active.and_then(|recovery| pace::hurry(recovery, nodes.len(), Timestamp::now()));
-        let own = journal.map(|it| it.own_hosts.clone()).unwrap_or_default();
+        let own = journal.map_or_default(|it| it.own_hosts.clone());
         let cluster = main_cluster(nodes.iter().map(|it| &it.facts), &own);
         nodes.retain(|it| belongs(&it.facts, &cluster));
         let rolls = work.may_roll
@@ -127,7 +127,7 @@ impl Focus {
             || rolls
             || journal.is_some_and(Journal::rolls_out);
         *self.reader.lock().unwrap_or_else(PoisonError::into_inner) =
-            is_needed.then(|| furthest.map(|node| node.facts.host_id).unwrap_or_default());
+            is_needed.then(|| furthest.map_or_default(|node| node.facts.host_id));
     }
 
     /// Records whether the cluster is healthy, and has no work.

@@ -69,7 +69,7 @@ impl Session {
 fn change(keyspace: Cell<'_>, options: Cell<'_>) -> Option<ReplicationChange> {
     // A map has its keys and values in turn.
     let texts: Vec<_> = options.items().map(|cell| cell.text().unwrap_or_default()).collect();
-    let pairs = texts.chunks_exact(2).map(|pair| (pair[0], pair[1]));
+    let pairs = texts.as_chunks::<2>().0.iter().map(|pair| (pair[0], pair[1]));
 
     Some(ReplicationChange { keyspace: kept(keyspace.text()?), places: places(pairs) })
 }

@@ -457,8 +457,7 @@ impl Platform for KubernetesPlatform {
         let sets = self.sets();
         let pods = self.pods();
         let uid = self.uid();
-        let container =
-            self.spec().map(|spec| spec.cluster_ref.container.clone()).unwrap_or_default();
+        let container = self.spec().map_or_default(|spec| spec.cluster_ref.container.clone());
         let is_database =
             self.spec().is_some_and(|spec| spec.cluster_ref.dialect == Dialect::ScyllaDb);
 

@@ -112,7 +112,7 @@ pub(super) fn await_start(context: Context<'_>, last: &LastTask) -> Draft {
 /// A request that waits for group 0 keeps a server from closing its connections.
 fn slow_stop(input: &PlanInput<'_>, node: &NodeName) -> String {
     let log = input.inventory.inspection(node).and_then(|seen| seen.last_error.as_ref());
-    let log = log.map(|line| format!(" Its log ends: {line}.")).unwrap_or_default();
+    let log = log.map_or_default(|line| format!(" Its log ends: {line}."));
     let kill = observation::commands(input).as_owner(&node.name, "pkill -KILL -x scylla");
 
     format!(
@@ -162,8 +162,7 @@ pub(super) fn explained(context: Context<'_>, mut waiting: Draft) -> Draft {
 
     let mut report = Report::new(StepKind::AwaitSurvivors.name(), Some(state));
     report.sections = snapshot::from_safety_snapshots(state, &observation::commands(input));
-    report.due =
-        waiting.report.database_recovery.take().map(|former| former.due).unwrap_or_default();
+    report.due = waiting.report.database_recovery.take().map_or_default(|former| former.due);
     report.attach(&mut waiting);
 
     waiting

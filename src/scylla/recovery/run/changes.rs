@@ -59,7 +59,7 @@ fn of_hosts(approved: &RecoveryState, plan: &RecoveryPlan) -> Vec<String> {
         let now = plan.led.as_ref().and_then(|led| led.fates.get(&host));
 
         if !approved.lost.contains(&host) {
-            let fate = now.map(|fate| format!(" It {}.", of_fate(fate))).unwrap_or_default();
+            let fate = now.map_or_default(|fate| format!(" It {}.", of_fate(fate)));
             changes.push(format!("Host {host} ({address}) is now declared lost, too.{fate}"));
         } else if let (Some(before), Some(now)) = (before, now)
             && before != now

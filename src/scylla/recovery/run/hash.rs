@@ -40,7 +40,7 @@ pub(super) fn of(
         }
         (None, _) => String::new(),
     };
-    let release = new_release.map(|target| format!(" to {target}")).unwrap_or_default();
+    let release = new_release.map_or_default(|target| format!(" to {target}"));
 
     let text = format!("group {} without {}{choices}{release}", group.0, lost.join(" "));
     consent.plan_hash(&approval_hash(&text))

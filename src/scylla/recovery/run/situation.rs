@@ -55,7 +55,7 @@ pub(super) fn of<'a>(
             .instances()
             .map(|(pod, instance)| (pod.name.clone(), instance.pvcs.clone()))
             .collect(),
-        racks: inventory.pods().map(|pods| pods.rack_names.clone()).unwrap_or_default(),
+        racks: inventory.pods().map_or_default(|pods| pods.rack_names.clone()),
         rolled_back,
         configurations: configurations(input),
         restart_hazards: restart_hazards(input),

@@ -34,7 +34,7 @@ pub(super) fn awaited(context: Context<'_>, nodes: &[&NodeName]) -> String {
         "await an answer of {}{}. That is no loss. If it lasts, check the load of that node, and \
          the way to it",
         listed(&names),
-        error.map(|error| format!(" ({error})")).unwrap_or_default()
+        error.map_or_default(|error| format!(" ({error})"))
     )
 }
 

@@ -5,6 +5,9 @@
   <artifactId>clients</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
+  <properties>
+    <maven.compiler.release>25</maven.compiler.release>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.apache.cassandra</groupId>
@@ -12,9 +15,9 @@
       <version>4.19.4</version>
     </dependency>
     <dependency>
-      <groupId>org.lz4</groupId>
+      <groupId>at.yawk.lz4</groupId>
       <artifactId>lz4-java</artifactId>
-      <version>1.8.0</version>
+      <version>1.14.1</version>
     </dependency>
   </dependencies>
   <build>
@@ -22,7 +25,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.11.0</version>
       </plugin>
     </plugins>
   </build>

@@ -167,7 +167,7 @@ impl World {
         let before = self.view(&name.name).node.known().cloned().or(disk);
         let generation = pod.uid.parse().unwrap();
         let own = before.as_ref().map_or_else(|| host(&name), |node| node.host);
-        let removed = before.as_ref().map(|node| node.evidence.removed.clone()).unwrap_or_default();
+        let removed = before.as_ref().map_or_default(|node| node.evidence.removed.clone());
         let mut peers = BTreeMap::new();
         for (_, view) in self.seen.nodes.iter_mut().filter(|(other, _)| **other != name) {
             if let Part::Known { value: node, .. } = &mut view.node

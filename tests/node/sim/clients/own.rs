@@ -108,10 +108,8 @@ impl Work for Own {
         if schema.has_keyspace(&self.keyspace) {
             let mut tables = BTreeMap::new();
             for name in schema.names(SchemaTable::Tables, &self.keyspace) {
-                let columns = schema
-                    .table(&self.keyspace, &name)
-                    .map(|table| table.columns)
-                    .unwrap_or_default();
+                let columns =
+                    schema.table(&self.keyspace, &name).map_or_default(|table| table.columns);
                 let numbers =
                     columns.iter().filter_map(|column| column.name.strip_prefix('v')?.parse().ok());
                 tables.insert(

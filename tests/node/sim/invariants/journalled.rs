@@ -38,7 +38,7 @@ impl Invariant for Journalled {
         let status = cluster.object.and_then(|object| object.status.as_ref());
         self.no_return |= status.is_some_and(|status| status.point_of_no_return_at.is_some());
         let intent = |verb: &str, target: &str, uid: &str, version: u64| {
-            let intents = status.map(|status| status.intents.as_slice()).unwrap_or_default();
+            let intents = status.map_or_default(|status| status.intents.as_slice());
             intents.iter().any(|i| {
                 i.verb == verb && i.target == target && i.uid == uid && i.version == version
             })

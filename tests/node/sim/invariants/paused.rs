@@ -20,10 +20,8 @@ impl Invariant for Paused {
         if !(before.spec.paused || before.spec.dry_run) {
             return Ok(());
         }
-        let known =
-            before.status.as_ref().map(|status| status.intents.as_slice()).unwrap_or_default();
-        let now =
-            object.status.as_ref().map(|status| status.intents.as_slice()).unwrap_or_default();
+        let known = before.status.as_ref().map_or_default(|status| status.intents.as_slice());
+        let now = object.status.as_ref().map_or_default(|status| status.intents.as_slice());
         // If the operator finds no journal, it assumes that an action of an earlier operator may
         // still take effect, and records an intent for this action. The operator begins no action
         // with this intent, so the intent is allowed even during a pause.

@@ -7,7 +7,7 @@ import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import quote
 
 from scylla.real.harness import settings
@@ -17,13 +17,12 @@ from support.hosts.hosts import Machine, Network
 from support.hosts.sites import Site
 from support.paths import SCENES
 
-T = TypeVar("T")
 SUPERUSER = ("admin", "it's a $ecret")
 # The hash of that password, with which the first node creates the role.
 SALTED = subprocess.check_output(["openssl", "passwd", "-6", SUPERUSER[1]], text=True).strip()
 
 
-def until(what: str, probe: Callable[[], T | None], seconds: float = 600) -> T:
+def until[T](what: str, probe: Callable[[], T | None], seconds: float = 600) -> T:
     """Returns the first true result of `probe`. A failed connection counts as not yet."""
     end, last = time.monotonic() + seconds, ""
     while time.monotonic() < end:
@@ -41,7 +40,7 @@ class Ended(Exception):
 
 
 class Node(Machine):
-    def __init__(self, cluster: "Cluster", number: int, data_center: str, rack: str | None) -> None:
+    def __init__(self, cluster: Cluster, number: int, data_center: str, rack: str | None) -> None:
         super().__init__(cluster, number)
         self.cluster, self.number, self.data_center = cluster, number, data_center
         if data_center in cluster.sites:
@@ -105,7 +104,7 @@ class Node(Machine):
                      f"systemctl kill -s {int(how)} scylla-server || true; systemctl stop scylla-server || systemctl stop scylla-server;"
                      f"rm -r {once}; systemctl daemon-reload")
 
-    def successor(self) -> "Node":
+    def successor(self) -> Node:
         """Returns an empty node in this one's rack. If the seed is lost, the administrator gives it another."""
         new = self.cluster.add(self.data_center)
         shutil.copy(self.folder / "cassandra-rackdc.properties", new.folder)
@@ -170,7 +169,7 @@ class Cluster(Network):
             self.access += ["--ca", str(self.folder / "ca.crt")]
             self.has_tls = True
 
-    def __enter__(self) -> "Cluster":
+    def __enter__(self) -> Cluster:
         return self
 
     def __exit__(self, *_: object) -> None:

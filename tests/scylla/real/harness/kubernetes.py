@@ -30,7 +30,7 @@ class Kubernetes:
         self.operators: list[subprocess.Popen[bytes]] = []
         self.kubectl("default", "apply", "--server-side", "-f", str(ROOT / "crds"))
 
-    def __enter__(self) -> "Kubernetes":
+    def __enter__(self) -> Kubernetes:
         return self
 
     def __exit__(self, *_: object) -> None:

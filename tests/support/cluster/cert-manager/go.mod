@@ -1,6 +1,6 @@
 module group0.dev/cert-manager
 
-go 1.26
+go 1.27
 
 require github.com/cert-manager/cert-manager v1.19.6
 

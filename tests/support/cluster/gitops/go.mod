@@ -1,6 +1,6 @@
 module group0.dev/gitops
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/fluxcd/cli-utils v1.2.2

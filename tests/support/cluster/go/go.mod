@@ -1,6 +1,6 @@
 module group0.dev/cluster
 
-go 1.26
+go 1.27
 
 require (
 	github.com/spf13/cobra v1.9.1

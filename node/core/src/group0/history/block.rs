@@ -25,9 +25,10 @@ impl Block {
     pub fn pack(rows: impl Iterator<Item = HistoryRow>) -> Self {
         let (states, texts): (Vec<_>, Vec<_>) =
             rows.map(|row| (row.state, row.description)).unzip();
-        let texts = postcard::to_allocvec(&texts).unwrap_or_default();
+        let texts = postcard::to_vec(&texts).unwrap_or_default();
         // The copy frees the compressor's buffer, which is as large as the uncompressed texts.
-        let descriptions = bytes::Bytes::copy_from_slice(&lz4_flex::compress_prepend_size(&texts));
+        let descriptions =
+            bytes::Bytes::copy_from_slice(&lz4_flex::block::compress_prepend_size(&texts));
         let newest = states.iter().max().copied();
         Self { states: states.into(), newest, descriptions, unpacked: OnceLock::new() }
     }
@@ -39,7 +40,8 @@ impl Block {
 
     pub fn unpack(&self) -> impl Iterator<Item = HistoryRow> {
         // The checksums of the store protect the bytes, so decoding does not fail.
-        let texts = lz4_flex::decompress_size_prepended(&self.descriptions).unwrap_or_default();
+        let texts =
+            lz4_flex::block::decompress_size_prepended(&self.descriptions).unwrap_or_default();
         let mut texts = postcard::from_bytes::<Vec<String>>(&texts).unwrap_or_default().into_iter();
         self.states
             .iter()

@@ -101,7 +101,7 @@ struct Store(BTreeMap<Vec<u8>, Vec<u8>>);
 impl Store {
     /// The rows as formats 1 and 2 store them, numbered from `first`.
     fn without_blocks(first: u64, rows: &[HistoryRow]) -> Self {
-        let values = rows.iter().map(|row| postcard::to_allocvec(row).unwrap());
+        let values = rows.iter().map(|row| postcard::to_vec(row).unwrap());
         Self((first..).map(|number| number.to_be_bytes().to_vec()).zip(values).collect())
     }
 

@@ -23,12 +23,8 @@ fn decommission(world: &mut World, number: usize) -> Result<(), String> {
 }
 
 fn has_forgotten(node: &Node, gone: HostId) -> bool {
-    let members = node
-        .group0
-        .raft
-        .as_ref()
-        .map(|(_, group)| group.configuration().members())
-        .unwrap_or_default();
+    let members =
+        node.group0.raft.as_ref().map_or_default(|(_, group)| group.configuration().members());
     node.local.removed().contains(&gone)
         && !node.cluster.hosts().contains(&gone)
         && !members.contains(&gone)
@@ -365,8 +361,8 @@ fn a_removed_host_that_is_still_a_member_can_be_removed_again() {
     let mut world = upgraded(3);
     let gone = world.id(2);
     wait_until_down(&mut world, 2, 0);
-    for number in 0..2 {
-        world.hosts[number].node.as_mut().unwrap().local.add_removed(&mut Persist::default(), gone);
+    for host in &mut world.hosts[..2] {
+        host.node.as_mut().unwrap().local.add_removed(&mut Persist::default(), gone);
     }
     world.remove(0, gone, &[]).unwrap();
     goes_on_without(&mut world, gone, &[0, 1]);
@@ -407,7 +403,7 @@ fn a_host_ignores_a_stored_row_that_names_it_as_its_own_peer() {
     world.crash(0);
 
     let key = (crate::store::Table::Peers, own.0.as_bytes().to_vec());
-    world.hosts[0].store.insert(key, postcard::to_allocvec(&endpoint).unwrap());
+    world.hosts[0].store.insert(key, postcard::to_vec(&endpoint).unwrap());
     world.start(0);
 
     assert_eq!(*world.node(0).cluster.hosts(), [world.id(1)].into());

@@ -114,8 +114,8 @@ fn one_needs_a_snapshot() -> World {
         world.execute(number % 2, &create(&format!("t{number}")));
     }
     world.run(Duration::from_secs(1));
-    for host in 0..2 {
-        let (_, group) = world.hosts[host].node.as_mut().unwrap().group0.raft.as_mut().unwrap();
+    for host in &mut world.hosts[..2] {
+        let (_, group) = host.node.as_mut().unwrap().group0.raft.as_mut().unwrap();
         group.compact(group.status().applied);
     }
     world.run(Duration::from_secs(1));

@@ -72,7 +72,7 @@ fn a_stalled_upgrade_completes_after_a_manual_recovery() {
         !world.are_final(&[2]) && !has_table(&world, 2, "after"),
         "a removed host is heard by nobody"
     );
-    assert!(world.node(0).cluster.hosts().len() == 1);
+    assert_eq!(world.node(0).cluster.hosts().len(), 1);
 }
 
 /// Three of five hosts are lost after the upgrade, and a person recovers the other two with CQL

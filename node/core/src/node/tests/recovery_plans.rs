@@ -370,8 +370,8 @@ fn a_new_group_exceeds_the_incarnation_of_a_lost_founder() {
 fn a_recovery_plan_completes_a_stalled_upgrade() {
     for point in [Point::Founded, Point::Joining, Point::Configuration, Point::Synchronize] {
         let mut world = with_keyspace(3);
-        for number in 0..3 {
-            world.hosts[number].crash_at = Some((point, true));
+        for host in &mut world.hosts[..3] {
+            host.crash_at = Some((point, true));
         }
         upgrade(&mut world);
         world.run_until(LIMIT, |world| world.hosts.iter().any(|host| host.node.is_none()));

@@ -303,7 +303,7 @@ fn check_renamed(draft: &Draft, table: &Table, name: &str) -> Result<(), CqlErro
         return invalid(format!("Cannot rename non PRIMARY KEY part {name}"));
     }
     let uses = |index: &crate::schema::Index| {
-        let keys = index.local().map(|(keys, _)| keys).unwrap_or_default();
+        let keys = index.local().map_or_default(|(keys, _)| keys);
         index.table == table.name
             && (index.column().as_deref() == Some(name) || keys.iter().any(|key| key == name))
     };

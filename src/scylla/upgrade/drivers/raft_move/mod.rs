@@ -175,7 +175,7 @@ fn cancelled(context: Context<'_>) -> Draft {
     let mut plan = context.input.wait(Phase::Cancelled, vec![Blocker::Cancelled]);
     plan.state.run = context.run.clone();
     plan.state.cancelled_at.get_or_insert(context.now());
-    plan.actions = context.input.racks().map(Racks::disowning).unwrap_or_default();
+    plan.actions = context.input.racks().map_or_default(Racks::disowning);
     plan
 }
 

@@ -211,7 +211,7 @@ impl Timeline {
     }
 
     fn changes_until(&self, name: &str, position: usize) -> (usize, Option<usize>) {
-        let changes = self.changes.get(name).map(Vec::as_slice).unwrap_or_default();
+        let changes = self.changes.get(name).map_or_default(Vec::as_slice);
         let count = changes.partition_point(|change| *change <= position);
         (count, changes.get(count).copied())
     }
