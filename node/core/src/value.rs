@@ -2,11 +2,13 @@
 
 use crate::names::{quote_name, quote_type_name};
 use serde::{Deserialize, Deserializer, Serialize, de};
-use std::{cell::Cell, fmt, net::IpAddr};
+use std::{cell::Cell, fmt, net::IpAddr, sync::Arc};
 use uuid::Uuid;
 
 /// A CQL type. Its text form is that of `system_schema.columns.type`.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+///
+/// Clones share their parts, because one statement may name a large type thousands of times.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum CqlType {
     /// `ascii`
     Ascii,
@@ -49,21 +51,21 @@ pub enum CqlType {
     /// `varint`
     Varint,
     /// `list<…>`
-    List(Box<CqlType>),
+    List(Arc<CqlType>),
     /// `set<…>`
-    Set(Box<CqlType>),
+    Set(Arc<CqlType>),
     /// `map<…, …>`
-    Map(Box<CqlType>, Box<CqlType>),
+    Map(Arc<CqlType>, Arc<CqlType>),
     /// `tuple<…>`
-    Tuple(Vec<CqlType>),
+    Tuple(Arc<[CqlType]>),
     /// `frozen<…>`
-    Frozen(Box<CqlType>),
+    Frozen(Arc<CqlType>),
     /// `vector<…, n>`
-    Vector(Box<CqlType>, u16),
+    Vector(Arc<CqlType>, u16),
     /// A user type of the table's keyspace.
     UserType(String),
     /// A custom type: the name of its class, in quotes.
-    Custom(String),
+    Custom(Arc<str>),
     /// A user type that a statement names with its keyspace. It is never stored.
     UserTypeOf {
         /// The keyspace.
@@ -108,6 +110,21 @@ impl CqlType {
     /// The type without parameters that has this lower-case name.
     pub fn native(name: &str) -> Option<Self> {
         NATIVE.iter().find(|(native, _)| *native == name).map(|(_, kind)| kind.clone())
+    }
+
+    /// About the memory, in bytes, that the type takes if it shares no part.
+    pub fn bytes(&self) -> usize {
+        let parts = match self {
+            Self::List(inner) | Self::Set(inner) | Self::Frozen(inner) | Self::Vector(inner, _) => {
+                inner.bytes()
+            }
+            Self::Map(key, value) => key.bytes() + value.bytes(),
+            Self::Tuple(fields) => fields.iter().map(Self::bytes).sum(),
+            Self::UserType(name) | Self::UserTypeOf { name, .. } => name.len(),
+            Self::Custom(class) => class.len(),
+            _ => 0,
+        };
+        size_of::<Self>() + parts
     }
 
     /// The type without `frozen<…>` around it.
@@ -292,11 +309,7 @@ mod tests {
         for _ in 0..2 {
             assert!(postcard::from_bytes::<Value>(&nested(usize::from(NESTING_MAX) + 1)).is_err());
             let value: Value = postcard::from_bytes(&deepest).unwrap();
-            assert_eq!(
-                postcard::to_allocvec(&value).unwrap(),
-                deepest,
-                "encoding gives the same bytes"
-            );
+            assert_eq!(postcard::to_vec(&value).unwrap(), deepest, "encoding gives the same bytes");
         }
         let beside = [vec![12, 100], nested(usize::from(NESTING_MAX) - 1).repeat(100)].concat();
         assert!(postcard::from_bytes::<Value>(&beside).is_ok());

@@ -100,10 +100,8 @@ pub enum Term {
     Tuple(Vec<Term>),
     /// `name(…)`
     Call(String, Vec<Term>),
-    /// The n-th `?`, from 0.
+    /// `?` or `:name`, with its position among the markers.
     Bind(usize),
-    /// `:name`
-    NamedBind(String),
     /// A bound value as the client sent it, encoded for the type that belongs here. A bound null is
     /// [`Term::Null`].
     Bound(Vec<u8>),

@@ -3,7 +3,7 @@
 
 use super::{
     ast::{Modification, Modify, Operator, Relation, Statement, Term},
-    frame::Bound,
+    frame::{BODY_MAX, Bound},
     lexer::{self, Kind, Token},
     parse::Prepared,
     reply::{CqlError, ResultSet},
@@ -11,10 +11,11 @@ use super::{
     wire::UserTypes,
 };
 use crate::value::CqlType;
+use std::collections::BTreeMap;
 
 /// The maximum number of columns for which the bind marker in `(a, b, …) = ?` gets a tuple type.
-/// With more columns, the marker gets the type `blob`. Each marker holds a copy of its type, so
-/// this limit bounds the memory used by a statement with many markers.
+/// With more columns, the marker gets the type `blob`. The name of such a marker lists the columns,
+/// so this limit bounds the memory of a statement with many markers.
 const TUPLE_COLUMNS_MAX: usize = 32;
 
 /// Returns the statement with `values` in place of its bind markers. Unnamed values are bound by
@@ -24,50 +25,68 @@ pub fn bind(
     prepared: &Prepared,
     values: &[(Option<String>, Bound)],
 ) -> Result<Statement, CqlError> {
-    let wrong = || CqlError::Invalid("Invalid amount of bind variables".to_owned());
-    let are_named = values.iter().any(|(name, _)| name.is_some());
-    if !are_named && values.len() != prepared.markers.len() {
-        return Err(wrong());
+    let values = in_order_of_markers(prepared, values)
+        .ok_or_else(|| CqlError::Invalid("Invalid amount of bind variables".to_owned()))?;
+    if values.iter().any(|value| matches!(value, Bound::Unset)) {
+        return Err(CqlError::Invalid("Invalid unset value for a bind variable".to_owned()));
     }
-    let mut terms = Vec::with_capacity(values.len());
-    for (position, (marker, _)) in
-        typed_markers(prepared, &[], &UserTypes::new()).iter().enumerate()
-    {
-        let named = values.iter().find(|(name, _)| name.as_ref() == Some(marker));
-        let (_, value) = if are_named { named } else { values.get(position) }.ok_or_else(wrong)?;
-        terms.push(match value {
-            Bound::Bytes(bytes) => Term::Bound(bytes.clone()),
-            Bound::Null => Term::Null,
-            Bound::Unset => {
-                return Err(CqlError::Invalid(
-                    "Invalid unset value for a bind variable".to_owned(),
-                ));
-            }
-        });
-    }
+
     let mut statement = prepared.statement.clone();
-    for_each_term(&mut statement, &mut |term| substitute(term, &prepared.markers, &terms));
+    let mut copied = 0;
+    for_each_term(&mut statement, &mut |term| substitute(term, &values, &mut copied));
+    if copied > BODY_MAX {
+        return Err(CqlError::Invalid(format!(
+            "The bound values take more than {} MiB, which is the limit. A named value counts for \
+             each of its markers",
+            BODY_MAX >> 20
+        )));
+    }
     Ok(statement)
 }
 
-fn substitute(term: &mut Term, markers: &[Option<String>], values: &[Term]) {
-    let position = match term {
-        Term::Bind(position) => Some(*position),
-        Term::NamedBind(name) => markers.iter().position(|marker| marker.as_ref() == Some(name)),
-        Term::Spread(inner) => return substitute(inner, markers, values),
+/// The value of each marker. `None` if one has no value.
+fn in_order_of_markers<'v>(
+    prepared: &Prepared,
+    values: &'v [(Option<String>, Bound)],
+) -> Option<Vec<&'v Bound>> {
+    // Of two values with one name, the first counts.
+    let named: BTreeMap<&String, &Bound> =
+        values.iter().rev().filter_map(|(name, value)| Some((name.as_ref()?, value))).collect();
+    if named.is_empty() {
+        let is_complete = values.len() == prepared.markers.len();
+        return is_complete.then(|| values.iter().map(|(_, value)| value).collect());
+    }
+
+    let markers = typed_markers(prepared, &[], &UserTypes::new());
+    markers.iter().map(|(name, _)| named.get(name).copied()).collect()
+}
+
+/// Adds the size of each value to `copied`, and copies no more once that exceeds [`BODY_MAX`].
+fn substitute(term: &mut Term, values: &[&Bound], copied: &mut usize) {
+    match term {
+        Term::Bind(position) => {
+            let Some(Bound::Bytes(bytes)) = values.get(*position) else {
+                *term = Term::Null;
+                return;
+            };
+            *copied += bytes.len();
+            if *copied <= BODY_MAX {
+                *term = Term::Bound(bytes.clone());
+            }
+        }
+        Term::Spread(inner) => substitute(inner, values, copied),
         Term::List(terms) | Term::Set(terms) | Term::Tuple(terms) | Term::Call(_, terms) => {
-            return terms.iter_mut().for_each(|term| substitute(term, markers, values));
+            for term in terms {
+                substitute(term, values, copied);
+            }
         }
         Term::Map(pairs) => {
-            return pairs
-                .iter_mut()
-                .flat_map(|(k, v)| [k, v])
-                .for_each(|term| substitute(term, markers, values));
+            for (key, value) in pairs {
+                substitute(key, values, copied);
+                substitute(value, values, copied);
+            }
         }
-        _ => None,
-    };
-    if let Some(value) = position.and_then(|position| values.get(position)) {
-        *term = value.clone();
+        _ => {}
     }
 }
 
@@ -117,7 +136,7 @@ pub fn describe(
         }
     }
     let mut found = typed_markers(prepared, tables, types);
-    for (position, marker) in unparsed(prepared, text, tables) {
+    for (position, marker) in unparsed(text, tables) {
         if let Some(known) = found.get_mut(position) {
             let name = prepared.markers.get(position).cloned().flatten();
             *known = (name.unwrap_or(marker.0), marker.1);
@@ -128,25 +147,14 @@ pub fn describe(
 
 /// Returns the position, name and type of each bind marker in a clause that the parser drops. The
 /// parser drops clauses that the node ignores, such as `USING TTL ?` or the key in `DELETE m[?]`.
-fn unparsed(
-    prepared: &Prepared,
-    text: &str,
-    tables: &[&ResultSet],
-) -> Vec<(usize, (String, CqlType))> {
-    let tokens = lexer::tokens(text).map(|tokens| tokens.list).unwrap_or_default();
+fn unparsed(text: &str, tables: &[&ResultSet]) -> Vec<(usize, (String, CqlType))> {
+    let tokens = lexer::tokens(text).map_or_default(|tokens| tokens.list);
     let mut writes = 0_usize;
     let described = |(i, token): (usize, &Token<'_>)| {
         let verbs = ["insert", "update", "delete"];
         writes += usize::from(verbs.iter().any(|verb| token.text.eq_ignore_ascii_case(verb)));
         let before = |distance: usize| tokens.get(i.checked_sub(distance)?);
-        let position = match token.kind {
-            Kind::Bind(position) => position,
-            Kind::NamedBind => {
-                let name = lexer::bind_name(token.text);
-                prepared.markers.iter().position(|marker| marker.as_ref() == Some(&name))?
-            }
-            _ => return None,
-        };
+        let Kind::Bind(position) = token.kind else { return None };
         let marker = match before(1)?.text.to_ascii_lowercase().as_str() {
             "ttl" => ("[ttl]".to_owned(), CqlType::Int),
             "timestamp" => ("[timestamp]".to_owned(), CqlType::Bigint),
@@ -231,7 +239,8 @@ pub(crate) fn typed_markers(
     let attribute = |name: &Option<String>| {
         (name.clone().unwrap_or_else(|| "[attribute]".to_owned()), CqlType::Bigint)
     };
-    let mut markers = Markers { found: prepared.markers.iter().map(attribute).collect(), types };
+    let found = prepared.markers.iter().map(attribute).collect();
+    let mut markers = Markers { found, names: &prepared.markers, types };
     if let Statement::Select(select) = &prepared.statement {
         markers.place_all(&select.limit, "[limit]", &CqlType::Int);
         markers.place_all(&select.partition_limit, "[per_partition_limit]", &CqlType::Int);
@@ -255,6 +264,8 @@ fn type_of(columns: &[(String, CqlType)], column: &str) -> CqlType {
 struct Markers<'t> {
     /// The name and type of each marker, as far as they are known.
     found: Vec<(String, CqlType)>,
+    /// The names that the statement gives.
+    names: &'t [Option<String>],
     types: &'t UserTypes,
 }
 
@@ -264,15 +275,12 @@ impl Markers<'_> {
         match term {
             Term::Bind(position) => {
                 if let Some(marker) = self.found.get_mut(*position) {
-                    *marker = (column.to_owned(), kind.clone());
+                    let name = self.names.get(*position).and_then(Option::as_deref);
+                    *marker = (name.unwrap_or(column).to_owned(), kind.clone());
                 }
             }
-            Term::NamedBind(marker) => {
-                let named = self.found.iter_mut().filter(|(name, _)| name == marker);
-                named.for_each(|(_, marker)| *marker = kind.clone());
-            }
             Term::Spread(list) => {
-                self.place(list, &format!("in({column})"), &CqlType::List(Box::new(kind.clone())));
+                self.place(list, &format!("in({column})"), &CqlType::List(kind.clone().into()));
             }
             Term::List(terms) | Term::Set(terms) => {
                 self.place_all(terms, &format!("value({column})"), &inner(kind));
@@ -286,7 +294,7 @@ impl Markers<'_> {
                 let CqlType::Tuple(kinds) = kind.without_frozen() else {
                     return self.place_all(terms, column, kind);
                 };
-                for (i, (term, kind)) in terms.iter().zip(kinds).enumerate() {
+                for (i, (term, kind)) in terms.iter().zip(kinds.iter()).enumerate() {
                     self.place(term, &format!("{column}[{i}]"), kind);
                 }
             }
@@ -344,7 +352,7 @@ impl Markers<'_> {
             ([name], [kind], Operator::ContainsKey) => key(name, kind),
             ([name], [kind], _) => (name.clone(), kind.clone()),
             _ if names.len() > TUPLE_COLUMNS_MAX => ("[tuple]".to_owned(), CqlType::Blob),
-            _ => (format!("({})", names.join(",")), CqlType::Tuple(kinds.clone())),
+            _ => (format!("({})", names.join(",")), CqlType::Tuple(kinds.as_slice().into())),
         };
         for term in &relation.terms {
             match term {
@@ -395,6 +403,16 @@ mod tests {
             "by name, whatever their order"
         );
         assert!(bind(&prepared, &named(["other", "v"])).is_err(), "no value is taken for another");
+    }
+
+    #[test]
+    fn a_named_value_counts_for_each_of_its_markers() {
+        let with_markers = |count| {
+            let text = format!("SELECT * FROM t WHERE k IN ({})", vec![":a"; count].join(","));
+            bind(&prepare(&text).unwrap(), &[(None, Bound::Bytes(vec![0; 1 << 20]))])
+        };
+        assert!(with_markers(16).is_ok());
+        assert!(with_markers(40_000).unwrap_err().to_string().contains("more than 16 MiB"));
     }
 
     fn table() -> ResultSet {

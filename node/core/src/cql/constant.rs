@@ -12,9 +12,7 @@ pub fn value(column: &str, term: &Term, kind: &CqlType) -> Result<Option<Value>,
         Term::Null => Ok(None),
         Term::Bound(bytes) => wire::decode(bytes, kind).map(Some).map_err(|_| wrong()),
         Term::Call(name, _) => Err(CqlError::Invalid(format!("Unknown function '{name}'"))),
-        Term::Bind(_) | Term::NamedBind(_) => {
-            Err(CqlError::Invalid("Invalid amount of bind variables".to_owned()))
-        }
+        Term::Bind(_) => Err(CqlError::Invalid("Invalid amount of bind variables".to_owned())),
         Term::List(_) | Term::Set(_) | Term::Map(_) | Term::Tuple(_) => {
             collection(column, term, kind.without_frozen())?.ok_or_else(wrong).map(Some)
         }
@@ -83,7 +81,7 @@ fn collection(column: &str, term: &Term, kind: &CqlType) -> Result<Option<Value>
             Some(Value::Map(pairs))
         }
         (Term::Tuple(terms), CqlType::Tuple(kinds)) if terms.len() == kinds.len() => {
-            let fields = terms.iter().zip(kinds).map(|(term, kind)| element(term, kind));
+            let fields = terms.iter().zip(kinds.iter()).map(|(term, kind)| element(term, kind));
             Some(Value::List(fields.collect::<Result<_, _>>()?))
         }
         _ => None,

@@ -2,6 +2,7 @@
 //! brackets, which bounds the parser's work on any statement.
 
 use super::parse::Failure;
+use std::collections::BTreeMap;
 
 /// The maximum number of tokens in a statement. It limits the memory that one statement can take. A
 /// table may have 1,500 columns, and this limit allows about 60 tokens for each.
@@ -32,10 +33,8 @@ pub(super) enum Kind {
     Uuid,
     /// `0x…`
     Blob,
-    /// `?`, the n-th marker.
+    /// `?` or `:name`, with its position among the markers.
     Bind(usize),
-    /// `:name`
-    NamedBind,
     /// An operator or a bracket.
     Symbol,
     /// The end of the text, after the last token.
@@ -74,6 +73,7 @@ pub(super) struct Tokens<'t> {
 pub(super) fn tokens(text: &str) -> Result<Tokens<'_>, Failure> {
     let mut tokens = Tokens { list: Vec::new(), markers: Vec::new() };
     let (mut at, mut open, mut braces) = (0, 0_usize, Braces::default());
+    let mut named = BTreeMap::new();
     loop {
         at = skip_blanks(text, at)?;
         let rest = text.get(at..).unwrap_or_default();
@@ -91,12 +91,20 @@ pub(super) fn tokens(text: &str) -> Result<Tokens<'_>, Failure> {
         {
             return Err(Failure::at(at).because("the statement is too long or too deeply nested"));
         }
-        let kind = mark(kind, text, &mut tokens.markers);
+        let kind = match kind {
+            Kind::Bind(_) => Kind::Bind(marker_position(text, &mut tokens.markers, &mut named)),
+            other => other,
+        };
         tokens.list.push(Token { kind, text, offset: at });
         at += len;
     }
     tokens.list.push(Token { kind: Kind::End, text: "", offset: text.len() });
     Ok(tokens)
+}
+
+/// Whether a statement may have this text, as far as its tokens tell.
+pub(crate) fn is_within_limits(text: &str) -> bool {
+    tokens(text).is_ok()
 }
 
 fn nesting(text: &str, open: usize) -> usize {
@@ -152,25 +160,24 @@ impl Braces {
     }
 }
 
-fn mark(kind: Kind, text: &str, markers: &mut Vec<Option<String>>) -> Kind {
-    match kind {
-        Kind::Bind(_) => {
-            markers.push(None);
-            Kind::Bind(markers.len() - 1)
-        }
-        Kind::NamedBind => {
-            let name = Some(bind_name(text));
-            if !markers.contains(&name) {
-                markers.push(name);
-            }
-            kind
-        }
-        _ => kind,
+/// The position of the marker `text`. Adds it to `markers`, unless its name is in `named` already.
+fn marker_position(
+    text: &str,
+    markers: &mut Vec<Option<String>>,
+    named: &mut BTreeMap<String, usize>,
+) -> usize {
+    if text == "?" {
+        markers.push(None);
+        return markers.len() - 1;
     }
+    *named.entry(bind_name(text)).or_insert_with_key(|name| {
+        markers.push(Some(name.clone()));
+        markers.len() - 1
+    })
 }
 
 /// The name of `:name` or `:"Name"`.
-pub(super) fn bind_name(text: &str) -> String {
+fn bind_name(text: &str) -> String {
     let name = text.trim_start_matches(':');
     if name.starts_with('"') { unquote(name, '"') } else { name.to_ascii_lowercase() }
 }
@@ -265,7 +272,7 @@ fn named_bind(bytes: &[u8]) -> (Kind, usize) {
         Some(b) if b.is_ascii_alphabetic() => run(bytes, 1, is_word_byte),
         _ => 0,
     };
-    if name == 0 { (Kind::Symbol, 1) } else { (Kind::NamedBind, 1 + name) }
+    if name == 0 { (Kind::Symbol, 1) } else { (Kind::Bind(0), 1 + name) }
 }
 
 /// The length of a number with its fraction and exponent, or of a duration with its units

@@ -12,7 +12,7 @@ pub mod bind;
 pub mod constant;
 pub mod frame;
 pub mod function;
-mod lexer;
+pub mod lexer;
 pub mod paging;
 pub mod parse;
 pub mod reply;

@@ -574,7 +574,7 @@ fn candidates(
     }
     match (relation.columns.as_slice(), columns, term) {
         ([column], [position], Term::Spread(inner)) => {
-            let list = CqlType::List(Box::new(table.kind(*position).clone()));
+            let list = CqlType::List(table.kind(*position).clone().into());
             match value(column, inner, &list)? {
                 Value::List(values) => Ok(values.into_iter().map(|value| vec![value]).collect()),
                 _ => Ok(Vec::new()),

@@ -3,9 +3,12 @@
 //! [`Value`] has no variant for some types, such as date and decimal. A value of such a type is
 //! kept as a blob that contains its encoded bytes.
 
-use super::frame::{Malformed, Reader, Writer, ip};
+use super::{
+    frame::{Malformed, Reader, Writer, ip},
+    reply::CqlError,
+};
 use crate::value::{CqlType, Real, Value};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 use uuid::Uuid;
 
 /// The fields of the user types in one keyspace, by the name of the type.
@@ -16,6 +19,10 @@ const DEPTH_MAX: usize = 64;
 
 /// The maximum number of types within one type that is written. Clients see further ones as blobs.
 const TYPES_MAX: usize = 1000;
+
+/// The maximum size in bytes of the names and types of an answer's columns and markers. The
+/// protocol repeats all fields of a user type for each column that has it.
+const DESCRIPTION_BYTES_MAX: usize = 8 << 20;
 
 /// The CQL types without parameters, each with its id in the protocol and its class name. The
 /// protocol uses the class name to identify the element type of a vector.
@@ -51,9 +58,23 @@ const TUPLE: u16 = 0x31;
 const MARSHAL: &str = "org.apache.cassandra.db.marshal";
 
 /// Writes a CQL type in the encoding that the protocol calls `[option]`. If a user type is missing
-/// from `user_types`, it is written as blob.
-pub fn write_type(writer: &mut Writer, kind: &CqlType, keyspace: &str, user_types: &UserTypes) {
+/// from `user_types`, it is written as blob. Fails once the writer has more than
+/// [`DESCRIPTION_BYTES_MAX`].
+pub fn write_type(
+    writer: &mut Writer,
+    kind: &CqlType,
+    keyspace: &str,
+    user_types: &UserTypes,
+) -> Result<(), CqlError> {
     TypeWriter { writer, keyspace, user_types, left: TYPES_MAX }.write(kind);
+    if writer.written() > DESCRIPTION_BYTES_MAX {
+        return Err(CqlError::Invalid(format!(
+            "The names and types of the columns and markers take more than {} MiB, which is the \
+             limit. Name fewer columns that have large types",
+            DESCRIPTION_BYTES_MAX >> 20
+        )));
+    }
+    Ok(())
 }
 
 /// Writes a type with all types that it contains.
@@ -80,7 +101,7 @@ impl TypeWriter<'_> {
             CqlType::Map(key, value) => self.write_parts(MAP, [key.as_ref(), value]),
             CqlType::Tuple(fields) => {
                 self.writer.short(TUPLE).short_count(fields.len());
-                for field in fields {
+                for field in fields.iter() {
                     self.write(field);
                 }
             }
@@ -116,6 +137,9 @@ impl TypeWriter<'_> {
         };
         self.writer.short(USER_TYPE).string(self.keyspace).string(name).short_count(fields.len());
         for (field, kind) in fields {
+            if self.writer.written() > DESCRIPTION_BYTES_MAX {
+                return;
+            }
             self.writer.string(field);
             self.write(kind);
         }
@@ -138,7 +162,7 @@ fn class(kind: &CqlType) -> String {
                 fields.iter().map(class).collect::<Vec<_>>().join(",")
             )
         }
-        CqlType::Custom(class) => class.clone(),
+        CqlType::Custom(class) => class.to_string(),
         native => {
             let name = NATIVE
                 .iter()
@@ -157,13 +181,13 @@ pub fn read_type(reader: &mut Reader<'_>) -> Result<CqlType, Malformed> {
 
 fn read_nested(reader: &mut Reader<'_>, depth: usize) -> Result<CqlType, Malformed> {
     let depth = depth.checked_sub(1).ok_or(Malformed("a type nests too deep"))?;
-    let nested = |reader: &mut Reader<'_>| read_nested(reader, depth).map(Box::new);
+    let nested = |reader: &mut Reader<'_>| read_nested(reader, depth).map(Arc::new);
     Ok(match reader.short()? {
-        CUSTOM => CqlType::Custom(reader.string()?.to_owned()),
+        CUSTOM => CqlType::Custom(reader.string()?.into()),
         LIST => CqlType::List(nested(reader)?),
         SET => CqlType::Set(nested(reader)?),
         MAP => CqlType::Map(nested(reader)?, nested(reader)?),
-        TUPLE => CqlType::Tuple(reader.many(|reader| read_nested(reader, depth))?),
+        TUPLE => CqlType::Tuple(reader.many(|reader| read_nested(reader, depth))?.into()),
         USER_TYPE => {
             reader.string()?;
             let name = reader.string()?.to_owned();
@@ -221,7 +245,7 @@ fn write_value(writer: &mut Writer, value: &Value, kind: &CqlType) -> Result<(),
         (CqlType::Tuple(kinds), Value::List(fields)) if kinds.len() == fields.len() => {
             fields
                 .iter()
-                .zip(kinds)
+                .zip(kinds.iter())
                 .try_for_each(|(field, kind)| write_element(writer, field, kind))?;
             writer
         }

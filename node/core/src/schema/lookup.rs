@@ -383,7 +383,7 @@ fn column(name: &str, cells: &Cells) -> Column {
 }
 
 fn kind_of(text: &str) -> CqlType {
-    text.parse().unwrap_or_else(|_| CqlType::Custom(text.to_owned()))
+    text.parse().unwrap_or_else(|_| CqlType::Custom(text.into()))
 }
 
 fn plain(value: Option<Value>) -> String {

@@ -131,6 +131,11 @@ impl Writer {
         self.bytes
     }
 
+    /// The number of bytes so far.
+    pub const fn written(&self) -> usize {
+        self.bytes.len()
+    }
+
     /// Appends the bytes without a length.
     pub fn raw(&mut self, bytes: &[u8]) -> &mut Self {
         self.bytes.extend_from_slice(bytes);

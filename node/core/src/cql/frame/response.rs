@@ -249,21 +249,21 @@ mod has {
 }
 
 impl Response {
-    /// The complete frame. If a value does not fit the type of its column, the frame contains a
-    /// server error.
+    /// The complete frame. If the description of the columns is too long, or a value does not fit
+    /// the type of its column, the frame contains an error.
     pub fn write(&self, to: &ReplyTo) -> Vec<u8> {
         let mut body = Writer::default();
         match self.write_body(&mut body, to.version) {
             Ok(opcode) => to.frame(opcode, &body.finish()),
             Err(error) => {
                 let mut body = Writer::default();
-                ErrorBody::Cql(CqlError::Server(error.to_string())).write(&mut body);
+                ErrorBody::Cql(error).write(&mut body);
                 to.frame(opcodes::ERROR, &body.finish())
             }
         }
     }
 
-    fn write_body(&self, body: &mut Writer, version: u8) -> Result<u8, Malformed> {
+    fn write_body(&self, body: &mut Writer, version: u8) -> Result<u8, CqlError> {
         match self {
             Self::Error(error) => error.write(body),
             Self::Ready => {}
@@ -286,7 +286,7 @@ impl Response {
             Self::SetKeyspace(keyspace) => {
                 body.int(kinds::SET_KEYSPACE).string(keyspace);
             }
-            Self::Prepared(prepared) => prepared.write(body.int(kinds::PREPARED), version),
+            Self::Prepared(prepared) => prepared.write(body.int(kinds::PREPARED), version)?,
             Self::SchemaChange(event) => write_schema(body.int(kinds::SCHEMA_CHANGE), event),
             Self::Event(event) => event.write(body),
         }
@@ -307,7 +307,7 @@ impl Response {
 }
 
 impl RowsBody {
-    fn write(&self, body: &mut Writer) -> Result<(), Malformed> {
+    fn write(&self, body: &mut Writer) -> Result<(), CqlError> {
         let Self { set, paging_state, skip_metadata, user_types } = self;
         let more = if paging_state.is_some() { has::MORE_PAGES } else { 0 };
         let table = if *skip_metadata { has::NO_METADATA } else { has::GLOBAL_TABLE };
@@ -317,12 +317,13 @@ impl RowsBody {
         }
         if !skip_metadata {
             body.string(&set.keyspace).string(&set.table);
-            write_columns(body, &set.keyspace, &set.columns, user_types);
+            write_columns(body, &set.keyspace, &set.columns, user_types)?;
         }
         body.count(set.rows.len());
         for row in &set.rows {
             for (cell, (_, kind)) in row.iter().zip(&set.columns) {
-                let bytes = cell.as_ref().map(|value| wire::encode(value, kind)).transpose()?;
+                let bytes = cell.as_ref().map(|value| wire::encode(value, kind)).transpose();
+                let bytes = bytes.map_err(|error| CqlError::Server(error.to_string()))?;
                 body.bytes(bytes.as_deref());
             }
         }
@@ -356,7 +357,7 @@ impl RowsBody {
 }
 
 impl PreparedBody {
-    fn write(&self, body: &mut Writer, version: u8) {
+    fn write(&self, body: &mut Writer, version: u8) -> Result<(), CqlError> {
         body.short_bytes(&self.id).int(has::GLOBAL_TABLE).count(self.markers.len());
         if has_key_markers(version) {
             body.count(self.key_markers.len());
@@ -365,7 +366,7 @@ impl PreparedBody {
             });
         }
         body.string(&self.keyspace).string(&self.table);
-        write_columns(body, &self.keyspace, &self.markers, &self.user_types);
+        write_columns(body, &self.keyspace, &self.markers, &self.user_types)?;
         match &self.columns {
             None => {
                 body.int(has::NO_METADATA).int(0);
@@ -375,9 +376,10 @@ impl PreparedBody {
                     .count(columns.len())
                     .string(&self.keyspace)
                     .string(&self.table);
-                write_columns(body, &self.keyspace, columns, &self.user_types);
+                write_columns(body, &self.keyspace, columns, &self.user_types)?;
             }
         }
+        Ok(())
     }
 
     fn read(reader: &mut Reader<'_>, version: u8) -> Result<Self, Malformed> {
@@ -414,11 +416,12 @@ fn write_columns(
     keyspace: &str,
     columns: &[(String, CqlType)],
     user_types: &UserTypes,
-) {
+) -> Result<(), CqlError> {
     for (name, kind) in columns {
         body.string(name);
-        wire::write_type(body, kind, keyspace, user_types);
+        wire::write_type(body, kind, keyspace, user_types)?;
     }
+    Ok(())
 }
 
 /// Keyspace, table and columns.

@@ -250,7 +250,8 @@ fn user_types_show_their_fields_if_known() {
         &kind,
         "ks",
         &[("u".to_owned(), vec![("f".to_owned(), CqlType::Int)])].into(),
-    );
+    )
+    .unwrap();
     assert_eq!(crate::cql::wire::read_type(&mut Reader::new(&writer.finish())).unwrap(), kind);
     let mut writer = Writer::default();
     crate::cql::wire::write_type(
@@ -258,8 +259,21 @@ fn user_types_show_their_fields_if_known() {
         &kind,
         "ks",
         &[("u".to_owned(), vec![("f".to_owned(), kind.clone())])].into(),
-    );
+    )
+    .unwrap();
     assert!(!writer.finish().is_empty(), "a type within itself ends");
+}
+
+#[test]
+fn a_large_user_type_cannot_be_repeated_without_end() {
+    let fields = (0..900).map(|number| (format!("{number:500}"), CqlType::Int));
+    let user_types = [("u".to_owned(), fields.collect())].into();
+    let columns = vec![("v".to_owned(), CqlType::UserType("u".to_owned())); 800];
+    let set = ResultSet { columns, ..ResultSet::default() };
+
+    let rows = Response::Rows(RowsBody { set, user_types, ..RowsBody::default() });
+    let frame = rows.write(&ReplyTo::no_request(VERSION));
+    assert!(String::from_utf8_lossy(&frame).contains("take more than 8 MiB, which is the limit"));
 }
 
 proptest! {

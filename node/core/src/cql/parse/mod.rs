@@ -19,7 +19,7 @@ mod words;
 
 use super::{
     ast::{Statement, Term},
-    lexer::{self, Token},
+    lexer::{self, Kind, Token},
     reply::CqlError,
 };
 use winnow::{
@@ -119,9 +119,27 @@ pub fn parse(text: &str) -> Result<Statement, CqlError> {
 pub fn prepare(text: &str) -> Result<Prepared, CqlError> {
     let syntax = |failure: Failure| CqlError::Syntax(failure.message(text));
     let tokens = lexer::tokens(text).map_err(syntax)?;
+    if let Some(name) = tokens.list.iter().find(|token| is_long_name(token)) {
+        return Err(syntax(
+            Failure::at(name.offset).because("a name may have at most 1,024 bytes"),
+        ));
+    }
+
     let mut input = TokenSlice::new(&tokens.list);
     let statement = whole(statement).parse_next(&mut input).map_err(syntax)?;
     Ok(Prepared { statement, markers: tokens.markers, tokens: tokens.list.len() })
+}
+
+/// The maximum length in bytes of a name in a statement. Each marker has a copy of its column's name.
+const NAME_BYTES_MAX: usize = 1024;
+
+fn is_long_name(token: &Token<'_>) -> bool {
+    let quotes = match token.kind {
+        Kind::Word => 0,
+        Kind::Quoted | Kind::Bind(_) => 2,
+        _ => return false,
+    };
+    token.text.len() > NAME_BYTES_MAX + quotes
 }
 
 /// Parses a text that is one term.

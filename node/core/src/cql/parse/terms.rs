@@ -4,7 +4,7 @@
 use super::{Failure, Input, Parsed, types, words};
 use crate::cql::{
     ast::{Options, Term},
-    lexer::{Kind, bind_name, unquote},
+    lexer::{Kind, unquote},
 };
 use std::collections::BTreeSet;
 use winnow::{Parser, error::ParserError, stream::Stream};
@@ -36,7 +36,6 @@ fn constant(kind: Kind, text: &str) -> Option<Term> {
         Kind::Uuid => Term::Uuid(text.parse().ok()?),
         Kind::Blob => Term::Blob(hex(text.get(2..)?)?),
         Kind::Bind(number) => Term::Bind(number),
-        Kind::NamedBind => Term::NamedBind(bind_name(text)),
         _ => return None,
     })
 }

@@ -8,7 +8,7 @@ use crate::{
     },
     value::{CqlType, UnknownType},
 };
-use std::str::FromStr;
+use std::{str::FromStr, sync::Arc};
 use winnow::{Parser, error::ParserError, stream::TokenSlice};
 
 /// The parts of the grammar that differ between a statement and a stored type. The schema may have
@@ -33,7 +33,9 @@ pub(super) fn cql_type(input: &mut Input<'_>) -> Parsed<CqlType> {
 
 fn any_type(input: &mut Input<'_>, origin: Origin) -> Parsed<CqlType> {
     match words::peek(input) {
-        Some(token) if token.kind == Kind::Text => (origin.class)(input).map(CqlType::Custom),
+        Some(token) if token.kind == Kind::Text => {
+            Ok(CqlType::Custom((origin.class)(input)?.into()))
+        }
         Some(token) if token.kind == Kind::Quoted => user_type(input, origin),
         Some(token) if words::symbol_ahead(input, 1, "<") => {
             let word = token.text.to_ascii_lowercase();
@@ -86,14 +88,14 @@ fn generic(input: &mut Input<'_>, word: &str, origin: Origin) -> Parsed<CqlType>
     words::symbol(input, "<")?;
     let inner = |input: &mut Input<'_>| any_type(input, origin);
     let parsed = match word {
-        "list" => CqlType::List(Box::new(inner(input)?)),
-        "set" => CqlType::Set(Box::new(inner(input)?)),
-        "frozen" => CqlType::Frozen(Box::new(freezable(inner(input)?, start)?)),
-        "tuple" => CqlType::Tuple(words::list(input, inner)?),
+        "list" => CqlType::List(Arc::new(inner(input)?)),
+        "set" => CqlType::Set(Arc::new(inner(input)?)),
+        "frozen" => CqlType::Frozen(Arc::new(freezable(inner(input)?, start)?)),
+        "tuple" => CqlType::Tuple(words::list(input, inner)?.into()),
         "map" => {
             let key = inner(input)?;
             words::symbol(input, ",")?;
-            CqlType::Map(Box::new(key), Box::new(inner(input)?))
+            CqlType::Map(Arc::new(key), Arc::new(inner(input)?))
         }
         _ => vector(input, origin)?,
     };
@@ -122,7 +124,7 @@ fn vector(input: &mut Input<'_>, origin: Origin) -> Parsed<CqlType> {
     words::symbol(input, ",")?;
     let before = *input;
     match words::token(input, Kind::Number)?.parse() {
-        Ok(dimension) if dimension > 0 => Ok(CqlType::Vector(Box::new(element), dimension)),
+        Ok(dimension) if dimension > 0 => Ok(CqlType::Vector(Arc::new(element), dimension)),
         _ => words::fail(&before),
     }
 }

@@ -20,7 +20,7 @@ fn table() -> TableData {
         columns: vec![
             column("a", CqlType::Text, ColumnRole::PartitionKey),
             column("b", CqlType::Int, ColumnRole::Clustering { descending: false }),
-            column("Tags", CqlType::Set(Box::new(CqlType::Text)), ColumnRole::Regular),
+            column("Tags", CqlType::Set(CqlType::Text.into()), ColumnRole::Regular),
         ],
         user_types: UserTypes::new(),
         rows: vec![row("x", 1, Some("red")), row("x", 2, None), row("y", 1, Some("blue"))],

@@ -91,7 +91,7 @@ impl<'a> Comparison<'a> {
     /// The types of the fields of a tuple or a user type.
     fn fields(&self, kind: &CqlType) -> Option<Vec<CqlType>> {
         match kind {
-            CqlType::Tuple(fields) => Some(fields.clone()),
+            CqlType::Tuple(fields) => Some(fields.to_vec()),
             CqlType::UserType(name) => {
                 let fields = self.schema.user_type(self.keyspace, name)?;
                 Some(fields.into_iter().map(|(_, kind)| kind).collect())

@@ -366,8 +366,6 @@ fn literal(term: &Term) -> String {
         Term::Tuple(elements) => format!("({})", list(elements)),
         Term::Call(name, arguments) => format!("{name}({})", list(arguments)),
         // Options cannot contain bound values.
-        Term::Null | Term::Bind(_) | Term::NamedBind(_) | Term::Bound(_) | Term::Spread(_) => {
-            "null".to_owned()
-        }
+        Term::Null | Term::Bind(_) | Term::Bound(_) | Term::Spread(_) => "null".to_owned(),
     }
 }

@@ -4,12 +4,13 @@ use super::{Draft, Outcome, compatible::Comparison, invalid, table};
 use crate::{
     cql::{
         ast::{AlterType, CreateType, Drop, TypeChange},
+        lexer,
         reply::{CqlError, SchemaChange, SchemaTarget},
     },
     schema::{Column, ColumnRole, Index, SchemaTable, Table},
     value::{CqlType, Value},
 };
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::Arc};
 
 type Fields = Vec<(String, CqlType)>;
 
@@ -132,10 +133,16 @@ pub(super) fn drop(mut draft: Draft, drop: &Drop) -> Outcome {
     Ok(Some(draft.done(SchemaChange::Dropped, SchemaTarget::Type, &keyspace, name)))
 }
 
-/// The maximum length in bytes of a dropped column's type name. The length is measured after any
-/// dropped user types in that name have been replaced by tuples. A longer type is stored as `blob`,
-/// which accepts every value.
-const DROPPED_TYPE_MAX: usize = 10_000;
+/// The maximum length in bytes of the text of a type.
+const TYPE_TEXT_MAX: usize = 10_000;
+
+/// Whether the schema can store the type, and a statement can name it again. The stored text has a
+/// `frozen<…>` around each tuple, so it may nest deeper than the statement did.
+fn is_storable(kind: &CqlType) -> bool {
+    let text = kind.to_string();
+    // In a statement, the type stands within the parentheses of the columns.
+    text.len() <= TYPE_TEXT_MAX && lexer::is_within_limits(&format!("({text})"))
+}
 
 /// Replaces the given user type with a tuple in the types of all dropped columns. The schema keeps
 /// a record of each dropped column, which must stay readable after the user type is dropped.
@@ -144,11 +151,10 @@ fn replace_in_dropped_columns(draft: &mut Draft, keyspace: &str, name: &str) {
     for table in tables {
         for dropped in draft.schema.dropped_columns(keyspace, &table) {
             if mentions(&dropped.kind, name) {
-                let kind = without_type(draft, keyspace, name, &dropped.kind).to_string();
+                let kind = without_type(draft, keyspace, name, &dropped.kind);
                 // If user types contain each other several times, the text grows with each dropped
-                // type.
-                let is_long = kind.len() > DROPPED_TYPE_MAX;
-                let kind = if is_long { CqlType::Blob.to_string() } else { kind };
+                // type. A blob accepts every value.
+                let kind = if is_storable(&kind) { kind } else { CqlType::Blob }.to_string();
                 let key = [keyspace, &table, &dropped.name];
                 draft.put(SchemaTable::DroppedColumns, key, "type", Value::Text(kind));
             }
@@ -158,24 +164,24 @@ fn replace_in_dropped_columns(draft: &mut Draft, keyspace: &str, name: &str) {
 
 /// The type, with a tuple in place of the user type `name`.
 fn without_type(draft: &Draft, keyspace: &str, name: &str, kind: &CqlType) -> CqlType {
-    let boxed = |kind: &CqlType| Box::new(without_type(draft, keyspace, name, kind));
+    let shared = |kind: &CqlType| Arc::new(without_type(draft, keyspace, name, kind));
     match kind {
         CqlType::UserType(user_type) if user_type == name => {
             let fields = draft.schema.user_type(keyspace, name).unwrap_or_default();
             let fields = fields.iter().map(|(_, kind)| freeze(kind)).collect();
-            CqlType::Frozen(Box::new(CqlType::Tuple(fields)))
+            CqlType::Frozen(Arc::new(CqlType::Tuple(fields)))
         }
-        CqlType::List(element) => CqlType::List(boxed(element)),
-        CqlType::Set(element) => CqlType::Set(boxed(element)),
-        CqlType::Map(key, value) => CqlType::Map(boxed(key), boxed(value)),
-        CqlType::Vector(element, length) => CqlType::Vector(boxed(element), *length),
+        CqlType::List(element) => CqlType::List(shared(element)),
+        CqlType::Set(element) => CqlType::Set(shared(element)),
+        CqlType::Map(key, value) => CqlType::Map(shared(key), shared(value)),
+        CqlType::Vector(element, length) => CqlType::Vector(shared(element), *length),
         CqlType::Tuple(fields) => {
             let fields = fields.iter().map(|field| without_type(draft, keyspace, name, field));
             CqlType::Tuple(fields.collect())
         }
         CqlType::Frozen(inner) => match without_type(draft, keyspace, name, inner) {
             frozen @ CqlType::Frozen(_) => frozen,
-            inner => CqlType::Frozen(Box::new(inner)),
+            inner => CqlType::Frozen(Arc::new(inner)),
         },
         other => other.clone(),
     }
@@ -359,13 +365,13 @@ pub(super) fn resolve(draft: &Draft, keyspace: &str, kind: &CqlType) -> Result<C
             invalid("Counters are not allowed inside tuples")
         }
         CqlType::Tuple(fields) => {
-            let fields: Result<Vec<_>, _> =
+            let fields: Result<_, _> =
                 fields.iter().map(|field| resolve(field).map(|field| freeze(&field))).collect();
-            Ok(CqlType::Frozen(Box::new(CqlType::Tuple(fields?))))
+            Ok(CqlType::Frozen(Arc::new(CqlType::Tuple(fields?))))
         }
         CqlType::Vector(_, 0) => invalid("vectors may only have positive dimensions; given 0"),
         CqlType::Vector(element, length) => {
-            Ok(CqlType::Vector(Box::new(freeze(&resolve(element)?)), *length))
+            Ok(CqlType::Vector(Arc::new(freeze(&resolve(element)?)), *length))
         }
         CqlType::List(element) | CqlType::Set(element) if **element == CqlType::Counter => {
             counters_inside(kind)
@@ -379,10 +385,10 @@ pub(super) fn resolve(draft: &Draft, keyspace: &str, kind: &CqlType) -> Result<C
         CqlType::Set(element) if **element == CqlType::Duration => {
             invalid(format!("Durations are not allowed inside sets: {kind}"))
         }
-        CqlType::List(element) => Ok(CqlType::List(Box::new(resolve(element)?))),
-        CqlType::Set(element) => Ok(CqlType::Set(Box::new(resolve(element)?))),
+        CqlType::List(element) => Ok(CqlType::List(Arc::new(resolve(element)?))),
+        CqlType::Set(element) => Ok(CqlType::Set(Arc::new(resolve(element)?))),
         CqlType::Map(key, value) => {
-            Ok(CqlType::Map(Box::new(resolve(key)?), Box::new(resolve(value)?)))
+            Ok(CqlType::Map(Arc::new(resolve(key)?), Arc::new(resolve(value)?)))
         }
         other => Ok(other.clone()),
     }
@@ -403,15 +409,15 @@ fn frozen(kind: &CqlType) -> Result<CqlType, CqlError> {
 
 /// The type, with every part frozen that can be frozen.
 fn freeze(kind: &CqlType) -> CqlType {
-    let boxed = |kind: &CqlType| Box::new(freeze(kind));
+    let shared = |kind: &CqlType| Arc::new(freeze(kind));
     let inner = match kind {
-        CqlType::List(element) => CqlType::List(boxed(element)),
-        CqlType::Set(element) => CqlType::Set(boxed(element)),
-        CqlType::Map(key, value) => CqlType::Map(boxed(key), boxed(value)),
+        CqlType::List(element) => CqlType::List(shared(element)),
+        CqlType::Set(element) => CqlType::Set(shared(element)),
+        CqlType::Map(key, value) => CqlType::Map(shared(key), shared(value)),
         CqlType::UserType(name) => CqlType::UserType(name.clone()),
         other => return other.clone(),
     };
-    CqlType::Frozen(Box::new(inner))
+    CqlType::Frozen(Arc::new(inner))
 }
 
 /// The type of a column as it is stored. Fails if a collection contains an unfrozen type.
@@ -421,6 +427,14 @@ pub(super) fn of_column(
     kind: &CqlType,
 ) -> Result<CqlType, CqlError> {
     let kind = resolve(draft, keyspace, kind)?;
+    if !is_storable(&kind) {
+        return invalid(format!(
+            "A type may have at most {TYPE_TEXT_MAX} characters and {} levels, with the frozen<> \
+             around each tuple and its parts. Give some of its parts a name with CREATE TYPE",
+            lexer::NESTING_MAX - 1
+        ));
+    }
+
     let parts: &[&CqlType] = match &kind {
         CqlType::List(element) | CqlType::Set(element) => &[element],
         CqlType::Map(key, value) => &[key, value],

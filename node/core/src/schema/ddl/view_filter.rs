@@ -112,7 +112,7 @@ fn check_relation(base: &Table, relation: &Relation) -> Result<(), CqlError> {
 
 fn has_marker(term: &Term) -> bool {
     match term {
-        Term::Bind(_) | Term::NamedBind(_) => true,
+        Term::Bind(_) => true,
         Term::Spread(inner) => has_marker(inner),
         Term::List(terms) | Term::Set(terms) | Term::Tuple(terms) | Term::Call(_, terms) => {
             terms.iter().any(has_marker)
