@@ -373,9 +373,9 @@ async fn of_large_statements_no_more_are_taken_in_at_a_time_than_there_is_room_f
 }
 
 #[tokio::test]
-async fn who_announces_a_large_statement_and_does_not_send_it_gives_its_room_back() {
+async fn stalled_large_frames_hold_no_usual_statement_and_give_their_memory_back() {
     let (address, _, may_answer) = start_held().await;
-    may_answer.add_permits(1);
+    may_answer.add_permits(2);
     let mut slow = Vec::new();
     for _ in 0..4 {
         let mut socket = connect(address).await;
@@ -383,14 +383,42 @@ async fn who_announces_a_large_statement_and_does_not_send_it_gives_its_room_bac
         slow.push(socket);
     }
     let mut other = connect(address).await;
-    // The clock is paused: from here on a timer fires as soon as all tasks are idle.
-    tokio::time::pause();
     let begin = tokio::time::Instant::now();
     assert!(matches!(exchange(&mut other, &padded(64 * 1024)).await.1, Response::Void));
-    assert!(begin.elapsed() >= Duration::from_secs(29), "{:?}", begin.elapsed());
+    assert!(begin.elapsed() < Duration::from_secs(9), "{:?}", begin.elapsed());
+
+    let (_, refusal) = exchange(&mut other, &padded(1024 * 1024)).await;
+    assert!(matches!(refusal, Response::Error(ErrorBody::Cql(CqlError::Overloaded(_)))));
+
+    // While the clock is paused, a timer fires as soon as all tasks are idle.
+    tokio::time::pause();
     for mut socket in slow {
         assert_eq!(socket.read(&mut [0; 1]).await.unwrap(), 0);
     }
+    tokio::time::resume();
+    assert!(matches!(exchange(&mut other, &padded(1024 * 1024)).await.1, Response::Void));
+}
+
+#[tokio::test]
+async fn connections_share_a_limit_of_requests_and_a_new_one_is_still_served() {
+    let (address, come, _may_answer) = start_held().await;
+    let text = "DROP TABLE ks.t".to_owned();
+    let change = Request::Query { text, parameters: Parameters::default() };
+    let changes: Vec<u8> = (1..=1000).flat_map(|stream| change.write(stream)).collect();
+    let mut flooding = Vec::new();
+    for _ in 0..6 {
+        let mut socket = connect(address).await;
+        socket.write_all(&changes).await.unwrap();
+        flooding.push(socket);
+    }
+
+    let limit = 4096 + 6 * 2;
+    while come.load(Ordering::Relaxed) < limit {
+        tokio::time::sleep(Duration::from_millis(1)).await;
+    }
+    let (_, small) = exchange(&mut connect(address).await, &Request::Options.write(1)).await;
+    assert!(matches!(small, Response::Supported(_)), "{small:?}");
+    assert_eq!(come.load(Ordering::Relaxed), limit);
 }
 
 /// Returns the kind of timer of a socket, as in `/proc/net/tcp`: 2 is the keep-alive timer.

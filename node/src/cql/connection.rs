@@ -3,7 +3,7 @@
 
 use super::{
     ANSWERS_QUEUED_MAX, Backend, Counts, CqlServer, DRAIN_MAX, GREETING_MAX,
-    HANDSHAKE_REQUESTS_MAX, IN_FLIGHT_MAX, WRITE_MAX, WRITTEN_BYTES,
+    HANDSHAKE_REQUESTS_MAX, IN_FLIGHT_MAX, OWN_REQUESTS, WRITE_MAX, WRITTEN_BYTES,
     answers::{Share, Taken},
     codec::FrameError,
     handshake::{Handshake, Outcome},
@@ -15,8 +15,8 @@ use super::{
 };
 use futures::{StreamExt, future::OptionFuture, stream::BoxStream};
 use group0_core::cql::frame::{
-    ErrorBody, Event, HEADER_LEN, Header, ReplyTo, Request, Response, VERSION, VERSIONS, flags,
-    unsupported_version,
+    ErrorBody, Event, HEADER_LEN, Header, Malformed, ReplyTo, Request, Response, VERSION, VERSIONS,
+    flags, unsupported_version,
 };
 use std::{
     io,
@@ -26,7 +26,7 @@ use std::{
 };
 use tokio::{
     io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter},
-    sync::{broadcast, mpsc},
+    sync::{OwnedSemaphorePermit, Semaphore, broadcast, mpsc},
     task::JoinSet,
     time,
 };
@@ -39,11 +39,12 @@ const CONNECTION_STREAM: i16 = 0;
 
 /// An uncompressed frame that is waiting to be written. A large frame holds a memory reservation.
 /// If the frame answers a read, it holds one of the connection's permits for concurrent reads. The
-/// reservation and the permit are released after the frame is written.
+/// reservation and the permits are released after the frame is written.
 struct Outgoing {
     frame: Vec<u8>,
     _taken: Option<Taken>,
     _read: Option<Read>,
+    _request: Option<OwnedSemaphorePermit>,
 }
 
 /// Serves a connection until either side ends it.
@@ -68,6 +69,7 @@ pub(super) async fn run<B: Backend>(
         server,
         answers,
         tasks: JoinSet::new(),
+        own_requests: Arc::new(Semaphore::new(OWN_REQUESTS)),
     };
     let mut reader = pin!(connection.run(handshake, start, shutdown));
     tokio::select! {
@@ -97,7 +99,7 @@ async fn try_write_all(
     compression: &Chosen,
 ) -> io::Result<()> {
     let mut write = BufWriter::new(write);
-    while let Some(Outgoing { frame, _taken, _read }) = queue.recv().await {
+    while let Some(Outgoing { frame, _taken, _read, _request }) = queue.recv().await {
         let frame = match compression.get() {
             Some(compression) => compression.pack(frame),
             None => frame,
@@ -124,6 +126,7 @@ struct Connection<B> {
     server: Arc<CqlServer<B>>,
     answers: mpsc::Sender<Outgoing>,
     tasks: JoinSet<()>,
+    own_requests: Arc<Semaphore>,
 }
 
 /// Whether to keep the connection open and read further frames.
@@ -216,7 +219,8 @@ impl<B: Backend> Connection<B> {
     ) -> Next {
         match self.request(received).await {
             Ok(incoming) => {
-                self.start(session, incoming);
+                let permit = self.server.load.request(&self.own_requests).await;
+                self.start(session, incoming, permit);
                 Next::Go
             }
             Err(next) => next,
@@ -238,16 +242,20 @@ impl<B: Backend> Connection<B> {
         }
 
         self.version = header.version;
-        match body.and_then(|body| Request::read(&header, &body)) {
+        let malformed = |reason: Malformed| ErrorBody::Protocol(reason.to_string());
+        match body.and_then(|body| Request::read(&header, &body).map_err(malformed)) {
             Ok(request) => Ok(Incoming { header, request, room }),
-            Err(reason) => {
-                Err(self.refuse(header.stream, ErrorBody::Protocol(reason.to_string())).await)
-            }
+            Err(error) => Err(self.refuse(header.stream, error).await),
         }
     }
 
     /// Answers `request` in its own task, so that other requests do not wait for it.
-    fn start(&mut self, session: &Arc<Session<B>>, incoming: Incoming) {
+    fn start(
+        &mut self,
+        session: &Arc<Session<B>>,
+        incoming: Incoming,
+        permit: Option<OwnedSemaphorePermit>,
+    ) {
         let Incoming { header, request, room } = incoming;
         if matches!(request, Request::Register(_)) && self.events.is_none() {
             self.events = Some(self.server.backend.events());
@@ -286,7 +294,8 @@ impl<B: Backend> Connection<B> {
                 server.traces.end(trace, begin.elapsed());
             }
             drop(room);
-            let _ = answers.send(Outgoing { frame, _taken: taken, _read: read }).await;
+            let outgoing = Outgoing { frame, _taken: taken, _read: read, _request: permit };
+            let _ = answers.send(outgoing).await;
         });
     }
 
@@ -297,7 +306,8 @@ impl<B: Backend> Connection<B> {
     }
 
     async fn send(&mut self, frame: Vec<u8>) -> Next {
-        match self.answers.send(Outgoing { frame, _taken: None, _read: None }).await {
+        match self.answers.send(Outgoing { frame, _taken: None, _read: None, _request: None }).await
+        {
             Ok(()) => Next::Go,
             Err(_) => Next::Stop,
         }

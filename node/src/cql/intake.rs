@@ -1,18 +1,22 @@
-//! Receives the frames of one CQL client, and decompresses their bodies. Large frames from all
-//! clients share one memory limit. The node reserves memory within this limit before it reads and
-//! decompresses the body of a large frame.
+//! Receives the frames of one CQL client, and decompresses their bodies. The node reserves memory
+//! before it reads a body that is not small. All clients share that memory, so a frame has a time
+//! limit for its wait, and one for its body.
 
 use super::{
-    BODY_TIME_MAX, HANDSHAKE_BODY_MAX, HANDSHAKE_BYTES_MAX, LARGE_BYTES_MAX, SMALL_FRAME_MAX,
+    BODY_TIME_MAX, HANDSHAKE_BODY_MAX, HANDSHAKE_BYTES_MAX, LARGE_BYTES_MAX, MEDIUM_BYTES_MAX,
+    MEDIUM_FRAME_MAX, ROOM_WAIT_MAX, SMALL_FRAME_MAX,
     codec::{Frame, FrameDecoder, FrameError, head},
     compression::Compression,
     places::Start,
 };
-use bytes::{Bytes, BytesMut};
+use bytes::{Buf, Bytes, BytesMut};
 use futures::{StreamExt, TryStreamExt, stream, stream::BoxStream};
-use group0_core::cql::frame::{BODY_MAX, Header, Malformed, flags};
+use group0_core::cql::{
+    frame::{BODY_MAX, ErrorBody, HEADER_LEN, Header, Malformed, flags},
+    reply::CqlError,
+};
 use std::{
-    io, mem,
+    io,
     sync::{Arc, OnceLock},
 };
 use tokio::{
@@ -22,36 +26,43 @@ use tokio::{
 };
 use tokio_util::codec::{Decoder, FramedRead};
 
-/// Reserved memory: the part of [`super::LARGE_BYTES_MAX`] that a large frame occupies until its
-/// request is answered.
+/// The memory that a frame occupies until its request is answered.
 pub(super) type Room = OwnedSemaphorePermit;
 
 /// The compression that a client has chosen. Empty until then.
 pub(super) type Chosen = Arc<OnceLock<Compression>>;
 
-/// The limits for the frames of all connections in one stage.
-#[derive(Clone, Debug)]
-struct Allowance {
-    /// The maximum size of a body in bytes, also after decompression.
-    body_max: usize,
-    /// The memory that large frames share.
-    room: Arc<Semaphore>,
-}
-
-/// The limits before and after the handshake. Clones share the memory.
+/// The memory that the frames of all connections share, with a permit for each byte.
 #[derive(Clone, Debug)]
 pub(super) struct Allowances {
-    handshake: Allowance,
-    session: Allowance,
+    handshake: Arc<Semaphore>,
+    medium: Arc<Semaphore>,
+    large: Arc<Semaphore>,
 }
 
 impl Default for Allowances {
     fn default() -> Self {
-        let of = |body_max, bytes| Allowance { body_max, room: Arc::new(Semaphore::new(bytes)) };
+        let of = |bytes| Arc::new(Semaphore::new(bytes));
         Self {
-            handshake: of(HANDSHAKE_BODY_MAX, HANDSHAKE_BYTES_MAX),
-            session: of(BODY_MAX, LARGE_BYTES_MAX),
+            handshake: of(HANDSHAKE_BYTES_MAX),
+            medium: of(MEDIUM_BYTES_MAX),
+            large: of(LARGE_BYTES_MAX),
         }
+    }
+}
+
+impl Allowances {
+    /// Returns `None` if the memory did not become free in time.
+    async fn reserve(&self, bytes: usize, in_handshake: bool) -> Option<Room> {
+        let memory = if in_handshake {
+            &self.handshake
+        } else if bytes <= MEDIUM_FRAME_MAX {
+            &self.medium
+        } else {
+            &self.large
+        };
+        let room = memory.clone().acquire_many_owned(u32::try_from(bytes).ok()?);
+        time::timeout(ROOM_WAIT_MAX, room).await.ok()?.ok()
     }
 }
 
@@ -59,12 +70,15 @@ impl Default for Allowances {
 const TOO_LONG: Malformed =
     Malformed("the body is longer than 64 KiB before the handshake is complete");
 
+/// Both algorithms state the length of the decompressed body within this many bytes.
+const LENGTH_PREFIX_MAX: usize = 5;
+
 /// A received frame.
 pub(super) struct Received {
     pub header: Header,
-    /// The body without compression, or why it cannot be decompressed.
-    pub body: Result<Bytes, Malformed>,
-    /// The memory that is reserved for the body, if the body is large.
+    /// The body without compression, or why the frame is refused.
+    pub body: Result<Bytes, ErrorBody>,
+    /// `None` for a small body.
     pub room: Option<Room>,
 }
 
@@ -76,123 +90,152 @@ pub(super) fn frames(
     start: Arc<Start>,
     compression: Chosen,
 ) -> BoxStream<'static, Result<Received, FrameError>> {
-    let next = move |mut parts| {
-        let allowance = if start.is_done() { &allowances.session } else { &allowances.handshake };
-        let allowance = allowance.clone();
-        let compression = compression.clone();
-
-        async move {
-            let received = match receive(&mut parts, &allowance).await.transpose()? {
-                Ok((frame, taken)) => Ok(unpack(frame, taken, &allowance, compression.get()).await),
-                Err(error) => Err(error),
-            };
-            Some((received, parts))
-        }
-    };
-    stream::unfold(FramedRead::new(read, Announcing::default()), next).boxed()
+    let decoder = Parts { stage: Stage::Header, in_handshake: true, compression };
+    let parts = FramedRead::new(read, decoder);
+    stream::unfold((parts, allowances, start), async |(mut parts, allowances, start)| {
+        parts.decoder_mut().in_handshake = !start.is_done();
+        let received = receive(&mut parts, &allowances).await.transpose()?;
+        Some((received, (parts, allowances, start)))
+    })
+    .boxed()
 }
 
-/// Decompresses the body of a frame if it is compressed. `taken` is the memory that was reserved
-/// for a large frame and its decompressed body. For a small frame, no memory was reserved. If a
-/// small frame decompresses to a large body, this function first waits until memory can be
-/// reserved.
-async fn unpack(
-    Frame { header, body }: Frame,
-    mut taken: Option<Room>,
-    Allowance { body_max, room }: &Allowance,
-    compression: Option<&Compression>,
-) -> Received {
-    if header.flags & flags::COMPRESSION == 0 {
-        return Received { header, body: Ok(body), room: taken };
-    }
-    let Some(compression) = compression else {
-        let reason = Malformed("the body is compressed, but no compression was agreed on");
-        return Received { header, body: Err(reason), room: taken };
-    };
-    let length = compression.announced(&body).unwrap_or_default();
-    if length > *body_max {
-        return Received { header, body: Err(TOO_LONG), room: taken };
-    }
-    if taken.is_none() && length > SMALL_FRAME_MAX {
-        taken = room.clone().acquire_many_owned(permits(length)).await.ok();
-    }
-    let body = compression.decompress(&body).map(Bytes::from);
-    // For a large frame, memory was reserved for the compressed body and for the longest possible
-    // decompressed body. Release what the actual decompressed body does not need.
-    if let Some(taken) = &mut taken {
-        drop(taken.split(taken.num_permits().saturating_sub(length)));
-    }
-    Received { header, body, room: taken }
-}
-
-fn permits(bytes: usize) -> u32 {
-    u32::try_from(bytes).unwrap_or(u32::MAX)
-}
-
-/// Receives the next frame of a client. The body of a large frame must arrive within
-/// [`BODY_TIME_MAX`], because the frame meanwhile occupies memory that all clients share.
 async fn receive(
-    parts: &mut FramedRead<impl AsyncRead + Unpin, Announcing>,
-    Allowance { body_max, room }: &Allowance,
-) -> Result<Option<(Frame, Option<Room>)>, FrameError> {
-    parts.decoder_mut().body_max = *body_max;
-    match parts.try_next().await? {
-        None => Ok(None),
-        Some(Part::Whole(frame)) => Ok(Some((frame, None))),
-        Some(Part::Announced(bytes)) => {
-            let room = room.clone().acquire_many_owned(bytes).await.ok();
-            let part =
-                time::timeout(BODY_TIME_MAX, parts.try_next()).await.map_err(io::Error::from)??;
-            Ok(part.and_then(Part::whole).map(|frame| (frame, room)))
-        }
+    parts: &mut FramedRead<impl AsyncRead + Unpin, Parts>,
+    allowances: &Allowances,
+) -> Result<Option<Received>, FrameError> {
+    let mut part = parts.try_next().await?;
+    let mut room = None;
+
+    if let Some(Part::Announced { header, bytes }) = part {
+        room = allowances.reserve(bytes, parts.decoder().in_handshake).await;
+        parts.decoder_mut().stage = match room {
+            Some(_) => Stage::Body,
+            None => Stage::Skip { header, left: HEADER_LEN + header.length },
+        };
+        part = time::timeout(BODY_TIME_MAX, parts.try_next()).await.map_err(io::Error::from)??;
     }
+
+    Ok(match part {
+        Some(Part::Whole(Frame { header, body })) => {
+            let body = parts.decoder().decompressed(&header, body);
+            let body = body.map_err(|reason| ErrorBody::Protocol(reason.to_string()));
+            Some(Received { header, body, room })
+        }
+        Some(Part::Skipped(header)) => Some(Received { header, body: Err(no_room()), room }),
+        Some(Part::Announced { .. }) | None => None,
+    })
 }
 
-/// The output of the decoder. A large frame comes in two parts, a small frame in one.
+fn no_room() -> ErrorBody {
+    ErrorBody::Cql(CqlError::Overloaded(format!(
+        "other requests of this size have taken all memory for {} s. Try again later",
+        ROOM_WAIT_MAX.as_secs()
+    )))
+}
+
+/// The output of the decoder. A small frame comes in one part, any other in two.
 enum Part {
-    /// A large frame has begun, and its body needs this many bytes. The body is read when the next
-    /// part is requested.
-    Announced(u32),
-    /// A complete frame.
+    /// A frame has begun that needs this much memory. The caller sets the next [`Stage`].
+    Announced {
+        header: Header,
+        bytes: usize,
+    },
     Whole(Frame),
+    Skipped(Header),
 }
 
-impl Part {
-    fn whole(self) -> Option<Frame> {
-        match self {
-            Self::Announced(_) => None,
-            Self::Whole(frame) => Some(frame),
+/// What the decoder does next.
+enum Stage {
+    Header,
+    /// It reads a frame whose memory is reserved.
+    Body,
+    /// It discards the rest of a frame.
+    Skip {
+        header: Header,
+        left: usize,
+    },
+}
+
+struct Parts {
+    stage: Stage,
+    in_handshake: bool,
+    compression: Chosen,
+}
+
+impl Parts {
+    /// The maximum size of a body in bytes, also after decompression.
+    const fn body_max(&self) -> usize {
+        if self.in_handshake { HANDSHAKE_BODY_MAX } else { BODY_MAX }
+    }
+
+    /// The algorithm of a compressed body that begins with `prefix`, and its decompressed length.
+    fn packing(&self, prefix: &[u8]) -> Result<(Compression, usize), Malformed> {
+        let Some(compression) = self.compression.get() else {
+            return Err(Malformed("the body is compressed, but no compression was agreed on"));
+        };
+        let length = compression.announced(prefix)?;
+        if length > self.body_max() {
+            return Err(TOO_LONG);
         }
+        Ok((*compression, length))
+    }
+
+    fn decompressed(&self, header: &Header, body: Bytes) -> Result<Bytes, Malformed> {
+        if header.flags & flags::COMPRESSION == 0 {
+            return Ok(body);
+        }
+        let (compression, _) = self.packing(&body)?;
+        compression.decompress(&body).map(Bytes::from)
+    }
+
+    fn begin(&self, bytes: &mut BytesMut) -> Result<Option<Part>, FrameError> {
+        let Some(header) = head(bytes)? else { return Ok(None) };
+        if header.length > self.body_max() {
+            return Err(FrameError::Malformed { stream: header.stream, reason: TOO_LONG });
+        }
+
+        // The memory of both forms is reserved at once. In two steps, two frames could each wait
+        // for the other's.
+        let mut decompressed = 0;
+        if header.flags & flags::COMPRESSION != 0 {
+            let prefix = HEADER_LEN..HEADER_LEN + header.length.min(LENGTH_PREFIX_MAX);
+            let Some(prefix) = bytes.get(prefix) else { return Ok(None) };
+            // A body without a valid length is refused before it is decompressed.
+            decompressed = self.packing(prefix).map_or(0, |(_, length)| length);
+        }
+
+        if header.length.max(decompressed) > SMALL_FRAME_MAX {
+            return Ok(Some(Part::Announced { header, bytes: header.length + decompressed }));
+        }
+        Ok(FrameDecoder.decode(bytes)?.map(Part::Whole))
     }
 }
 
-#[derive(Default)]
-struct Announcing {
-    /// Whether `Part::Announced` was already returned for the next frame.
-    is_announced: bool,
-    /// The maximum size of the next body in bytes.
-    body_max: usize,
-}
-
-impl Decoder for Announcing {
+impl Decoder for Parts {
     type Item = Part;
     type Error = FrameError;
 
     fn decode(&mut self, bytes: &mut BytesMut) -> Result<Option<Part>, FrameError> {
-        let Some(header) = head(bytes)? else { return Ok(None) };
-        if header.length > self.body_max {
-            return Err(FrameError::Malformed { stream: header.stream, reason: TOO_LONG });
-        }
-        if header.length > SMALL_FRAME_MAX && !mem::replace(&mut self.is_announced, true) {
-            // The length of the decompressed body is unknown until the compressed body has arrived.
-            // So reserve the maximum now. Reserving in two steps could deadlock: two frames could
-            // each wait for the other's memory.
-            let decompressed =
-                if header.flags & flags::COMPRESSION == 0 { 0 } else { self.body_max };
-            return Ok(Some(Part::Announced(permits(header.length + decompressed))));
-        }
-        let frame = FrameDecoder.decode(bytes)?;
-        self.is_announced &= frame.is_none();
-        Ok(frame.map(Part::Whole))
+        let part = match &mut self.stage {
+            Stage::Header => return self.begin(bytes),
+            Stage::Body => {
+                let Some(frame) = FrameDecoder.decode(bytes)? else { return Ok(None) };
+                // The connection would otherwise keep the grown buffer for as long as it lives.
+                *bytes = BytesMut::from(&bytes[..]);
+                Part::Whole(frame)
+            }
+            Stage::Skip { header, left } => {
+                let skipped = bytes.len().min(*left);
+                bytes.advance(skipped);
+                *left -= skipped;
+                if *left > 0 {
+                    return Ok(None);
+                }
+                Part::Skipped(*header)
+            }
+        };
+        self.stage = Stage::Header;
+        Ok(Some(part))
     }
 }

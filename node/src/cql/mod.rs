@@ -11,6 +11,7 @@
 //! * `connection` passes each request to its session, and writes the answers
 //! * `handshake` starts a connection, and checks the password
 //! * `session` answers the later requests
+//! * `load` limits the requests that the node works on
 //! * `answers` limits the memory of the answers
 //! * `prepared` stores prepared statements
 //! * `roster` lists the open connections
@@ -24,6 +25,7 @@ mod compression;
 mod connection;
 mod handshake;
 mod intake;
+mod load;
 mod places;
 mod prepared;
 mod roster;
@@ -44,6 +46,23 @@ pub const CONNECTIONS_MAX: usize = 4096;
 /// reading from the connection until it has sent an answer.
 pub const IN_FLIGHT_MAX: usize = 1024;
 
+/// The number of unanswered requests that each connection may have, whatever the others do.
+const OWN_REQUESTS: usize = 2;
+
+/// The maximum number of further unanswered requests of all connections. At this limit, the node
+/// stops reading from each connection that has [`OWN_REQUESTS`].
+const SHARED_REQUESTS_MAX: usize = 4096;
+
+/// The memory of a parsed statement for each token of its text, in bytes.
+const TOKEN_BYTES: usize = 128;
+
+/// The memory in bytes of all statements that the node is parsing or answering. Further ones wait.
+const STATEMENTS_BYTES_MAX: usize = 32 * 1024 * 1024;
+
+/// The memory in bytes of all parsed schema changes. They may wait a minute for other nodes, so they
+/// have a limit of their own, and further ones are refused.
+const CHANGES_BYTES_MAX: usize = 64 * 1024 * 1024;
+
 /// The maximum total size in bytes of the large requests that the node is reading or answering.
 /// Further large requests wait.
 ///
@@ -52,8 +71,18 @@ pub const IN_FLIGHT_MAX: usize = 1024;
 /// the nodes has stored it, which may take a minute.
 const LARGE_BYTES_MAX: usize = 64 * 1024 * 1024;
 
+/// The maximum size in bytes of the body of a medium frame. `CREATE TABLE` with all 1,500 columns
+/// fits.
+const MEDIUM_FRAME_MAX: usize = 256 * 1024;
+
+/// The same as [`LARGE_BYTES_MAX`] for medium frames, which thus never wait for large ones.
+const MEDIUM_BYTES_MAX: usize = 16 * 1024 * 1024;
+
+/// How long a frame waits for its memory. It is then refused as `overloaded`.
+const ROOM_WAIT_MAX: std::time::Duration = std::time::Duration::from_secs(10);
+
 /// The maximum size in bytes of the body of a small frame, also after decompression. Small frames
-/// do not count towards `LARGE_BYTES_MAX`, so they never wait for large ones. A small frame needs
+/// never wait for larger ones. A small frame needs
 /// no more memory than the task that answers it.
 const SMALL_FRAME_MAX: usize = 4 * 1024;
 

@@ -5,7 +5,7 @@
 //! module selects those columns with a limit of one row. The partition key comes from
 //! `system_schema.columns`, and user types come from `system_schema.types`.
 
-use super::{Backend, PREPARED_BYTES_MAX, PREPARED_MAX};
+use super::{Backend, PREPARED_BYTES_MAX, PREPARED_MAX, TOKEN_BYTES};
 use group0_core::{
     cql::{
         ast::{Select, SelectItem, Statement, Term},
@@ -37,11 +37,8 @@ pub(super) struct Remembered {
     pub columns: Option<Vec<(String, CqlType)>>,
 }
 
-/// The memory of a parsed statement for each token of its text, in bytes.
-const TOKEN_BYTES: usize = 128;
-
-/// The memory of a column of the result, in bytes: its type, and two strings on the heap.
-const COLUMN_BYTES: usize = size_of::<(String, CqlType)>() + 64;
+/// The memory of a column of the result beside its type and its name, in bytes.
+const COLUMN_BYTES: usize = size_of::<String>() + 64;
 
 // Check that `TOKEN_BYTES`, the estimated memory per token, covers the worst case: a column in a
 // `SELECT` list. Such a column has only two tokens, its name and a comma. It takes up to two
@@ -52,8 +49,11 @@ const _: () = assert!(2 * size_of::<SelectItem>() + 32 <= 2 * TOKEN_BYTES);
 impl Remembered {
     /// The memory that the statement takes, in bytes. It is rather too high than too low.
     fn bytes(&self) -> usize {
-        let columns = self.columns.as_ref().map_or(0, Vec::len);
-        self.text.len() + self.prepared.tokens * TOKEN_BYTES + columns * COLUMN_BYTES
+        let columns = self.columns.iter().flatten();
+        let columns: usize =
+            columns.map(|(name, kind)| COLUMN_BYTES + name.len() + kind.bytes()).sum();
+        // The parsed statement has a copy of each constant.
+        2 * self.text.len() + self.prepared.tokens * TOKEN_BYTES + columns
     }
 }
 
@@ -191,9 +191,7 @@ impl<B: Backend> Ask<'_, B> {
 
     async fn text(&self, text: String) -> Vec<Vec<Option<Value>>> {
         match parse::parse(&text) {
-            Ok(statement) => {
-                self.rows(statement, text).await.map(|set| set.rows).unwrap_or_default()
-            }
+            Ok(statement) => self.rows(statement, text).await.map_or_default(|set| set.rows),
             Err(_) => Vec::new(),
         }
     }

@@ -5,6 +5,7 @@ use super::{
     answers::Answers,
     connection,
     intake::Allowances,
+    load::Load,
     places::{Place, Places},
     prepared::PreparedCache,
     roster::Roster,
@@ -86,6 +87,7 @@ pub struct CqlServer<B> {
     pub(super) traces: Traces,
     pub(super) counts: Arc<Counts>,
     pub(super) allowances: Allowances,
+    pub(super) load: Load,
     /// `None` if clients need no password.
     pub(super) credentials: Option<Credentials>,
     pub(super) answers: Arc<Answers>,
@@ -101,6 +103,7 @@ impl<B: Backend> CqlServer<B> {
             traces: Traces::default(),
             counts: Arc::default(),
             allowances: Allowances::default(),
+            load: Load::default(),
             credentials,
             answers: Arc::default(),
         }

@@ -12,7 +12,7 @@ use group0_core::{
         bind::bind,
         frame::{ErrorBody, Event, Parameters, Request, Response, RowsBody},
         paging::{Page, Position},
-        parse,
+        parse::{self, Prepared},
         reply::{ClientReply, CqlError},
     },
     io::ClientRequest,
@@ -23,7 +23,7 @@ use std::{
     net::SocketAddr,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 
 /// The options that the node offers. The `SCYLLA…` options make drivers treat the node as a
 /// ScyllaDB node with one shard. Drivers then open only one connection to the node.
@@ -135,8 +135,7 @@ impl<B: Backend> Session<B> {
     }
 
     /// Limits the number of statements that this connection processes at once. Every statement
-    /// waits here before it is parsed, because a parsed statement may take a hundred times the
-    /// memory of its text.
+    /// waits here first, so that one connection cannot fill the queue of [`super::load`].
     async fn begin_read(&self) -> Option<Read> {
         self.reads.clone().acquire_owned().await.ok()
     }
@@ -158,13 +157,31 @@ impl<B: Backend> Session<B> {
         parameters: &Parameters,
         read: Option<Read>,
     ) -> Result<Answer, ErrorBody> {
+        // No token is shorter than a byte.
+        let memory = self.server.load.statement(text.len()).await;
         let prepared = parse::prepare(&text).map_err(ErrorBody::Cql)?;
+        let _memory = self.memory_for(&prepared, memory)?;
+
         let statement = bind(&prepared, &parameters.values).map_err(ErrorBody::Cql)?;
+        drop(prepared);
         let request = ClientRequest { statement, text, keyspace: self.keyspace() };
         self.run(request, parameters, None, read).await
     }
 
+    /// The memory that a parsed statement keeps until it is answered.
+    fn memory_for<'s>(
+        &'s self,
+        prepared: &Prepared,
+        reserved: Option<SemaphorePermit<'s>>,
+    ) -> Result<Option<SemaphorePermit<'s>>, ErrorBody> {
+        if prepared.statement.is_schema_change() {
+            return self.server.load.change(prepared.tokens).map(Some).map_err(ErrorBody::Cql);
+        }
+        Ok(reserved)
+    }
+
     async fn prepare(&self, text: String) -> Result<Response, ErrorBody> {
+        let _memory = self.server.load.statement(text.len()).await;
         let prepared = parse::prepare(&text).map_err(ErrorBody::Cql)?;
         let remembered = Remembered { prepared, text, keyspace: self.keyspace(), columns: None };
         let body =
@@ -182,6 +199,10 @@ impl<B: Backend> Session<B> {
         read: Option<Read>,
     ) -> Result<Answer, ErrorBody> {
         let remembered = self.server.prepared.get(&id).ok_or(ErrorBody::Unprepared(id))?;
+        // The request gets a copy of the text and of its constants.
+        let memory = self.server.load.statement(remembered.text.len()).await;
+        let _memory = self.memory_for(&remembered.prepared, memory)?;
+
         let statement = bind(&remembered.prepared, &parameters.values).map_err(ErrorBody::Cql)?;
         let keyspace = remembered.keyspace.clone().or_else(|| self.keyspace());
         let request = ClientRequest { statement, text: remembered.text.clone(), keyspace };
