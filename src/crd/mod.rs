@@ -33,11 +33,11 @@ pub(crate) use rollout::CONSENT;
 pub use rollout::RolloutSpec;
 pub(crate) use rollout_default::Restarts;
 pub use spec::{Group0Upgrade, Group0UpgradeSpec};
-pub(crate) use spec_parts::RELEASE;
 pub use spec_parts::{
     Backup, ClusterRef, ConfirmedDead, DURATION, Deadlines, Dialect, GuardOverride, HOST_ID, HOUR,
     Mode, OBJECT_NAME, Pacing, Recovery, RecoveryMode, RollSpec, ScyllaAccess, Weekday, Window,
 };
+pub(crate) use spec_parts::{DURATION_MAX, RELEASE};
 pub use status::Group0UpgradeStatus;
 pub use status_parts::{
     DueCommand, DueKind, ExcludedStatus, FailedActionStatus, FindingStatus, FrozenStatus,

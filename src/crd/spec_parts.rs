@@ -10,6 +10,8 @@ use std::time;
 
 /// The pattern of a duration.
 pub const DURATION: &str = r"^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$";
+/// The longest duration in an option.
+pub(crate) const DURATION_MAX: time::Duration = time::Duration::from_hours(10 * 365 * 24);
 /// The pattern of a time of the day.
 pub const HOUR: &str = "^([01][0-9]|2[0-3]):[0-5][0-9]$";
 pub(crate) const RELEASE: &str = r"^[0-9]{1,4}\.[0-9]{1,4}(\.[0-9]{1,4})?$";

@@ -160,7 +160,8 @@ pub(super) fn retry(input: &PlanInput<'_>, plan: &mut Plan, member: &Member<'_>)
         return;
     }
     let before = input.journal.node(member.name);
-    let due = before.last_attempt_at.map_or(input.now, |at| at + RETRY_EVERY);
+    let due =
+        before.last_attempt_at.map_or(input.now, |at| at.checked_add(RETRY_EVERY).unwrap_or(at));
     if before.retries >= MAX_RETRIES {
         return;
     }

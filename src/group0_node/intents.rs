@@ -114,7 +114,7 @@ fn at_last(input: &PlanInput<'_>, mut plan: Plan) -> Plan {
     if let Some(restart) =
         input.journal.last_restart.as_ref().filter(|restart| plan.actions.contains(&restart.action))
     {
-        let until = restart.at + RECONCILE_EVERY;
+        let until = restart.at.checked_add(RECONCILE_EVERY).unwrap_or(restart.at);
         if until > input.now {
             return Plan { reconcile_at: until, ..waiting_for(input, plan, &restart.action) };
         }

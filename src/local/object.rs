@@ -9,10 +9,10 @@ use super::{
 use crate::{
     crd::Group0Upgrade, error::Error, plan::act::Stored, reconcile::database::profile, text::yaml,
 };
+use group0_api::file;
 use group0_types::text::{Encoding, decode};
 use std::{
     fs,
-    io::Read as _,
     path::{Path, PathBuf},
     time::SystemTime,
 };
@@ -158,17 +158,13 @@ pub fn read(path: &Path) -> Result<Group0Upgrade, Error> {
 /// The text of the file and its encoding. A file that is too long is an error.
 pub fn text(path: &Path) -> Result<(String, Encoding), Error> {
     let mistake = |why: String| Error::mistake(format!("{}: {why}", path.display()));
-    let mut bytes = Vec::new();
-    let file = fs::File::open(path).map_err(|error| mistake(format!("cannot be read: {error}")))?;
-    file.take(validate::MAX_FILE_BYTES + 1)
-        .read_to_end(&mut bytes)
-        .map_err(|error| mistake(format!("cannot be read: {error}")))?;
-    if u64::try_from(bytes.len()).unwrap_or(u64::MAX) > validate::MAX_FILE_BYTES {
-        return Err(mistake(format!(
+    let bytes = file::read(path, validate::MAX_FILE_BYTES).map_err(|error| match error.kind() {
+        std::io::ErrorKind::FileTooLarge => mistake(format!(
             "is longer than {} bytes: this cannot be a Group0Upgrade",
             validate::MAX_FILE_BYTES
-        )));
-    }
+        )),
+        _ => mistake(format!("cannot be read: {error}")),
+    })?;
     decode(&bytes).map_err(|why| mistake(why.into()))
 }
 

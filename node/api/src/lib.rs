@@ -10,6 +10,7 @@
 //! * [`tls`]: mutual TLS
 //! * [`acceptor`]: accepts TCP connections
 //! * [`http`]: serves REST and metrics
+//! * [`file`](mod@file): reads files up to a limit
 //! * [`log_limit`]: logs repeated problems once a minute
 //! * [`convert`]: converts messages of the Admin service to and from the shared types
 //!
@@ -24,6 +25,7 @@ pub mod acceptor;
 pub mod call;
 pub mod convert;
 mod displace;
+pub mod file;
 pub mod http;
 pub mod log_limit;
 pub mod refusal;

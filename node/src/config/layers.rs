@@ -2,12 +2,10 @@
 //! the file.
 
 use super::{ConfigError, yaml};
+use group0_api::file;
 use group0_types::text;
 use serde_json::{Map, Value};
-use std::{
-    fs,
-    path::{Path, PathBuf},
-};
+use std::path::{Path, PathBuf};
 
 /// The prefix of environment variables that set keys of the configuration.
 const PREFIX: &str = "GROUP0_";
@@ -50,7 +48,7 @@ impl Layers {
         };
         let path = path.unwrap_or_else(|| Path::new("."));
         let mut layers = Self::of_text(&text).map_err(|error| unreadable(path, &error))?;
-        layers.directory = path.parent().map(Path::to_owned).unwrap_or_default();
+        layers.directory = path.parent().map_or_default(Path::to_owned);
         Ok(layers.with_environment(environment))
     }
 
@@ -120,7 +118,7 @@ fn structured(text: String) -> Value {
 
 /// Returns the text of a file. The file may have any encoding that [`text::decode`] recognizes.
 pub fn read_text(path: &Path) -> Result<String, ConfigError> {
-    let bytes = fs::read(path).map_err(|error| unreadable(path, &error))?;
+    let bytes = file::read(path, file::SETTINGS_MAX).map_err(|error| unreadable(path, &error))?;
     text::decode(&bytes).map(|(text, _)| text).map_err(|why| unreadable(path, &why))
 }
 

@@ -1,6 +1,7 @@
 //! The options that say how a command reaches a cluster.
 
 use crate::cli::terminal::Output;
+use crate::crd::DURATION_MAX;
 use clap::{ArgGroup, Args};
 use std::{net::Ipv6Addr, path::PathBuf, str::FromStr, time::Duration};
 
@@ -159,7 +160,13 @@ pub(crate) fn seconds(text: &str) -> Result<Duration, String> {
     let number = text.parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
     let with_unit = text.parse::<kube::core::Duration>().ok().filter(|it| !it.is_negative());
     let time = number.or(with_unit.map(Duration::from)).filter(|time| !time.is_zero());
-    time.ok_or_else(|| "give a number of seconds above 0, or a duration such as 30s".into())
+    match time {
+        Some(time) if time <= DURATION_MAX => Ok(time),
+        Some(_) => {
+            Err(format!("give at most {}h, which is ten years", DURATION_MAX.as_secs() / 3600))
+        }
+        None => Err("give a number of seconds above 0, or a duration such as 30s".into()),
+    }
 }
 
 #[cfg(test)]
@@ -169,7 +176,11 @@ mod tests {
     #[test]
     fn a_duration_is_positive() {
         assert_eq!(seconds("0.5"), Ok(Duration::from_millis(500)));
-        assert!(["0", "0s", "-3s", "soon"].iter().all(|text| seconds(text).is_err()));
+        assert!(
+            ["0", "0s", "-3s", "soon", "1e19", "87601h", "99999999999999999999h"]
+                .iter()
+                .all(|text| seconds(text).is_err())
+        );
     }
 
     #[test]

@@ -394,13 +394,15 @@ fn reason(text: &str) -> Result<String, String> {
 
 fn dialect(name: &str) -> Dialect {
     let named = DIALECTS.iter().find(|(_, value)| name.eq_ignore_ascii_case(value));
-    named.map(|(dialect, _)| *dialect).unwrap_or_default()
+    named.map_or_default(|(dialect, _)| *dialect)
 }
 
 fn duration(text: &str) -> Result<Duration, String> {
     let parsed = text.parse::<kube::core::Duration>().ok().filter(|it| !it.is_negative());
-    let parsed = parsed.map(Duration::from).filter(|it| *it >= Duration::from_secs(1));
-    parsed.ok_or_else(|| "give a duration of at least a second, such as 30m or 2h".into())
+    let parsed = parsed
+        .map(Duration::from)
+        .filter(|it| (Duration::from_secs(1)..=crate::crd::DURATION_MAX).contains(it));
+    parsed.ok_or_else(|| "give a duration between a second and ten years, such as 30m or 2h".into())
 }
 
 #[cfg(test)]

@@ -8,8 +8,9 @@ use crate::{
     text::{meant, printable},
 };
 use clap::builder::{PossibleValuesParser, TypedValueParser};
+use group0_api::file;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use std::{fs::File, io::Read as _, time::Duration};
+use std::{io::ErrorKind, path::Path, time::Duration};
 
 /// A script travels as one argument of `sh`, which Linux limits to 128 KiB.
 const SCRIPT_MAX: u64 = 64 << 10;
@@ -50,11 +51,10 @@ pub(in crate::cli) fn risks() -> impl TypedValueParser<Value = Risk> {
 /// Returns the text of a local script, as a shell needs it.
 pub(in crate::cli) fn script(path: &str) -> Result<String, Error> {
     let wrong = |why: &str| Error::mistake(printable(&format!("the script {path} {why}")));
-    let mut bytes = Vec::new();
-    let read = File::open(path).and_then(|it| it.take(SCRIPT_MAX + 1).read_to_end(&mut bytes));
-    if read.map_err(|why| wrong(&format!("cannot be read: {why}")))? as u64 > SCRIPT_MAX {
-        return Err(wrong("has more than 64 KiB; put it on the machines"));
-    }
+    let bytes = file::read(Path::new(path), SCRIPT_MAX).map_err(|why| match why.kind() {
+        ErrorKind::FileTooLarge => wrong("has more than 64 KiB; put it on the machines"),
+        _ => wrong(&format!("cannot be read: {why}")),
+    })?;
     let text = str::from_utf8(&bytes)
         .ok()
         .filter(|it| !it.contains('\0'))

@@ -2,9 +2,13 @@
 //! never reads it, and neither `ps` nor the log of sudo shows it.
 
 use super::error::{Cause, last_line};
-use std::process::Stdio;
+use group0_api::file;
+use std::{
+    io,
+    process::{self, Stdio},
+};
 use tokio::{
-    io::AsyncWriteExt as _,
+    io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _},
     process::{Child, Command},
 };
 
@@ -27,6 +31,9 @@ pub(crate) enum User {
     Own,
     Root,
 }
+
+/// The limit in bytes for each of the two outputs of a command.
+pub(crate) const OUTPUT_BYTES_MAX: u64 = 32 << 20;
 
 /// The result of a command that has run to its end.
 pub(crate) struct Output {
@@ -60,6 +67,27 @@ pub(super) fn start_as_root(mut command: Command) -> Result<Child, Cause> {
     command.spawn().map_err(|why| Cause::Client(why.to_string()))
 }
 
+/// Waits for the end of a process. Fails, and ends it, if it prints too much.
+async fn output(mut child: Child) -> io::Result<process::Output> {
+    async fn all(stream: Option<impl AsyncRead + Unpin>) -> io::Result<Vec<u8>> {
+        let mut bytes = Vec::new();
+        if let Some(stream) = stream
+            && stream.take(OUTPUT_BYTES_MAX + 1).read_to_end(&mut bytes).await? as u64
+                > OUTPUT_BYTES_MAX
+        {
+            let why = file::too_large(OUTPUT_BYTES_MAX);
+            return Err(io::Error::other(format!(
+                "the output of the command cannot be read: {why}"
+            )));
+        }
+        Ok(bytes)
+    }
+
+    let (stdout, stderr) = (all(child.stdout.take()), all(child.stderr.take()));
+    let (stdout, stderr, status) = tokio::try_join!(stdout, stderr, child.wait())?;
+    Ok(process::Output { status, stdout, stderr })
+}
+
 /// `command` runs its next argument in a shell of the machine.
 pub(super) async fn run(mut command: Command, user: User, script: &[u8]) -> Result<Output, Cause> {
     command.arg(match user {
@@ -81,7 +109,7 @@ pub(super) async fn run(mut command: Command, user: User, script: &[u8]) -> Resu
     .concat();
     let input = child.stdin.take();
     let send = async move { input?.write_all(&whole).await.ok() };
-    let (_, ended) = tokio::join!(send, child.wait_with_output());
+    let (_, ended) = tokio::join!(send, output(child));
     let ended = ended.map_err(|why| Cause::Broken(why.to_string()))?;
     let errors = String::from_utf8_lossy(&ended.stderr).into_owned();
     let start = ended.stdout.windows(BEGUN.len()).position(|it| it == BEGUN.as_bytes());

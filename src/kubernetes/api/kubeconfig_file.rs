@@ -2,16 +2,21 @@
 //! empty field, and base64 with line breaks.
 
 use crate::error::error_text;
+use group0_api::file;
 use group0_types::text::decode;
 use kube::config::Kubeconfig;
 use serde_json::Value;
-use std::{fs, path::Path};
+use std::path::Path;
 
 /// The keys whose values are paths, relative to the folder of the file.
 const PATHS: [&str; 4] = ["certificate-authority", "client-certificate", "client-key", "tokenFile"];
 
+/// A thousand clusters with their certificates take about a tenth of this.
+const KUBECONFIG_BYTES_MAX: u64 = 64 << 20;
+
 pub(super) fn read(path: &Path) -> Result<Kubeconfig, String> {
-    let bytes = fs::read(path).map_err(|error| format!("cannot be read: {error}"))?;
+    let bytes = file::read(path, KUBECONFIG_BYTES_MAX)
+        .map_err(|error| format!("cannot be read: {error}"))?;
     let (text, _) = decode(&bytes)?;
 
     // An excerpt of the file could show a token.
@@ -75,7 +80,7 @@ users:
 - {name: former, user: {auth-provider: {name: gcp, config: null}}}
 - {name: u, user: {tokenFile: token, exec: {command: aws, args: null, env: [{name: A, value: ''}]}}}
 ";
-    fs::write(folder.path().join("config"), text).unwrap();
+    std::fs::write(folder.path().join("config"), text).unwrap();
     let file = read(&folder.path().join("config")).unwrap();
 
     let cluster = file.clusters[0].cluster.as_ref().unwrap();

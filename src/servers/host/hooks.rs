@@ -4,15 +4,18 @@
 use crate::{
     client::{
         route::Route,
-        ssh::{error::last_line, shell::Output},
+        ssh::{
+            error::last_line,
+            shell::{OUTPUT_BYTES_MAX, Output},
+        },
         wire,
     },
     scylla::{coverage::Capability, procedure::commands::UNIT, request::HostAccess},
     stored::journal::Failure,
 };
 use clap::Args;
+use group0_api::file;
 use std::{
-    fs,
     io::{self, Write},
     process::Stdio,
     time::Duration,
@@ -195,11 +198,18 @@ pub(super) async fn captured(command: &mut Command) -> Result<(Output, Option<i3
             .status()
             .await?;
 
-        let errors = String::from_utf8_lossy(&fs::read(errors)?).into_owned();
-        Ok((Output { is_success: ended.success(), bytes: fs::read(bytes)?, errors }, ended.code()))
+        Ok((ended, bytes, errors))
     };
+    let (ended, bytes, errors) = run.await.map_err(|error| not_started(&error))?;
 
-    run.await.map_err(|error| not_started(&error))
+    // The command has run, so a failure from here on says nothing about its effect.
+    let printed = |stream: NamedTempFile| {
+        file::read(stream.path(), OUTPUT_BYTES_MAX).map_err(|why| {
+            Failure::Unknown(format!("the output of the command cannot be read: {why}"))
+        })
+    };
+    let errors = String::from_utf8_lossy(&printed(errors)?).into_owned();
+    Ok((Output { is_success: ended.success(), bytes: printed(bytes)?, errors }, ended.code()))
 }
 
 /// Returns the output of the command of this option, or why it has failed.

@@ -1,6 +1,7 @@
 //! Keeps the journal of a command in a file, so that its run continues after a kill.
 
 use crate::error::Error;
+use group0_api::file;
 use group0_types::text::decode;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{
@@ -15,6 +16,9 @@ use std::{
 
 /// A child that a killed run was just starting holds the lock until it executes its program.
 const RELEASED_WITHIN: Duration = Duration::from_secs(2);
+
+/// The largest journal that is read, in bytes.
+const JOURNAL_BYTES_MAX: u64 = 64 << 20;
 
 /// The journal's file, which one process uses at a time.
 pub(crate) struct JournalFile {
@@ -55,7 +59,7 @@ impl JournalFile {
 
         let mut file =
             Self { path: path.to_owned(), _lock: lock, content: serde_json::Value::Null };
-        let bytes = match fs::read(path) {
+        let bytes = match file::read(path, JOURNAL_BYTES_MAX) {
             Ok(bytes) => bytes,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok((file, None)),
             Err(error) => return Err(wrong(format!("cannot be read: {error}"))),

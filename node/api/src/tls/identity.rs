@@ -188,7 +188,7 @@ fn read(part: Part, path: &Path) -> Result<Vec<u8>, TlsError> {
         path: Some(path.to_owned()),
         cause: format!("cannot be read: {error}"),
     };
-    fs::read(path).map_err(unreadable)
+    crate::file::read(path, crate::file::SETTINGS_MAX).map_err(unreadable)
 }
 
 fn stamp(path: &Path) -> io::Result<Stamp> {

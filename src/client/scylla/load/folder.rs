@@ -18,6 +18,7 @@ use crate::{
     stored::journal::snapshot_name,
     text::{counted, listed},
 };
+use group0_api::file;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -29,6 +30,8 @@ use std::{
 use uuid::Uuid;
 
 const MANIFEST: &str = "snapshot.json";
+/// The limit in bytes for the manifest, and for the schema.
+const TEXT_BYTES_MAX: u64 = 512 << 20;
 const SCHEMA: &str = "schema.cql";
 /// Grows when an earlier release would misread the folder.
 const FORMAT: u32 = 1;
@@ -241,7 +244,7 @@ impl Manifest {
             format!("{}: {why}. Name a folder that `snapshot save` has finished", path.display())
         };
 
-        let bytes = fs::read(&path).map_err(|why| wrong(why.to_string()))?;
+        let bytes = file::read(&path, TEXT_BYTES_MAX).map_err(|why| wrong(why.to_string()))?;
         let manifest: Self =
             serde_json::from_slice(&bytes).map_err(|why| wrong(why.to_string()))?;
         if manifest.format > FORMAT {
@@ -300,7 +303,9 @@ impl Loader {
         (folder, manifest): (&Path, &Manifest),
         wanted: &[String],
     ) -> Result<Loaded, String> {
-        let schema = match fs::read_to_string(folder.join(SCHEMA)) {
+        let schema = match file::read(&folder.join(SCHEMA), TEXT_BYTES_MAX)
+            .and_then(|bytes| String::from_utf8(bytes).map_err(io::Error::other))
+        {
             Ok(text) => Some(text),
             Err(error) if error.kind() == io::ErrorKind::NotFound => None,
             Err(error) => return Err(format!("{}: {error}", folder.join(SCHEMA).display())),

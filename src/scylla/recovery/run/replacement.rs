@@ -55,7 +55,9 @@ fn pvcs_to_delete(context: Context<'_>, pod: &NodeName) -> Result<Vec<Pvc>, Wait
     let Some(fate) = fates.find(|fate| fate.pvcs.iter().any(|pvc| instance.pvcs.contains(pvc)))
     else {
         // Release 0.2 named no PVCs of a pod that it had never seen. Such a PVC is older than the plan.
-        if instance.emptied_at.is_some_and(|at| at + SignedDuration::from_mins(1) < state.began_at)
+        if instance
+            .emptied_at
+            .is_some_and(|at| state.began_at.duration_since(at) > SignedDuration::from_mins(1))
         {
             return Err(by_a_person(
                 waits::UNAPPROVED,

@@ -87,7 +87,7 @@ pub(crate) fn new_start(context: Context<'_>, goal: Goal) -> Timestamp {
     }
 
     match &context.run.job {
-        Some(earlier) => start.max(earlier.began_at + SECOND),
+        Some(earlier) => start.max(earlier.began_at.checked_add(SECOND).unwrap_or(start)),
         None => start,
     }
 }
