@@ -73,10 +73,8 @@ pub(crate) fn assess(
     placement: Option<&Placement>,
     stuck_after: SignedDuration,
 ) -> Health {
-    let mut view = View::of(cluster_facts);
-    if let (Some(view), Some(placement)) = (&mut view, placement) {
-        view.placement = Ok(placement);
-    }
+    let placement = placement.ok_or("they were not read");
+    let view = View::of(cluster_facts).map(|view| view.with_placement(placement));
     let view = view.as_ref();
 
     let mut findings = match view {

@@ -18,15 +18,11 @@ use crate::{
     servers::journal::copies::Copies,
 };
 use flate2::read::MultiGzDecoder;
+use group0_api::file;
 use group0_types::text::decode;
+use k8s_openapi::jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
-use std::{
-    borrow::Cow,
-    collections::BTreeMap,
-    fs,
-    io::{self, Read},
-    path::Path,
-};
+use std::{borrow::Cow, collections::BTreeMap, fs, io, path::Path};
 use uuid::Uuid;
 
 /// Grows when an earlier release would misread the file.
@@ -34,6 +30,9 @@ const FORMAT: u32 = 1;
 
 /// A cluster with 1,000 nodes needs about half of this.
 const FILE_BYTES_MAX: u64 = 512 << 20;
+
+/// Plans add to the time of the facts, and subtract from it. That cannot overflow within these years.
+const YEARS: std::ops::Range<i16> = 1970..9000;
 
 /// Everything that was read of one cluster.
 pub(crate) struct ClusterReading {
@@ -69,10 +68,8 @@ impl ClusterReading {
 
     /// Returns its view with the replicas, if a node has answered.
     pub fn view(&self) -> Option<View<'_>> {
-        Some(View {
-            placement: self.placement.as_ref().map_err(String::as_str),
-            ..View::of(&self.cluster_facts)?
-        })
+        let placement = self.placement.as_ref().map_err(String::as_str);
+        Some(View::of(&self.cluster_facts)?.with_placement(placement))
     }
 
     /// Returns the words after "the cluster". The shipped scylla.yaml gives a cluster no name.
@@ -140,14 +137,9 @@ pub(super) fn write(path: &Path, clusters: &[ClusterReading]) -> Result<(), Erro
 
 /// Reads a file, which may be compressed with gzip.
 pub(super) fn read(path: &Path) -> Result<Vec<ClusterReading>, Error> {
-    let all = |reader: &mut dyn Read| {
-        let mut bytes = Vec::new();
-        let read = reader.take(FILE_BYTES_MAX).read_to_end(&mut bytes);
-        read.map(|_| bytes)
-    };
-    let bytes = fs::File::open(path).and_then(|mut file| all(&mut file)).and_then(|bytes| {
+    let bytes = file::read(path, FILE_BYTES_MAX).and_then(|bytes| {
         if bytes.starts_with(&[0x1F, 0x8B]) {
-            all(&mut MultiGzDecoder::new(&*bytes))
+            file::read_all(MultiGzDecoder::new(&*bytes), FILE_BYTES_MAX)
         } else {
             Ok(bytes)
         }
@@ -169,6 +161,13 @@ pub(super) fn read(path: &Path) -> Result<Vec<ClusterReading>, Error> {
     let names = file.clusters.iter().flat_map(|it| &it.cluster_facts.nodes).map(|node| &node.name);
     if file.clusters.is_empty() || !names.into_iter().all(is_name) {
         return Err(wrong(&"it has no cluster, or a node with an impossible name"));
+    }
+    if file
+        .clusters
+        .iter()
+        .any(|it| !YEARS.contains(&TimeZone::UTC.to_datetime(it.cluster_facts.at).year()))
+    {
+        return Err(wrong(&"it was saved at an impossible time"));
     }
     Ok(file.clusters.into_iter().map(Saved::into_cluster).collect())
 }

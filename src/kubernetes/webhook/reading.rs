@@ -76,7 +76,7 @@ impl Reading {
             return Err(findings.first().map_or_else(String::new, Finding::described));
         };
 
-        Ok(View { placement: self.placement.as_deref().map_err(String::as_str), ..view })
+        Ok(view.with_placement(self.placement.as_deref().map_err(String::as_str)))
     }
 }
 

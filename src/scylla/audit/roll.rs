@@ -120,7 +120,7 @@ mod tests {
         .unwrap();
         let placement =
             serde_json::from_value(file["clusters"][0]["placement"]["Ok"].clone()).unwrap();
-        let view = View { placement: Ok(&placement), ..View::of(&cluster_facts).unwrap() };
+        let view = View::of(&cluster_facts).unwrap().with_placement(Ok(&placement));
         let limits = Limits {
             levels: &Consistency::USUAL,
             ignored: &[],

@@ -10,7 +10,7 @@ use crate::{
         facts::{
             cluster::{Activity, Barrier, ClusterFacts, Vitals},
             node::{Facts, Member as Listed, Migration},
-            placement::{Location, Placement},
+            placement::{Location, Placement, index::ReplicaIndex},
             quorum::Gossip,
         },
         release::{Behavior, Release},
@@ -18,7 +18,10 @@ use crate::{
     text::span,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use std::{collections::BTreeMap, sync::LazyLock};
+use std::{
+    collections::BTreeMap,
+    sync::{LazyLock, OnceLock},
+};
 use uuid::Uuid;
 
 /// A cluster of which at least one node answers.
@@ -36,8 +39,9 @@ pub(crate) struct View<'a> {
     pub now: &'a Vitals,
     /// The same in the first sample, if there were two.
     pub before: Option<&'a Vitals>,
-    /// Which hosts have the replicas, or why that is not known.
+    /// Which hosts have the replicas, or why that is not known. [`Self::with_placement`] sets it.
     pub placement: Result<&'a Placement, &'a str>,
+    replicas: OnceLock<ReplicaIndex>,
 }
 
 impl<'a> View<'a> {
@@ -73,12 +77,23 @@ impl<'a> View<'a> {
             gossip: Gossip::of(cluster_facts.facts()),
             before: cluster_facts.earlier.get(&furthest),
             placement: Err("they were not read"),
+            replicas: OnceLock::new(),
             cluster_facts,
             reference,
             listed,
             views,
             now,
         })
+    }
+
+    pub fn with_placement(self, placement: Result<&'a Placement, &'a str>) -> Self {
+        Self { placement, replicas: OnceLock::new(), ..self }
+    }
+
+    /// Returns the ranges of each host, if the placement is known. They are computed once.
+    pub fn replicas(&self) -> Option<&ReplicaIndex> {
+        let placement = self.placement.ok()?;
+        Some(self.replicas.get_or_init(|| ReplicaIndex::new(placement, &self.locations())))
     }
 
     pub fn facts(&self) -> impl Iterator<Item = &'a Facts> {

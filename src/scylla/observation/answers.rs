@@ -234,7 +234,8 @@ pub(in crate::scylla) fn of_present_pod<'a>(
     let node = input.fresh_node(name)?;
     let started = node.samples.vitals.as_ref()?.started?;
 
-    (pod.state == PodState::Running && started + ROUNDING >= pod.since).then_some(&node.facts)
+    (pod.state == PodState::Running && pod.since.duration_since(started) <= ROUNDING)
+        .then_some(&node.facts)
 }
 
 /// Returns the release that this server reports.
@@ -274,10 +275,8 @@ pub(crate) fn view<'a>(input: &'a PlanInput<'_>, cluster: &'a ClusterFacts) -> O
     let mut signs = input.inventory.answers().filter_map(|node| node.samples.signs.as_ref());
     let failure = signs.find_map(|signs| signs.placement_failure.as_deref());
 
-    Some(View {
-        placement: placement.ok_or(failure.unwrap_or("they are being read")),
-        ..View::of(cluster)?
-    })
+    let placement = placement.ok_or(failure.unwrap_or("they are being read"));
+    Some(View::of(cluster)?.with_placement(placement))
 }
 
 /// Returns the nodes that run without the setting of their [`GossipKey`], and would start with it.

@@ -27,13 +27,15 @@ pub(super) fn of(
         .map(|spread| loss(&spread, members, lost));
     let mut all: Vec<_> = all.filter(|loss| !loss.ranges.is_empty()).collect();
 
+    // A loss names a view by itself, or by its keyspace.
+    let mut views = BTreeMap::<String, Vec<&String>>::new();
+    for view in &placement.views {
+        views.entry(view.clone()).or_default().push(view);
+        views.entry(format!("{}.*", keyspace_of(view))).or_default().push(view);
+    }
     for loss in &mut all {
-        let is_hit = |view: &&String| {
-            loss.tables
-                .iter()
-                .any(|table| table == *view || table.strip_suffix(".*") == Some(keyspace_of(view)))
-        };
-        loss.views = placement.views.iter().filter(is_hit).cloned().collect();
+        let hit = loss.tables.iter().filter_map(|table| views.get(table)).flatten();
+        loss.views = hit.copied().collect::<BTreeSet<_>>().into_iter().cloned().collect();
     }
 
     all.sort_by_cached_key(|loss| (loss.ranges[0].exposure, loss.tables.clone()));
@@ -247,7 +249,8 @@ fn line(loss: &TableLoss) -> impl Iterator<Item = String> {
 /// Names every table that must be restored, the first ones with their ranges, and every view to recreate.
 pub(crate) fn to_restore(all: &[TableLoss]) -> Vec<String> {
     fn tables(loss: &TableLoss) -> impl Iterator<Item = &String> {
-        loss.tables.iter().filter(|table| !loss.views.contains(table))
+        let views: BTreeSet<_> = loss.views.iter().collect();
+        loss.tables.iter().filter(move |table| !views.contains(table))
     }
     let lost = || all.iter().filter_map(|loss| Some((loss, share(loss, Exposure::Lost)?)));
     let mut lines = Vec::new();

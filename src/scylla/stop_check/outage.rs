@@ -5,7 +5,10 @@ use crate::{
     plan::quorum::Quorum,
     scylla::{
         cluster::members::Member,
-        facts::placement::{Location, Replication, Spread, WHOLE_CLUSTER},
+        facts::placement::{
+            Location, WHOLE_CLUSTER,
+            index::{Layout, SharedRange},
+        },
     },
 };
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,10 +30,10 @@ struct Host<'a> {
     is_hit: bool,
 }
 
-/// The ranges of one [`Spread`] during a stop.
+/// Some ranges of one [`Layout`] during a stop.
 pub(super) struct Ranges<'a> {
     outage: &'a Outage<'a>,
-    replication: &'a Replication,
+    layout: &'a Layout,
     /// The replicas of each range, and its share of all tokens.
     parts: Vec<(Vec<Host<'a>>, f64)>,
 }
@@ -72,32 +75,33 @@ impl<'a> Outage<'a> {
         self.host(host).is_up
     }
 
+    pub(super) fn is_away(&self, host: Uuid) -> bool {
+        let host = self.host(host);
+        !host.is_up || host.is_hit
+    }
+
     pub(super) fn has_clients(&self, data_center: &str) -> bool {
         self.with_clients.contains(data_center)
     }
 
     /// Looks each replica up once, for all levels and data centres: there may be a million tablets.
-    pub(super) fn ranges(&'a self, spread: &Spread<'a>) -> Ranges<'a> {
-        let mut parts = Vec::with_capacity(spread.ranges.len());
-        for (_, range, share) in spread.parts() {
+    pub(super) fn ranges(&'a self, layout: &'a Layout, ranges: &[&SharedRange]) -> Ranges<'a> {
+        let mut parts = Vec::with_capacity(ranges.len());
+        for range in ranges {
             let replicas = range.replicas.iter().map(|id| self.host(*id)).collect();
-            parts.push((replicas, share));
+            parts.push((replicas, range.share));
         }
 
-        Ranges { outage: self, replication: spread.replication, parts }
+        Ranges { outage: self, layout, parts }
     }
 }
 
 impl<'a> Ranges<'a> {
     fn has_replicas(&self, data_center: &str) -> bool {
-        let counts = &self.replication.0;
-        if counts.contains_key(data_center) {
-            return true;
-        }
-
-        let mut replicas = self.parts.iter().flat_map(|(replicas, _)| replicas);
-        counts.contains_key(WHOLE_CLUSTER)
-            && replicas.any(|host| host.data_center == Some(data_center))
+        let counts = &self.layout.replication.0;
+        counts.contains_key(data_center)
+            || (counts.contains_key(WHOLE_CLUSTER)
+                && self.layout.data_centers.contains(data_center))
     }
 
     /// Returns each data centre whose clients count their own replicas. `None` stands for all replicas.
@@ -124,7 +128,7 @@ impl<'a> Ranges<'a> {
 
         // The server demands a majority of the configured replicas, also if fewer exist.
         let mut configured = 0;
-        for (place, copies) in &self.replication.0 {
+        for (place, copies) in &self.layout.replication.0 {
             if place == WHOLE_CLUSTER || client.is_none_or(|name| name == place) {
                 configured += copies;
             }

@@ -12,7 +12,7 @@ use crate::{
         cluster::members::{Member, State, names},
         facts::{
             node::Migration,
-            placement::{AUDIT, AUTH, Placement, Spread, percent},
+            placement::{AUDIT, AUTH, Placement, index::Layout, percent},
         },
     },
     text::{counted, listed},
@@ -50,7 +50,7 @@ impl<'a> Failures<'a> {
         let mut sentences = Vec::new();
 
         for ((level, client), keyspaces) in &self.0 {
-            let place = client.map(|name| format!(" in {name}")).unwrap_or_default();
+            let place = client.map_or_default(|name| format!(" in {name}"));
             let shares: Vec<_> = keyspaces
                 .iter()
                 .map(|(name, share)| format!("{name} ({})", percent(*share)))
@@ -76,7 +76,9 @@ impl StopCheck<'_> {
         verdict: &mut Verdict,
     ) {
         let view = self.view;
-        let Some(placement) = self.placement(verdict) else { return };
+        let Some((placement, replicas)) = self.placement(verdict).zip(view.replicas()) else {
+            return;
+        };
         let keyspaces = self.counted_keyspaces(placement, verdict);
 
         let locations = view.locations();
@@ -87,11 +89,11 @@ impl StopCheck<'_> {
 
         let mut caused = Failures::default();
         let mut earlier = Failures::default();
-        for spread in placement.spreads(&locations, |name| keyspaces.contains(name)) {
-            let ranges = outage.ranges(&spread);
+        for (layout, ranges) in replicas.at_risk(|host| outage.is_away(host)) {
+            let ranges = outage.ranges(layout, &ranges);
 
             for level in Consistency::ALL {
-                let needing = self.keyspaces_needing(level, &spread);
+                let needing = self.keyspaces_needing(level, layout, &keyspaces);
                 if needing.is_empty() {
                     continue;
                 }
@@ -189,13 +191,18 @@ impl StopCheck<'_> {
         counted
     }
 
-    fn keyspaces_needing<'p>(&self, level: Consistency, spread: &Spread<'p>) -> Vec<&'p str> {
+    fn keyspaces_needing<'p>(
+        &self,
+        level: Consistency,
+        layout: &'p Layout,
+        counted: &BTreeSet<&str>,
+    ) -> Vec<&'p str> {
         let needs_level = |keyspace: &&str| {
             let levels = if *keyspace == AUTH { &LOGIN_LEVELS } else { self.levels };
-            levels.contains(&level)
+            counted.contains(keyspace) && levels.contains(&level)
         };
 
-        spread.keyspaces.iter().copied().filter(needs_level).collect()
+        layout.keyspaces.iter().map(String::as_str).filter(needs_level).collect()
     }
 
     /// Returns the beginning of a sentence, which [`StopRemedy::LowerNeeds`] ends.

@@ -1,5 +1,6 @@
 //! Says which hosts store each range of tokens: by the list of tablets, or by the [`ring`].
 
+pub(crate) mod index;
 mod ring;
 
 use super::{node::DATA_CENTERS_MAX, rows::kept};

@@ -59,7 +59,7 @@ impl LeaderRecovery<'_> {
 
         let cluster_facts = self.facts_with_files();
         let placement = self.placement().ok_or("they are being read");
-        let view = View { placement, ..View::of(&cluster_facts)? };
+        let view = View::of(&cluster_facts)?.with_placement(placement);
         if changes_members(&view) {
             return None;
         }

@@ -79,7 +79,7 @@ pub(crate) fn with_needed_replicas<T>(
     {
         let mut placement = placement.clone();
         placement.keyspaces.insert(AUTH.into(), replication);
-        return judge(&View { placement: Ok(&placement), ..view });
+        return judge(&view.with_placement(Ok(&placement)));
     }
 
     judge(active.view)
