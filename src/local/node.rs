@@ -114,6 +114,18 @@ fn keeps_running(folder: &Path, running: Option<Identity>) -> Result<bool, Error
     Ok(kept.exists() || recorded(folder)? != running)
 }
 
+/// Records a process that was found running, because users stop nodes by the file `pid`.
+fn adopt(folder: &Path, identity: Identity, keeps_running: bool) -> Result<(), Error> {
+    if recorded(folder)? == Some(identity) {
+        return Ok(());
+    }
+    // Once the process is recorded, only this mark says that another program has started it.
+    if keeps_running {
+        folder::replace(&folder.join(KEPT), "")?;
+    }
+    folder::replace(&folder.join("pid"), format!("{identity}\n"))
+}
+
 fn is_without_data(folder: &Path) -> bool {
     matches!(folder.join(DATA).try_exists(), Ok(false))
 }
@@ -140,7 +152,10 @@ impl Node {
         let running = running(&folder)?;
         let keeps_running = keeps_running(&folder, running)?;
         let process = match running {
-            Some(identity) => Process::attach(identity, move || changed.notify_one()),
+            Some(identity) => {
+                adopt(&folder, identity, keeps_running)?;
+                Process::attach(identity, move || changed.notify_one())
+            }
             None if is_without_data(&folder) => {
                 Process::ended_before(recorded(&folder)?.unwrap_or_default())
             }
