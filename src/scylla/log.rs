@@ -147,3 +147,18 @@ Try --help.
     let expected = "error: unrecognised option '--no-such-option=1' | Try --help";
     assert_eq!(cause(&lines(log)).unwrap(), expected);
 }
+
+#[cfg(test)]
+proptest::proptest! {
+    #[test]
+    fn the_cause_is_the_error_of_the_last_end_without_its_secret(
+        noise in "((INFO|WARN) [a-z é✓]{0,400}\n|--\n|\n){0,6}",
+        error in "[a-z]{1,20}",
+    ) {
+        let attempt = |error: &str| format!("{START} 2026.1\n{noise}Startup failed: {error} password=PLANTED\n{noise}");
+        let log = format!("{}{}{START} 2026.1\n{noise}", attempt("EARLIER"), attempt(&error));
+
+        let expected = format!("Startup failed: {error} password=(left out)");
+        proptest::prop_assert_eq!(cause(&lines(&log)), Some(expected));
+    }
+}

@@ -164,6 +164,30 @@ fn domain(text: &str) -> usize {
 mod tests {
     use super::*;
 
+    proptest::proptest! {
+        #[test]
+        fn no_planted_secret_survives(
+            before in "([ -~]{0,20}[ \n])?",
+            sign in "(?i-u)(password|passphrase|db_pwd|secret|x-auth-token|api[_-]?key)\"? ?[:=] ?[\"']?|--password |cqlsh -p |Bearer ",
+            secret in "[ -~]{0,8}",
+            after in "[ -~\n]{0,20}",
+        ) {
+            let text = Redactor::default().text(&format!("{before}{sign}{secret}PLANTED{after}"));
+            proptest::prop_assert!(!text.contains("PLANTED"), "{}", text);
+        }
+
+        #[test]
+        fn no_planted_address_survives(
+            before in "([a-z =/(\\[\"]{0,8}[ =/(\\[\":])?",
+            address in proptest::prelude::any::<IpAddr>(),
+            after in "([ ,/)\\]\"][a-z ]{0,8})?",
+        ) {
+            proptest::prop_assume!(!KEPT.contains(&address));
+            let text = Redactor::default().text(&format!("{before}{address}{after}"));
+            proptest::prop_assert!(!text.contains(&address.to_string()), "{}", text);
+        }
+    }
+
     #[test]
     fn an_address_always_gets_the_same_placeholder() {
         let mut redactor = Redactor::default();

@@ -6,7 +6,8 @@ use crate::{
     stored::traffic::Traffic,
 };
 use hyper::Method;
-use std::time::Duration;
+use regex::Regex;
+use std::{sync::LazyLock, time::Duration};
 use tokio::time::{Instant, sleep};
 
 /// A server evaluates all its metrics for each request, and filters only the answer. Some releases accept only one
@@ -15,6 +16,12 @@ const REQUESTS: &str = "transport_*";
 const LATENCIES: [&str; 2] =
     ["storage_proxy_coordinator_read_latency", "storage_proxy_coordinator_write_latency"];
 
+/// A label and its value. Users choose the names of service levels, so a value may have any character.
+#[expect(clippy::expect_used, reason = "the pattern is constant, and a test uses it")]
+static LABEL: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"([a-zA-Z0-9_]+)="((?:[^"\\]|\\.)*)""#).expect("the pattern is valid")
+});
+
 /// Adds one sample of this family. Returns `None` for any other line.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
 fn add(total: &mut Traffic, family: &str, line: &str) -> Option<()> {
@@ -22,21 +29,19 @@ fn add(total: &mut Traffic, family: &str, line: &str) -> Option<()> {
     let (suffix, rest) = rest.split_at(rest.find(['{', ' '])?);
     let (labels, value) = rest.rsplit_once('}').unwrap_or(("", rest));
     let value = value.split_whitespace().next()?.parse::<f64>().ok()? as u64;
-    let label = |name| {
-        labels
-            .split(['{', ','])
-            .find_map(|it| it.strip_prefix(name))
-            .map(|it: &str| it.trim_matches('"'))
+    let label = |name: &str| {
+        let mut all = LABEL.captures_iter(labels).map(|found| found.extract().1);
+        all.find_map(|[key, value]| (key == name).then_some(value))
     };
     // The server's own work runs in other groups.
     let is_of_clients =
-        label("scheduling_group_name=").is_none_or(|it| it == "statement" || it.starts_with("sl:"));
+        label("scheduling_group_name").is_none_or(|it| it == "statement" || it.starts_with("sl:"));
     let count = match suffix {
         "requests_served" => &mut total.requests,
-        "cql_errors_total" => total.errors.entry(label("type=")?.into()).or_default(),
+        "cql_errors_total" => total.errors.entry(label("type")?.into()).or_default(),
         "cql_requests_count" => {
             let statements = total.statements.get_or_insert_default();
-            matches!(label("kind=")?, "QUERY" | "EXECUTE" | "BATCH").then_some(statements)?
+            matches!(label("kind")?, "QUERY" | "EXECUTE" | "BATCH").then_some(statements)?
         }
         "_sum" if is_of_clients => &mut total.latency_micros,
         "_count" if is_of_clients => &mut total.operations,
@@ -115,4 +120,17 @@ scylla_storage_proxy_coordinator_read_latency_summary_count{shard="0"} 63"#;
             latency_micros: 7_044_860
         }
     );
+}
+
+#[cfg(test)]
+proptest::proptest! {
+    #[test]
+    fn the_name_of_a_service_level_changes_no_other_label(name in "([a-z ,{}=\"\\\\]|,type=|,kind=){0,8}") {
+        let name = name.replace('\\', "\\\\").replace('"', "\\\"");
+        let line = format!(r#"scylla_transport_cql_errors_total{{group="sl:{name}",type="invalid"}} 2"#);
+
+        let mut total = Traffic::default();
+        add(&mut total, REQUESTS, &line);
+        proptest::prop_assert_eq!(total.errors, [("invalid".into(), 2)].into());
+    }
 }

@@ -4,6 +4,10 @@ use crate::scylla::instance::Arguments;
 use k8s_openapi::api::core::v1::Container;
 use std::collections::BTreeMap;
 
+/// How many bytes the values of all `$(NAME)` may add. Linux starts no program with more. Variables
+/// that name each other could otherwise double their size many times.
+const EXPANDED_BYTES_MAX: usize = 2 << 20;
+
 /// The command, the arguments and the variables of a container. `$(NAME)` is replaced where the
 /// template has its value.
 pub(in crate::kubernetes) struct CommandLine {
@@ -15,9 +19,10 @@ pub(in crate::kubernetes) struct CommandLine {
 impl CommandLine {
     pub fn of(container: &Container) -> Self {
         let mut variables = BTreeMap::new();
+        let mut room = EXPANDED_BYTES_MAX;
         for variable in container.env.iter().flatten() {
             let value = match &variable.value {
-                Some(value) => expanded(value, &variables),
+                Some(value) => expanded(value, &variables, &mut room),
                 None if variable.value_from.is_some() => format!("$({})", variable.name),
                 None => String::new(),
             };
@@ -25,7 +30,7 @@ impl CommandLine {
         }
 
         let elements = container.command.iter().chain(&container.args).flatten();
-        let elements = elements.map(|element| expanded(element, &variables)).collect();
+        let elements = elements.map(|element| expanded(element, &variables, &mut room)).collect();
         Self { elements, variables }
     }
 
@@ -95,13 +100,24 @@ pub(super) fn is_dynamic(text: &str) -> bool {
     text.contains(['$', '`', '{'])
 }
 
-fn expanded(text: &str, variables: &BTreeMap<String, String>) -> String {
-    let mut text = text.to_owned();
-    for (name, value) in variables {
-        text = text.replace(&format!("$({name})"), value);
+/// Replaces each `$(NAME)` whose value is known, and fits into `room`.
+fn expanded(text: &str, variables: &BTreeMap<String, String>, room: &mut usize) -> String {
+    let mut parts = text.split("$(");
+    let mut expanded = parts.next().unwrap_or_default().to_owned();
+
+    for part in parts {
+        let known =
+            part.split_once(')').and_then(|(name, rest)| Some((variables.get(name)?, rest)));
+        match known {
+            Some((value, rest)) if value.len() <= *room => {
+                *room -= value.len();
+                expanded.extend([value, rest]);
+            }
+            _ => expanded.extend(["$(", part]),
+        }
     }
 
-    text
+    expanded
 }
 
 /// A script may use more syntax than `shlex` knows.
@@ -146,4 +162,19 @@ fn options_are_found_in_arguments_scripts_and_variables() {
 
         assert_eq!(line.arguments().0, expected.into(), "{container}");
     }
+}
+
+#[test]
+fn variables_that_double_each_other_stay_small_and_count_as_unknown() {
+    use serde_json::json;
+
+    let doubled =
+        |n: usize| json!({"name": format!("V{}", n + 1), "value": format!("$(V{n})$(V{n})")});
+    let variables: Vec<_> =
+        [json!({"name": "V0", "value": "1"})].into_iter().chain((0..60).map(doubled)).collect();
+    let container = json!({"env": variables, "args": ["--smp", "$(V60)"]});
+
+    let line = CommandLine::of(&serde_json::from_value(container).unwrap());
+    assert!(line.text().len() < 2 * EXPANDED_BYTES_MAX);
+    assert_eq!(line.arguments().0["smp"], None);
 }

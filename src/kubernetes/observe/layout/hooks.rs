@@ -12,10 +12,13 @@ const SCRIPT_ENDINGS: [&str; 3] = [".sh", ".bash", ".py"];
 /// A sidecar reaches the node's REST API, too. So the hooks of all containers count.
 pub(super) fn stop_hook(pod: &PodSpec, server: &Container) -> Reading<StopHook> {
     for container in pod.containers.iter().chain(pod.init_containers.iter().flatten()) {
-        let script = CommandLine::of(container).text();
-        let has_trap = script.lines().any(|line| line.contains("trap ") && decommissions(line));
+        let line = CommandLine::of(container);
+        let is_in_hook = pre_stop(container).iter().any(|word| {
+            decommissions(word)
+                || variables_in(word).filter_map(|name| line.variable(name)).any(decommissions)
+        });
 
-        if has_trap || pre_stop(container).iter().any(|word| decommissions(word)) {
+        if is_in_hook || has_decommissioning_trap(&line.text()) {
             return Ok(StopHook::Decommissions(container.name.clone()));
         }
     }
@@ -37,6 +40,26 @@ pub(super) fn stop_hook(pod: &PodSpec, server: &Container) -> Reading<StopHook> 
 
 fn decommissions(text: &str) -> bool {
     text.to_lowercase().contains("decommission")
+}
+
+/// The trap may call a function, which is on other lines.
+fn has_decommissioning_trap(script: &str) -> bool {
+    let lines = || script.lines().filter(|line| !line.trim_start().starts_with('#'));
+    let is_request = |line: &str| {
+        decommissions(line)
+            && ["trap ", "nodetool", "storage_service"].iter().any(|sign| line.contains(sign))
+    };
+
+    lines().any(|line| line.contains("trap ")) && lines().any(is_request)
+}
+
+/// Returns the name in each `$NAME` and `${NAME}`.
+fn variables_in(word: &str) -> impl Iterator<Item = &str> {
+    word.split('$').skip(1).filter_map(|rest| {
+        rest.trim_start_matches('{')
+            .split(|it: char| !it.is_ascii_alphanumeric() && it != '_')
+            .next()
+    })
 }
 
 fn hook_command(container: &Container) -> Option<&Vec<String>> {
@@ -71,4 +94,30 @@ fn a_hook_is_harmless_decommissions_or_cannot_be_read() {
     assert_eq!(read(json!({"httpGet": {"path": "/decommission", "port": 1}})), decommissions);
     assert!(script("sleep 1; /hooks/stop.sh").unwrap_err().contains("/hooks/stop.sh"));
     assert!(read(json!({"exec": {"command": ["/leave"]}})).is_err());
+}
+
+#[cfg(test)]
+proptest::proptest! {
+    #[test]
+    fn no_script_hides_its_decommission(
+        before in "((sleep 1|echo \"it's\"|# it's over|echo a#b|x=\\$\\{#y\\}|nodetool drain)\n){0,4}",
+        request in "(nodetool( -h \\$IP)? |curl -X POST localhost:10000/storage_service/)decommission",
+        form in 0..5_usize,
+    ) {
+        use serde_json::json;
+
+        let hook = |script: String| json!({"preStop": {"exec": {"command": ["sh", "-c", script]}}});
+        let entry = |script: String| json!({"name": "db", "command": ["sh", "-c", script]});
+        let container = match form {
+            0 => json!({"name": "db", "lifecycle": hook(format!("{before}{request}"))}),
+            1 => json!({"name": "db", "lifecycle": hook(format!("{before}sh -c '{request}'"))}),
+            2 => json!({"name": "db", "lifecycle": hook(format!("{before}${{LEAVE}}")),
+                "env": [{"name": "LEAVE", "value": request}]}),
+            3 => entry(format!("{before}trap '{request}' TERM")),
+            _ => entry(format!("leave() {{\n{before}{request}\n}}\ntrap leave TERM")),
+        };
+
+        let pod: PodSpec = serde_json::from_value(json!({"containers": [container]})).unwrap();
+        proptest::prop_assert_eq!(stop_hook(&pod, &pod.containers[0]), Ok(StopHook::Decommissions("db".into())));
+    }
 }
