@@ -1,5 +1,6 @@
 //! Keeps text from servers and users as text: on a terminal, in a shell command and in CQL.
 
+pub(crate) mod fold;
 pub(crate) mod kubectl;
 pub mod manual;
 pub(crate) mod outline;

@@ -20,7 +20,11 @@ use crate::{
         },
     },
     stored::journal::Completion,
-    text::{outline::Section, shell_word},
+    text::{
+        fold::{Folded, folded},
+        outline::Section,
+        shell_word,
+    },
 };
 use serde_json::Value;
 
@@ -88,6 +92,14 @@ fn planned(
         lines.extend(commands.of(order, plan.led.is_some()));
         lines
     });
+
+    // The user saves this text as the evidence of the loss, so it leaves nothing out.
+    let Folded { mut sections, lists } = folded(sections, "The end of this plan lists all.");
+    if !lists.is_empty() {
+        sections.insert(0, text::summary(plan));
+        sections.push(Section::text("The whole lists follow."));
+        sections.extend(lists);
+    }
 
     // A plan begins with an empty line of its own.
     let heading = title(cluster.name());

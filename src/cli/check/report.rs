@@ -23,12 +23,12 @@ use crate::{
         release::{Release, Rule},
     },
     text::{
-        printable,
+        counted, listed, printable,
         runbook::{Deployment, Runbook},
     },
 };
 use serde::Serialize;
-use std::fmt::Write as _;
+use std::{collections::BTreeMap, fmt::Write as _};
 
 /// The report on one cluster.
 #[derive(Serialize)]
@@ -75,6 +75,10 @@ struct Line {
 }
 
 const HEADINGS: [&str; 7] = ["NODE", "RELEASE", "SCHEMA", "TOPOLOGY", "AUTH", "VIEWS", "UP"];
+
+/// In a larger cluster, more than [`ALIKE_MAX`] nodes with equal cells share a row.
+const ROWS_MAX: usize = 24;
+const ALIKE_MAX: usize = 3;
 
 impl CheckReport {
     /// Creates the report on these nodes.
@@ -127,12 +131,13 @@ impl CheckReport {
     /// Returns the report as text for people.
     pub fn text(&self, width: usize) -> String {
         let mut text = title(self.cluster.as_deref());
-        let rows: Vec<_> = [HEADINGS.map(str::to_owned).to_vec()]
-            .into_iter()
-            .chain(self.nodes.iter().map(Line::cells))
-            .collect();
+        let mut rows = vec![HEADINGS.map(str::to_owned).to_vec()];
+        rows.extend(summarized(self.nodes.iter().map(Line::cells).collect()));
         let paragraph = |text: &str| "\n".to_owned() + &wrapped(text, "", "", width);
         text += &table(&rows, width);
+        if rows.len() <= self.nodes.len() {
+            text += "-o json lists each node.\n";
+        }
         if let Some(Quorum { up, voters }) = self.quorum {
             let _ = writeln!(text, "\nquorum: {up} of {voters} voters of group 0 take part");
         }
@@ -191,17 +196,44 @@ impl CheckReport {
         let are_all = nodes.is_empty()
             || (nodes.len() == self.nodes.len()
                 && self.nodes.iter().all(|it| nodes.contains(&it.node)));
-        let about = if are_all { "all nodes".to_owned() } else { nodes.join(", ") };
+        let about = if are_all {
+            "all nodes".to_owned()
+        } else if nodes.len() > ROWS_MAX {
+            listed(nodes)
+        } else {
+            nodes.join(", ")
+        };
         wrapped(&format!("{about}: {message}"), "- ", "  ", width)
     }
+}
+
+/// Joins the rows of a large cluster that differ only in the name of their node.
+fn summarized(rows: Vec<Vec<String>>) -> Vec<Vec<String>> {
+    if rows.len() <= ROWS_MAX {
+        return rows;
+    }
+
+    let mut groups = BTreeMap::<&[String], Vec<&Vec<String>>>::new();
+    for row in &rows {
+        groups.entry(&row[1..]).or_default().push(row);
+    }
+
+    let mut summary = Vec::new();
+    for (cells, alike) in groups {
+        if alike.len() > ALIKE_MAX {
+            summary.push([&[counted(alike.len(), "node")], cells].concat());
+        } else {
+            summary.extend(alike.into_iter().cloned());
+        }
+    }
+    summary
 }
 
 /// Returns the first lines of a text about the cluster with this name.
 pub(super) fn title(cluster: Option<&str>) -> String {
     cluster
         .filter(|it| !it.is_empty())
-        .map(|name| format!("cluster {}\n\n", printable(name)))
-        .unwrap_or_default()
+        .map_or_default(|name| format!("cluster {}\n\n", printable(name)))
 }
 
 impl Line {

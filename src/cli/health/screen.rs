@@ -17,7 +17,8 @@ use crate::{
 use console::measure_text_width;
 use std::fmt::Write as _;
 
-/// A larger cluster shows one line for the nodes of a rack that have no vote, if they are up, or all alike.
+/// A larger cluster shows one line for the nodes of a rack that have no vote and the same state. A few
+/// that differ from the others keep their lines.
 const ROWS_MAX: usize = 24;
 
 /// The most commands that are shown for one finding. JSON has all.
@@ -101,14 +102,11 @@ fn map(members: &[Member], width: usize) -> String {
     let mut last = None;
     let outside = if members.iter().any(|it| it.voter) { "non-voter" } else { "-" };
     for rack in members.chunk_by(|a, b| (&a.data_center, &a.rack) == (&b.data_center, &b.rack)) {
-        let usual =
-            if rack.iter().all(|it| it.state == rack[0].state) { rack[0].state } else { State::Up };
-        let is_plain = |it: &&Member| members.len() > ROWS_MAX && it.state == usual && !it.voter;
-        let (plain, single): (Vec<_>, Vec<_>) = rack.iter().partition(is_plain);
-        let rest = (!plain.is_empty()).then(|| {
-            let lag = plain.iter().filter_map(|member| member.lag).max();
-            [counted(plain.len(), "node"), usual.name(), outside.into(), number(lag), String::new()]
-        });
+        let (single, rest) = if members.len() > ROWS_MAX {
+            summarized(rack, outside)
+        } else {
+            (rack.iter().collect(), Vec::new())
+        };
         for (index, cells) in
             single.into_iter().map(|it| cells(it, outside)).chain(rest).enumerate()
         {
@@ -126,6 +124,35 @@ fn map(members: &[Member], width: usize) -> String {
         return table(&rows, width) + "-o json has the whole host ids.\n";
     }
     table(&rows, width)
+}
+
+/// Returns the members of a rack that keep their own row, and a row for each state of the others.
+fn summarized<'a>(rack: &'a [Member], outside: &str) -> (Vec<&'a Member>, Vec<[String; 5]>) {
+    let state = |member: &Member| (member.state, member.has_failed_to_join);
+    let mut single: Vec<_> = rack.iter().collect();
+    let mut rows = Vec::new();
+
+    for first in rack.iter().filter(|member| !member.voter) {
+        let is_alike = |member: &&Member| !member.voter && state(member) == state(first);
+        let alike: Vec<_> = single.iter().copied().filter(is_alike).collect();
+        let is_usual = first.state == State::Up || rack.iter().all(|it| state(it) == state(first));
+        if alike.is_empty() || (!is_usual && alike.len() <= REPEATS_MAX) {
+            continue;
+        }
+
+        single.retain(|member| !is_alike(member));
+        let [_, state, ..] = cells(first, outside);
+        let lag = alike.iter().filter_map(|member| member.lag).max();
+        rows.push([
+            counted(alike.len(), "node"),
+            state,
+            outside.into(),
+            number(lag),
+            String::new(),
+        ]);
+    }
+
+    (single, rows)
 }
 
 fn number(value: Option<i64>) -> String {

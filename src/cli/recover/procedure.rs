@@ -26,7 +26,10 @@ use crate::{
     stored::journal::{
         Action, DatabaseTask, Journal, MaintenanceTask, RecoveryOutcome, RecoveryState,
     },
-    text::outline::{Entry, Section},
+    text::{
+        fold::folded,
+        outline::{Entry, Section},
+    },
 };
 
 pub(super) const ARE_OFF: &str = "Is every lost node off, so that it can never start again?";
@@ -120,7 +123,9 @@ impl Recovery {
     /// Returns `None` if the plan is approved.
     async fn ask(&self, plan: &Plan, console: &mut Console) -> Option<End> {
         let sections = match &plan.report.terminal.brief {
-            Some(Brief::Steps(steps)) if self.is_brief => self.with_remarks(steps),
+            Some(Brief::Steps(steps)) if self.is_brief => {
+                folded(self.with_remarks(steps), "--show-commands lists all.").sections
+            }
             Some(Brief::Changes(changes)) if self.is_brief => changes.clone(),
             _ => self.with_remarks(sections_of(plan)),
         };

@@ -207,7 +207,7 @@ fn lost(plan: &RecoveryPlan) -> Vec<Section> {
 
     let hosts = plan.lost.iter().map(|(host, address)| {
         let fate = plan.led.as_ref().and_then(|led| led.fates.get(&HostId(*host)));
-        let fate = fate.map(|fate| format!("  {}", of_fate(fate))).unwrap_or_default();
+        let fate = fate.map_or_default(|fate| format!("  {}", of_fate(fate)));
         Entry::Item(format!("{host}  {address}{fate}"))
     });
     let mut sections =
@@ -247,7 +247,7 @@ pub(super) fn of_fate(fate: &Fate) -> String {
 }
 
 fn of_loss(loss: &ReplicaLoss, names: &str) -> Entry {
-    let place = loss.data_center.as_ref().map(|name| format!(" in {name}")).unwrap_or_default();
+    let place = loss.data_center.as_ref().map_or_default(|name| format!(" in {name}"));
     let works = |level: Level| match level {
         Level::None => "no consistency level works".to_owned(),
         level => format!("consistency level {} works", level.name(loss.data_center.is_some())),
@@ -289,7 +289,7 @@ fn of_dropped(plan: &RecoveryPlan) -> Option<String> {
     (!sentences.is_empty()).then(|| sentences.join(" "))
 }
 
-pub(super) fn summary(plan: &RecoveryPlan) -> Section {
+pub(crate) fn summary(plan: &RecoveryPlan) -> Section {
     let mut loss = match &plan.data {
         Some(data) => exposure::summary(data),
         None => "Rows that only the lost nodes had are lost.".into(),
