@@ -64,6 +64,13 @@ bench: ## measure the node beside etcd
 	$(BUILT)/examples/bench $(if $(ONLY),--only $(ONLY)) \
 	$(if $(TABLES),--tables $(TABLES)) $(if $(SECONDS),--seconds $(SECONDS)) $(if $(DIR),--dir '$(DIR)')
 
+.PHONY: growth
+# How the cost of each command and statement grows with its input. Takes SEED=n, and ONLY=commands or statements. Needs GNU time.
+growth: PROFILE = dist
+growth:
+	$(COMPILE)
+	PYTHONPATH=tests python3 -B -m project.growth $(BUILT) $(if $(SEED),--seed $(SEED)) $(if $(ONLY),--only $(ONLY))
+
 # tests/README.md says what each depth has: quick, ci or all.
 DEPTH = quick
 .PHONY: test

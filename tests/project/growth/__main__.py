@@ -1,0 +1,24 @@
+"""Measures how processor time and memory grow, at the usual size of each input and at 10 and 100 times that."""
+import argparse
+import tempfile
+from pathlib import Path
+
+from project.growth import commands, statements
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("programs", type=Path, help="the folder with group0-operator and group0-node")
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--only", choices=["commands", "statements"])
+    options = parser.parse_args()
+
+    programs = options.programs.resolve()
+    with tempfile.TemporaryDirectory() as folder:
+        if options.only != "statements":
+            commands.run(programs / "group0-operator", Path(folder), options.seed)
+        if options.only != "commands":
+            statements.run(programs / "group0-node", Path(folder), options.seed)
+
+
+main()
