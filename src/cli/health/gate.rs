@@ -221,6 +221,9 @@ impl Question<'_> {
 
 fn how_to_remove(view: &View<'_>, host: Uuid) -> String {
     let Some(member) = view.member(host).filter(|member| !member.state.is_dead()) else {
+        if !view.cluster_facts.pods.is_empty() {
+            return format!("It is down, so run: kubectl group0 recover --lost {host} --shrink");
+        }
         return format!("Run this on a node that is up: nodetool removenode {host}");
     };
 

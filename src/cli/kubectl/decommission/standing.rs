@@ -43,8 +43,9 @@ impl Standing {
             return Self::Member;
         }
 
-        let mut parts: Vec<_> =
-            operations.into_iter().map(|operation| operation.description).collect();
+        let mut parts = vec![format!("{} hands its data over", view.name(host))];
+        let others = operations.into_iter().filter(|it| !is_asked(&it.kind, it.host));
+        parts.extend(others.map(|operation| operation.description));
         let findings = findings::of(&view, STUCK_AFTER);
         let problems = findings.iter().filter(|finding| finding.severity == Severity::Problem);
         parts.extend(problems.take(1).map(Finding::described));
