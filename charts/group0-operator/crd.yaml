@@ -1504,7 +1504,7 @@ spec:
                 nullable: true
                 type: string
               protection:
-                description: "With spec.rollout: what is guarded, and each gap with its cure."
+                description: "With spec.rollout: what is guarded, and each gap with its fix."
                 items:
                   description: One thing that spec.rollout guards, or one gap in that.
                   properties:

@@ -218,7 +218,7 @@ pub struct Group0UpgradeStatus {
     /// With spec.rollout: why no client tests the present change, once a pod has passed with it.
     #[schemars(length(max = 1024))]
     pub unwatched: Option<String>,
-    /// With spec.rollout: what is guarded, and each gap with its cure.
+    /// With spec.rollout: what is guarded, and each gap with its fix.
     #[schemars(length(max = 32))]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub protection: Vec<super::Protection>,

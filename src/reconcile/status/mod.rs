@@ -144,7 +144,7 @@ fn lines(plan: &Plan) -> Vec<String> {
     let mut lines = plan.report.outlook.clone();
     for entry in &plan.report.status.protection {
         lines.push(entry.line());
-        lines.extend(entry.fix.iter().map(|fix| format!("cure: {fix}")));
+        lines.extend(entry.fix.iter().map(|fix| format!("fix: {fix}")));
     }
 
     lines.iter().take(MAX_LINES).map(|line| cut(line, MAX_LINE_CHARS)).collect()

@@ -17,7 +17,7 @@ const PENDING_STOP: &str = "Another roll is unfinished, and its last request to 
 
 const WITHOUT_NODES: &str = "If the servers run, check --hosts and the login. If all are down, start \
                              them yourself, because only a node can name the members. If a setting \
-                             is the cure, first put it into scylla.yaml on each machine. Then run \
+                             is the fix, first put it into scylla.yaml on each machine. Then run \
                              this command again.";
 
 const UNKNOWN_VALUES: &str = "The journal lacks the former values, because a former release has \
@@ -85,8 +85,8 @@ fn text(reason: &CommandReason) -> String {
              {newest}."
         ),
         CommandReason::DownNode { node, has_failed: true } => format!(
-            "The server of {node} has failed. If a setting is the cure, `roll --set` gives it to that \
-             node first. If a patch level is the cure, `upgrade` installs it there first with --accept \
+            "The server of {node} has failed. If a setting is the fix, `roll --set` gives it to that \
+             node first. If a patch level is the fix, `upgrade` installs it there first with --accept \
              {}, because no snapshot can be taken.",
             Risk::NoRollback.name()
         ),

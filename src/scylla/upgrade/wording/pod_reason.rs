@@ -47,7 +47,7 @@ pub(crate) fn of_pod(reason: &PodReason, audience: Audience<'_>) -> String {
         PodReason::Unready(pod) => format!("{} is not Ready: {}", pod.name, of_unready(pod)),
         PodReason::Deadlock { pod, down } => format!(
             "{down} is down, and with OrderedReady it returns only once {name} is Ready: {why}. \
-             Remove that cause. If the change is the cure, delete {name}, although clients may then \
+             Remove that cause. If the change is the fix, delete {name}, although clients may then \
              lack a quorum until it is back: `{command}`",
             name = pod.name,
             why = pod.why,

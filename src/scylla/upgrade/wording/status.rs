@@ -122,7 +122,7 @@ fn unborn_pod(input: &PlanInput<'_>) -> Option<String> {
 
 fn urgent_way(input: &PlanInput<'_>, audience: Audience<'_>) -> String {
     let way = way_to_accept(input, audience, Risk::Urgent);
-    format!("If it is the cure, skip all counts and pauses. To do so, {way}")
+    format!("If it is the fix, skip all counts and pauses. To do so, {way}")
 }
 
 fn way_without_clients(input: &PlanInput<'_>, audience: Audience<'_>) -> String {

@@ -37,7 +37,7 @@ pub(crate) fn word(wait: Wait, waits: bool) -> Worded {
             Reason::Pending(event @ PendingReason::FailingClients(_)) => {
                 let way = Audience::Terminal.accept(Risk::Urgent);
                 let text =
-                    format!("{}. If it is the cure, {way}", pending_reason::texts(&event).concat());
+                    format!("{}. If it is the fix, {way}", pending_reason::texts(&event).concat());
                 notices.push(Notice::Returning(vec![text]));
             }
             Reason::Pending(event) => {

@@ -291,9 +291,9 @@ impl World<Team> {
             return None;
         }
 
-        // No history has a patch level as its cure.
-        let text = text.split("If a patch level is the cure").next().unwrap_or(text);
-        if text.contains("If a setting is the cure") && !line.contains("--set") {
+        // No history has a patch level as its fix.
+        let text = text.split("If a patch level is the fix").next().unwrap_or(text);
+        if text.contains("If a setting is the fix") && !line.contains("--set") {
             return Some(self.roll_line());
         }
 
