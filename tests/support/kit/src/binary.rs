@@ -33,7 +33,7 @@ fn build() -> PathBuf {
 fn profile_folder() -> &'static Path {
     static TEST: OnceLock<PathBuf> = OnceLock::new();
     let test = TEST.get_or_init(|| env::current_exe().expect("a test has a path"));
-    test.ancestors().nth(2).expect("tests are in the folder deps")
+    test.ancestors().nth(5).expect("a test is in PROFILE/build/PACKAGE/HASH/out")
 }
 
 /// Returns Cargo's target folder.
