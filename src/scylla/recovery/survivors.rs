@@ -126,14 +126,12 @@ fn reached(facts: &Facts, lost: &BTreeSet<Uuid>) -> RecoveryStage {
 pub fn members(survivors: &[Survivor<'_>]) -> BTreeMap<Uuid, Location> {
     let mut known = BTreeMap::new();
     for Survivor { facts, .. } in survivors {
-        let members = facts.members.iter().filter_map(|member| {
-            Some((
-                member.host_id?,
-                Location { address: member.peer.to_string(), ..Location::default() },
-            ))
-        });
-        for (host, location) in members {
-            known.entry(host).or_insert(location);
+        for member in &facts.members {
+            let Some(host) = member.host_id else { continue };
+            known.entry(host).or_insert_with(|| Location {
+                address: member.peer.to_string(),
+                ..Location::default()
+            });
         }
     }
 

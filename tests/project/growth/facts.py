@@ -78,7 +78,9 @@ def replace_nodes(cluster: Json, hosts: list[Host], lost: list[Host]) -> None:
     survey["vitals"] = survey["earlier"] = dict.fromkeys(living, vitals)
     survey["pulses"] = {host: survey["pulses"][model] | {"is_alive": host not in down} for host in ids}
     survey["activity"]["requests"] = []
-    cluster["details"] = dict.fromkeys(living, cluster["details"][model])
+    # A plan trusts the replicas only if they were read at the same change of group 0.
+    details = cluster["details"][model] | {"history": cluster["placement"]["Ok"]["history"]}
+    cluster["details"] = dict.fromkeys(living, details)
 
 
 def replace_data(placement: Json, shape: Shape, hosts: list[Host], dice: random.Random) -> None:

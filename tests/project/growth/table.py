@@ -14,7 +14,7 @@ class Cost:
 
 
 def heading(title: str) -> None:
-    sizes = "".join(f"{f'{factor} ×':>30}" for factor in FACTORS)
+    sizes = "".join(f"{f'{factor} ×':>34}" for factor in FACTORS)
     print(f"\n{title:44}{sizes}   growth of time, of input", flush=True)
 
 
@@ -23,7 +23,7 @@ def row(name: str, costs: list[Cost]) -> None:
     cells = ""
     for cost in costs:
         lines = "" if cost.lines is None else f" {cost.lines:5} lines"
-        cells += f"{f'{cost.seconds * 1000:.2f} ms {cost.megabytes:4.0f} MB{lines}':>30}"
+        cells += f"{f'{cost.seconds * 1000:.2f} ms {cost.megabytes:4.0f} MB{lines}':>34}"
 
     before, last = costs[-2:]
     print(f"{name:44}{cells}   {last.seconds / before.seconds:6.1f} {last.input / before.input:6.1f}", flush=True)

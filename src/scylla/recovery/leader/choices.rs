@@ -16,6 +16,7 @@ use crate::{
     text::listed,
 };
 use std::{
+    cell::LazyCell,
     collections::{BTreeMap, BTreeSet},
     net::IpAddr,
 };
@@ -108,10 +109,11 @@ impl LeaderRecovery<'_> {
         }
 
         // A host that was to be removed can still be replaced. The reverse ends with the first replacement.
+        let present = LazyCell::new(|| self.choices(owners));
         let is_given_up = |host: &HostId| {
             !situation.supervisor.keeps_places
                 && !begun.has_begun_replacements()
-                && self.choices(owners).fates.get(host).is_some_and(|fate| !fate.is_replaced)
+                && present.fates.get(host).is_some_and(|fate| !fate.is_replaced)
         };
         let is_changed = |(host, fate): (&HostId, &Fate)| {
             if fate.is_replaced {
@@ -160,6 +162,7 @@ impl LeaderRecovery<'_> {
             .map(|(_, place)| place)
             .collect();
         let approved = self.journal().and_then(|begun| begun.led.as_ref());
+        let deserted = give_up::lost_places(self.survivors, &situation.lost);
         let mut fates = BTreeMap::new();
 
         for (&host, node) in situation.lost.iter().zip(situation.names_of_the_lost()) {
@@ -176,7 +179,9 @@ impl LeaderRecovery<'_> {
                 situation.supervisor.keeps_places && (!self.keeps_group || is_pod(&node));
             let is_replaced = has_place
                 || situation.options.to_replace.contains(&host)
-                || owners.get(&host).is_some_and(|place| self.is_needed(host, place, &living));
+                || owners.get(&host).is_some_and(|place| {
+                    self.is_needed(place, deserted.contains_key(&host), &living)
+                });
             let pvcs = situation.pvcs.get(&host).cloned().unwrap_or_default();
             fates.insert(HostId(host), Fate { node, is_replaced, pvcs });
         }
@@ -184,12 +189,12 @@ impl LeaderRecovery<'_> {
         LeaderPlan { leader: HostId(self.leader.facts.host_id), fates }
     }
 
-    /// Whether a keyspace would lack a node or a rack without this host.
-    fn is_needed(&self, host: Uuid, place: &Location, living: &[&Location]) -> bool {
+    /// Whether a keyspace would lack a node or a rack without a host at this place. `is_deserted` says
+    /// that its whole data centre is lost.
+    fn is_needed(&self, place: &Location, is_deserted: bool, living: &[&Location]) -> bool {
         let details = self.leader.details;
 
         // ScyllaDB gives its own keyspaces three replicas in a cluster of any size. They keep no data centre alive.
-        let is_deserted = give_up::lost_place(self.survivors, &self.situation.lost, host).is_some();
         let is_of_server = |name: &str, replication: &Replication| {
             name == AUTH || (INTERNAL.contains(&name) && replication.0.contains_key(WHOLE_CLUSTER))
         };

@@ -17,23 +17,24 @@ use crate::{
         outline::{Entry, Section},
     },
 };
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
-/// Returns the data centre of this host, if all its members are lost.
-pub(super) fn lost_place(
+/// Returns the hosts of each data centre whose members are all lost, with that data centre.
+pub(super) fn lost_places(
     survivors: &[Survivor<'_>],
     lost: &BTreeSet<Uuid>,
-    host: Uuid,
-) -> Option<String> {
-    let members = survivors::members(survivors);
-    let place = members.get(&host)?.data_center.clone()?;
-    members
-        .iter()
-        .all(|(host, member)| {
-            lost.contains(host) || member.data_center.as_ref().is_some_and(|other| *other != place)
-        })
-        .then_some(place)
+) -> BTreeMap<Uuid, String> {
+    let (gone, living): (Vec<_>, Vec<_>) =
+        survivors::members(survivors).into_iter().partition(|(host, _)| lost.contains(host));
+
+    // A living member whose place is unknown may be in any data centre.
+    let inhabited: Option<BTreeSet<_>> =
+        living.into_iter().map(|(_, member)| member.data_center).collect();
+    let Some(inhabited) = inhabited else { return BTreeMap::new() };
+
+    let places = gone.into_iter().filter_map(|(host, member)| Some((host, member.data_center?)));
+    places.filter(|(_, place)| !inhabited.contains(place)).collect()
 }
 
 fn alter(name: &str, Replication(counts, racks): &Replication) -> String {
@@ -88,8 +89,8 @@ pub(crate) fn offer(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Se
     let fates = plan.led.iter().flat_map(|led| &led.fates);
     let needed = fates
         .filter(|(host, fate)| fate.is_replaced && !situation.options.to_replace.contains(&host.0));
-    let places: BTreeSet<_> =
-        needed.filter_map(|(host, _)| lost_place(survivors, &situation.lost, host.0)).collect();
+    let mut deserted = lost_places(survivors, &situation.lost);
+    let places: BTreeSet<_> = needed.filter_map(|(host, _)| deserted.remove(&host.0)).collect();
 
     let mut commands = Vec::new();
     for (name, replication) in newest.details.keyspaces.iter().filter(|(name, _)| *name != AUTH) {
