@@ -6,6 +6,7 @@ use crate::{
     error::Error,
     text::{listed, meant, printable},
 };
+use group0_api::untyped::Untyped;
 use serde_json::{Map, Value};
 use std::{
     env,
@@ -61,7 +62,7 @@ pub(super) fn read(name: Option<&str>) -> Result<Option<Context>, Error> {
 
 fn choose(text: &str, file: &Path, name: Option<&str>) -> Result<Option<Context>, String> {
     let options = serde_saphyr::options! { strict_booleans: true, leading_zero_numbers_as_strings: true, allow_numeric_underscores: false };
-    let top: Value = serde_saphyr::from_str_with_options(text, options).map_err(|why| {
+    let Untyped(top) = serde_saphyr::from_str_with_options(text, options).map_err(|why| {
         format!(
             "is no valid YAML at line {}. Look for a tab, a no-break space, a missing colon, or a \
              key that stands twice",

@@ -11,6 +11,7 @@
 //! * [`acceptor`]: accepts TCP connections
 //! * [`http`]: serves REST and metrics
 //! * [`file`](mod@file): reads files up to a limit
+//! * [`untyped`]: reads YAML of any shape
 //! * [`log_limit`]: logs repeated problems once a minute
 //! * [`convert`]: converts messages of the Admin service to and from the shared types
 //!
@@ -30,6 +31,7 @@ pub mod http;
 pub mod log_limit;
 pub mod refusal;
 pub mod tls;
+pub mod untyped;
 
 pub use call::{Answers, Call, CallError};
 

@@ -1,6 +1,7 @@
 //! Parses YAML as ScyllaDB reads its configuration: a value is the text that the file has, so
 //! `rack: 01` is `01`, and the first of two equal keys counts.
 
+use group0_api::untyped::Untyped;
 use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Value};
 use serde_saphyr::{DuplicateKeyPolicy, NonFiniteFloatPolicy, SnippetMode, UserMessageFormatter};
@@ -50,8 +51,8 @@ fn options(duplicate_keys: DuplicateKeyPolicy) -> serde_saphyr::Options {
 
 fn typed(text: &str) -> Result<Value, serde_saphyr::Error> {
     let options = options(DuplicateKeyPolicy::FirstWins);
-    serde_saphyr::from_str_with_options::<Option<Value>>(text, options)
-        .map(Option::unwrap_or_default)
+    let document: Option<Untyped> = serde_saphyr::from_str_with_options(text, options)?;
+    Ok(document.unwrap_or_default().0)
 }
 
 /// Reads a value a second time. The parser gives the text of a scalar only to a caller that asks for
@@ -107,5 +108,14 @@ impl<'de> Visitor<'de> for Written<'_> {
             }
         }
         Ok(values.into())
+    }
+}
+
+#[cfg(test)]
+proptest::proptest! {
+    #[test]
+    fn a_number_keeps_its_text(text in "-?[0-9]{1,45}|0x[0-9a-f]{1,34}|[0-9]{1,3}[.e_][0-9]{1,2}") {
+        let value = &parse(&format!("rack: {text}")).unwrap().value["rack"];
+        proptest::prop_assert_eq!(value.as_str().map_or_else(|| value.to_string(), Into::into), text);
     }
 }

@@ -8,7 +8,7 @@ use crate::{
     text::{meant, printable},
 };
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use group0_api::file;
+use group0_api::{file, untyped::Untyped};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{io::ErrorKind, path::Path, time::Duration};
 
@@ -23,8 +23,8 @@ pub(in crate::cli) fn key(text: &str) -> Result<String, &'static str> {
 
 pub(in crate::cli) fn setting(text: &str) -> Result<(String, String), &'static str> {
     let (name, value) = text.split_once('=').ok_or("give KEY=VALUE")?;
-    let parsed = serde_saphyr::from_str::<serde_json::Value>(&format!("key: {value}"));
-    if value.contains(char::is_control) || !parsed.is_ok_and(|it| !it["key"].is_null()) {
+    let parsed = serde_saphyr::from_str::<Untyped>(&format!("key: {value}"));
+    if value.contains(char::is_control) || !parsed.is_ok_and(|it| !it.0["key"].is_null()) {
         return Err("the value must be one line of YAML, such as 16, \"a: b\" or [a, b]; --unset \
              removes a key");
     }

@@ -2,7 +2,7 @@
 //! empty field, and base64 with line breaks.
 
 use crate::error::error_text;
-use group0_api::file;
+use group0_api::{file, untyped::Untyped};
 use group0_types::text::decode;
 use kube::config::Kubeconfig;
 use serde_json::Value;
@@ -21,16 +21,14 @@ pub(super) fn read(path: &Path) -> Result<Kubeconfig, String> {
 
     // An excerpt of the file could show a token.
     let options = serde_saphyr::options! { strict_booleans: true };
-    let documents: Vec<Value> =
-        serde_saphyr::from_multiple_with_options(&text, options).map_err(|error| {
-            match error.location() {
-                Some(place) => format!("is no valid YAML at line {}", place.line()),
-                None => "is no valid YAML".into(),
-            }
+    let documents: Vec<Untyped> = serde_saphyr::from_multiple_with_options(&text, options)
+        .map_err(|error| match error.location() {
+            Some(place) => format!("is no valid YAML at line {}", place.line()),
+            None => "is no valid YAML".into(),
         })?;
 
     let mut all = Kubeconfig::default();
-    for mut document in documents {
+    for Untyped(mut document) in documents {
         normalize(&mut document, path.parent().unwrap_or(path));
         let more = serde_path_to_error::deserialize(document).map_err(|error| error.to_string())?;
         all = all.merge(more).map_err(|error| error_text(&error))?;

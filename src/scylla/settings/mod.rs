@@ -11,7 +11,7 @@ pub(crate) mod values;
 
 pub(crate) use edit::{edited, has_same_digits, written};
 
-use serde_json::Value;
+use group0_api::untyped::Untyped;
 use std::{collections::BTreeSet, net::IpAddr};
 
 /// Explains a refusal after [`has_fixed_seeds`].
@@ -46,13 +46,13 @@ pub(crate) fn has_seeds(text: &str) -> bool {
 
 /// Whether this YAML has seeds in a form that [`with_seed`] cannot change.
 pub(crate) fn has_fixed_seeds(text: &str) -> bool {
-    let keys: Value = serde_saphyr::from_str(text).unwrap_or_default();
+    let Untyped(keys) = serde_saphyr::from_str(text).unwrap_or_default();
     keys["seed_provider"].to_string().contains(r#""seeds":"#) && !has_seeds(text)
 }
 
 /// Returns the ports on which a node with this YAML may listen to its peers.
 pub(crate) fn peer_ports(text: &str) -> BTreeSet<u16> {
-    let keys: Value = serde_saphyr::from_str(text).unwrap_or_default();
+    let Untyped(keys) = serde_saphyr::from_str(text).unwrap_or_default();
     let port = |(key, usual): (&str, u16)| {
         let given = keys[key].to_string().trim_matches('"').parse().ok();
         given.filter(|it| *it != 0).unwrap_or(usual)
@@ -100,7 +100,7 @@ mod tests {
     fn the_seeds_return_after_the_replacements() {
         let text = "# seeds: x\r\nseed_provider:\r\n- parameters:\r\n  - seeds: db-0.db # ours\r\n";
         let twice = with_seed(&with_seed(text, "::1".parse().ok()), "10.0.0.2".parse().ok());
-        let parsed: Value = serde_saphyr::from_str(&twice).unwrap();
+        let Untyped(parsed) = serde_saphyr::from_str(&twice).unwrap();
         assert_eq!(parsed["seed_provider"][0]["parameters"][0]["seeds"], "10.0.0.2");
         assert_eq!(with_seed(&twice, None), text);
         let folded = "seed_provider:\n- parameters:\n  - seeds: >\n      db-0.db\n";

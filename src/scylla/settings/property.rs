@@ -1,6 +1,7 @@
 //! Compares the editor with a YAML parser, on files that are written from a known tree in many styles.
 
 use super::{edited, tree::texts, written};
+use group0_api::untyped::Untyped;
 use proptest::{prelude::*, sample::select, test_runner::RngSeed};
 use serde_json::{Value, json};
 use serde_saphyr::options::DuplicateKeyPolicy;
@@ -51,7 +52,8 @@ fn leaves(value: &Value, path: &str) -> Vec<(String, String)> {
 
 fn read(text: &str) -> Vec<(String, String)> {
     let options = serde_saphyr::options! { duplicate_keys: DuplicateKeyPolicy::LastWins };
-    leaves(&serde_saphyr::from_str_with_options(text, options).unwrap(), "")
+    let Untyped(value) = serde_saphyr::from_str_with_options(text, options).unwrap();
+    leaves(&value, "")
 }
 
 /// Returns the source of a scalar that a YAML library would write otherwise, and its text.

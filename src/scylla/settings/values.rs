@@ -1,5 +1,6 @@
 //! Reads YAML as ScyllaDB does. A key with dots names a key inside a map.
 
+use group0_api::untyped::Untyped;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::{Map, Value};
 use serde_saphyr::options::DuplicateKeyPolicy;
@@ -19,7 +20,7 @@ impl<'de> Visitor<'de> for Document {
     }
 
     fn visit_map<A: MapAccess<'de>>(mut self, mut map: A) -> Result<Self, A::Error> {
-        while let Some((key, value)) = map.next_entry::<String, Value>()? {
+        while let Some((key, Untyped(value))) = map.next_entry::<String, _>()? {
             self.0.extend((!value.is_null()).then_some((key, value)));
         }
         Ok(self)
