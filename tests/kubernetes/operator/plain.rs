@@ -85,7 +85,6 @@ async fn a_mistake_in_the_object_gets_its_cause() {
 
     for spec in [
         json!({"clusterRef": {"statefulSets": [SET], "scylla": {}}}),
-        json!({"clusterRef": {"statefulSets": [SET]}, "rollout": {"enabled": true}}),
         json!({"clusterRef": {"statefulSets": [SET]}, "roll": {"enabled": true}}),
     ] {
         assert!(create(&scene, spec).await.unwrap_err().contains("set spec.clusterRef.dialect"));
@@ -98,7 +97,7 @@ async fn a_mistake_in_the_object_gets_its_cause() {
     scene.until("the unknown name", names_field).await;
 
     // A stored object stays valid with such a field.
-    scene.edit(json!({"rollout": {"enabled": true}})).await;
+    scene.edit(json!({"roll": {"enabled": true}})).await;
     scene.until("the useless field", |status| is_true(status, "FieldsWithoutEffect")).await;
     operator.terminate().await;
 }

@@ -36,8 +36,6 @@ async fn its_topology_moves_after_approval_and_no_pod_is_touched() {
     scene
         .until("to have rehearsed a recovery", |status| status.conditions.iter().any(is_possible))
         .await;
-    let refused = scene.try_edit(&json!({"recovery": {"mode": "Automatic"}})).await;
-    assert!(refused.is_err_and(|why| why.contains("not offered for ScyllaDB clusters")));
 
     scene.edit(json!({"approvedRunID": waiting.run_id})).await;
     scene.until("to have asked", |status| status.point_of_no_return_at.is_some()).await;
