@@ -1,7 +1,7 @@
 //! Turns the inventory into the facts that the rules judge.
 
 use crate::{
-    observation::{HostId, NodeName, Part, PodState},
+    observation::{HostId, KubernetesNode, NodeName, Part, PodState},
     scylla::{
         cluster::{members::START_MAX, view::View},
         facts::{
@@ -163,6 +163,10 @@ fn starting_container(
 ) -> Option<Probe> {
     let pod = input.pod(name)?;
     if !matches!(pod.state, PodState::Running | PodState::Changing) {
+        return None;
+    }
+    // No kubelet updates such a pod, so its state is of the past.
+    if pod.kubernetes_node != KubernetesNode::Exists {
         return None;
     }
 
