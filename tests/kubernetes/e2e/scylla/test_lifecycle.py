@@ -12,11 +12,11 @@ CLUSTER = {"dialect": "ScyllaDB", "statefulSets": ["db"], "scylla": {"credential
 DEAD_AFTER = 30
 
 
-def manage(database, spec):
+def manage(database, spec, patience=1200):
     """Lets the operator roll changes out, and creates its object."""
     database.kubectl("patch", "statefulset/db", "-p", '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}')
     database.apply("group0.dev/v1alpha1", "Group0Upgrade", "db", spec={"clusterRef": CLUSTER} | spec)
-    return Administrator(database.plugin[0], database.namespace, "db", patience=1200)
+    return Administrator(database.plugin[0], database.namespace, "db", patience=patience)
 
 
 @qualifies(Job.KIND, "2026.1")
@@ -36,7 +36,8 @@ def test_lifecycle(new_database):
 def test_automatic(new_database):
     """A partition starts nothing. A Kubernetes node that is deleted with its local volume is replaced without a person."""
     new_database.plain(is_seed_in_template=False)
-    administrator = manage(new_database, {"recovery": {"mode": "Automatic", "deadAfter": f"{DEAD_AFTER}s"}})
+    # The clients log in just after the partition, so the replacement waits an hour for their audit writes.
+    administrator = manage(new_database, {"recovery": {"mode": "Automatic", "deadAfter": f"{DEAD_AFTER}s"}}, patience=4800)
     hosts = administrator.await_whole(3)
     machine = new_database.get("pod/db-1")["spec"]["nodeName"]
 
