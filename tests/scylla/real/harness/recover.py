@@ -163,7 +163,7 @@ def expect_former_file(survivor: Node, loss: Loss) -> None:
     assert seeds.sub("", text) == seeds.sub("", survivor.written), "the file is as before"
 
     if text != survivor.written:
-        lost = {node.address for node in loss.lost}
+        lost = {node.address for node in loss.lost.values()}
         [before], [after] = seeds.findall(survivor.written), seeds.findall(text)
         assert lost & set(before.split(",")) and not lost & set(after.split(",")), (before, after)
 
