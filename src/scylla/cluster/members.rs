@@ -298,6 +298,7 @@ impl<'a> Classifier<'a> {
     fn mode(&self, node: &Node) -> Option<Mode> {
         match (node.api.mode(), self.cluster_facts.probes.get(&node.name)) {
             (None, Some(Probe::Runs { mode, .. })) => Some(Mode::read(mode)),
+            (None, Some(Probe::Container { .. })) => Some(Mode::Starting),
             (mode, _) => mode,
         }
     }
@@ -448,10 +449,7 @@ impl<'a> Classifier<'a> {
     }
 
     fn process_start(&self, member: &Member) -> Option<Timestamp> {
-        match self.cluster_facts.probes.get(&member.node) {
-            Some(Probe::Runs { since, .. }) => *since,
-            _ => None,
-        }
+        self.cluster_facts.probes.get(&member.node)?.since()
     }
 
     /// Whether its process has followed soon after its last sign of life. The process of a node that

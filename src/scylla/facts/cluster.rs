@@ -209,6 +209,19 @@ pub(crate) enum Probe {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         host: Option<Uuid>,
     },
+    /// Its container is young enough for a start. Nothing is known of the process in it.
+    Container { since: Timestamp },
+}
+
+impl Probe {
+    /// Returns when its process or its container started.
+    pub const fn since(&self) -> Option<Timestamp> {
+        match self {
+            Self::Silent => None,
+            Self::Runs { since, .. } => *since,
+            Self::Container { since } => Some(*since),
+        }
+    }
 }
 
 /// The heartbeats of one host between two samples.

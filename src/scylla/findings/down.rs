@@ -76,10 +76,8 @@ impl Cluster<'_> {
     }
 
     fn cause_of_down(&self, member: &Member) -> Cause {
-        let is_young = match self.cluster_facts.probes.get(&member.node) {
-            Some(Probe::Runs { since: Some(at), .. }) => self.age(*at) < RESTART_MAX,
-            _ => false,
-        };
+        let started = self.cluster_facts.probes.get(&member.node).and_then(Probe::since);
+        let is_young = started.is_some_and(|at| self.age(at) < RESTART_MAX);
 
         match member.mode {
             Some(Mode::Maintenance) => Cause::Maintenance,
@@ -164,6 +162,10 @@ impl Cluster<'_> {
             ),
             // `TombstonesExpired` has the remedy.
             Cause::Outdated => ("The node is down.", ""),
+            Cause::Starting if is_in_pods => (
+                "The node is down, although its container has started lately.",
+                "The cause is unknown: read its log and its events.",
+            ),
             Cause::Starting => (
                 "The node is down, although its process is starting.",
                 "If you have just started it, wait. Otherwise the cause is unknown: read its log.",
@@ -283,8 +285,14 @@ impl Cluster<'_> {
             symptoms.push("its name is a guess: no other node lacks a host id".into());
         }
         symptoms.extend(cluster_facts.crash(&member.node).cloned());
-        if let Some(Probe::Runs { mode, .. }) = cluster_facts.probes.get(&member.node) {
-            symptoms.push(format!("its process is in the mode {mode}"));
+        match cluster_facts.probes.get(&member.node) {
+            Some(Probe::Runs { mode, .. }) => {
+                symptoms.push(format!("its process is in the mode {mode}"));
+            }
+            Some(Probe::Container { since }) => {
+                symptoms.push(format!("its container started {} ago", self.ago(*since)));
+            }
+            Some(Probe::Silent) | None => {}
         }
 
         let is_seen_up = member.liveness == Liveness::Alive;

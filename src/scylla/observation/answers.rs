@@ -1,12 +1,13 @@
 //! Turns the inventory into the facts that the rules judge.
 
+use super::container;
 use crate::{
-    observation::{HostId, KubernetesNode, NodeName, Part, PodState},
+    observation::{HostId, NodeName, Part, PodState},
     scylla::{
-        cluster::{members::START_MAX, view::View},
+        cluster::view::View,
         facts::{
             answer::{Api, Node, ReadFailure},
-            cluster::{ClusterFacts, Probe, Samples, Signs},
+            cluster::{ClusterFacts, Samples, Signs},
             gossip_key::GossipKey,
             identity::{add_remote, keep_strangers_out, unlisted},
             node::Facts,
@@ -19,12 +20,8 @@ use crate::{
         release::Release,
     },
 };
-use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use k8s_openapi::jiff::SignedDuration;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// A node whose container has started counts as starting for this time. After that, it does so only while its peers
-/// have not heard of it: a large node loads its tables before it gossips.
-const CONTAINER_START_MAX: SignedDuration = SignedDuration::from_mins(5);
 
 /// The maximum age of the answer of a member without a pod. Such members are polled less often,
 /// because their heartbeats, not their answers, prove them alive.
@@ -125,7 +122,7 @@ pub(crate) fn cluster_facts(input: &PlanInput<'_>) -> ClusterFacts {
     }
 
     for name in input.inventory.names() {
-        if let Some(probe) = starting_container(input, &cluster, name) {
+        if let Some(probe) = container::probe(input, &cluster, name) {
             cluster.probes.entry(name.name.clone()).or_insert(probe);
         }
     }
@@ -153,35 +150,6 @@ fn add_samples(cluster: &mut ClusterFacts, node: &ScyllaNode) {
     if cluster.activity.is_none() {
         cluster.activity = activity;
     }
-}
-
-/// A container that has just started stands for the REST API of a node that starts.
-fn starting_container(
-    input: &PlanInput<'_>,
-    cluster: &ClusterFacts,
-    name: &NodeName,
-) -> Option<Probe> {
-    let pod = input.pod(name)?;
-    if !matches!(pod.state, PodState::Running | PodState::Changing) {
-        return None;
-    }
-    // No kubelet updates such a pod, so its state is of the past.
-    if pod.kubernetes_node != KubernetesNode::Exists {
-        return None;
-    }
-
-    let host = input.state.host_of(name);
-    let last_heard = cluster.vitals.values().filter_map(|peer| peer.heard.get(&host?.0)).max();
-    if !is_starting(pod.since, last_heard.copied(), input.now) {
-        return None;
-    }
-
-    Some(Probe::Runs {
-        mode: "STARTING".into(),
-        since: Some(pod.since),
-        serves_cql: None,
-        host: None,
-    })
 }
 
 /// Returns the facts of each pod, by its name.
@@ -250,11 +218,6 @@ pub(in crate::scylla) fn running_release(
     of_present_pod(input, name)?.version.parse().ok()
 }
 
-fn is_starting(since: Timestamp, last_heard: Option<Timestamp>, now: Timestamp) -> bool {
-    let is_loading = last_heard.is_some_and(|at| at <= since);
-    now.duration_since(since) < if is_loading { START_MAX } else { CONTAINER_START_MAX }
-}
-
 fn add_signs(cluster: &mut ClusterFacts, Signs { failures, probes, pulses, .. }: Signs) {
     cluster.probes.extend(probes);
     cluster.pulses.extend(pulses);
@@ -297,12 +260,4 @@ pub(in crate::scylla) fn with_returned_gossip_key<'a>(
 
 pub(in crate::scylla) fn gossip_key(input: &PlanInput<'_>) -> GossipKey {
     GossipKey::of(input.inventory.answers().map(|node| &node.facts))
-}
-
-#[test]
-fn a_start_may_take_twenty_minutes_but_a_death_after_it_is_no_start() {
-    let at = |minutes| Timestamp::UNIX_EPOCH + SignedDuration::from_mins(minutes);
-    assert!(is_starting(at(1), Some(at(0)), at(21)));
-    assert!(!is_starting(at(1), Some(at(9)), at(21)));
-    assert!(!is_starting(at(1), Some(at(0)), at(40)));
 }

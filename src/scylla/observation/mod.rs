@@ -3,6 +3,7 @@
 
 pub(super) mod addresses;
 pub(crate) mod answers;
+mod container;
 pub(super) mod hosts;
 
 use super::{input::PlanInput, procedure::commands::Commands};

@@ -50,7 +50,7 @@ impl SafetyChecks<'_> {
                 continue;
             };
 
-            // A young container has such a sign, too, although no server has answered.
+            // A pod may run another host than before.
             let host = host.or(node.host_id.filter(|_| !self.situation.supervisor.keeps_places));
             let member = host.filter(|host| self.members.contains_key(host));
             all.extend(member.map(|host| Process { node: &node.name, host, mode }));
