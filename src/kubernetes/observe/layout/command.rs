@@ -45,9 +45,9 @@ impl CommandLine {
         parts.join(" ").to_lowercase()
     }
 
-    /// Returns the word after each `name` in [`Self::text`].
+    /// Returns the word after each `name` in [`Self::text`]. A list is one word, also with blanks at its commas.
     pub fn values(&self, name: &str) -> Vec<String> {
-        let text = self.text();
+        let text = self.text().split(',').map(str::trim).collect::<Vec<_>>().join(",");
         let words = text.split(name).skip(1).filter_map(|rest| {
             let value = rest.strip_prefix(['=', ' '])?.trim_start_matches([' ', '"', '\'']);
             value.split([' ', '\n', ';', '"', '\'']).next()
@@ -177,4 +177,29 @@ fn variables_that_double_each_other_stay_small_and_count_as_unknown() {
     let line = CommandLine::of(&serde_json::from_value(container).unwrap());
     assert!(line.text().len() < 2 * EXPANDED_BYTES_MAX);
     assert_eq!(line.arguments().0["smp"], None);
+}
+
+#[cfg(test)]
+proptest::proptest! {
+    #[test]
+    fn an_option_is_read_whatever_surrounds_it_in_a_script(
+        before in proptest::collection::vec("[a-z/$=;&|]{1,6}|'[ a-z\"]{0,5}'|--x[a-z]{0,3}", 0..5),
+        value in "[A-Za-z0-9][A-Za-z0-9 .,:-]{0,9}[a-z]",
+        separator in "[ =]",
+        after in "(; echo [a-z]{1,4}| --x 1|\n)?",
+    ) {
+        let script = format!("{} scylla --cluster-name{separator}'{value}'{after}", before.join(" "));
+        let container = serde_json::json!({"command": ["sh", "-c", script]});
+
+        let arguments = CommandLine::of(&serde_json::from_value(container).unwrap()).arguments();
+        proptest::prop_assert_eq!(arguments.0.get("cluster_name"), Some(&Some(value)));
+    }
+
+    #[test]
+    fn no_command_line_causes_a_panic(words in proptest::collection::vec("[$()'\"\\\\ =;-]{0,6}(chown |seeds|İ)?.{0,6}", 0..6)) {
+        let container = serde_json::json!({"env": [{"name": "A", "value": words.concat()}], "args": words});
+        let line = CommandLine::of(&serde_json::from_value(container).unwrap());
+
+        drop((line.arguments(), line.values("seeds"), line.new_owner()));
+    }
 }

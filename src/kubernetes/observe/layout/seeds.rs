@@ -178,6 +178,30 @@ mod tests {
         assert_eq!(roles(json!({})), [Ok(None), Ok(InFile)]);
     }
 
+    proptest::proptest! {
+        /// Such a pod would found a cluster of its own on an empty disk.
+        #[test]
+        fn a_pod_that_is_among_its_seeds_is_never_said_to_be_none(
+            mut seeds in proptest::collection::vec(r"db-[1-9]\.db|clients|10\.0\.0\.9|\$SEED", 0..4),
+            own in r"db-0(\.db(\.shop\.svc)?)?|db|peers",
+            place in 0..4_usize,
+            comma in " ?, {0,2}",
+            form in 0..4_usize,
+        ) {
+            seeds.insert(place.min(seeds.len()), own);
+            let list = seeds.join(&comma);
+            let containers = [
+                json!({"args": ["--seeds", list]}),
+                json!({"args": [format!("--seeds={list}"), "--smp", "1"]}),
+                json!({"command": ["sh", "-c", format!("exec scylla --seeds \"{list}\" --smp 1")]}),
+                json!({"env": [{"name": "SEEDS", "value": list}]}),
+            ];
+
+            let [role, _] = roles(containers[form].clone());
+            proptest::prop_assert_ne!(role, Ok(SeedRole::None));
+        }
+    }
+
     #[test]
     fn a_seed_that_cannot_be_followed_is_named() {
         for (seeds, words) in
