@@ -162,3 +162,38 @@ fn files_are_read_as_people_save_them() {
     assert!(why("former", Some("x")).unwrap().contains("former format"));
     assert!(why("ca.key", None).unwrap().contains("does not belong"));
 }
+
+/// Tries each combination, because there are few.
+#[tokio::test]
+async fn a_certificate_is_accepted_exactly_if_openssl_accepts_it() {
+    let files = Files::new();
+    files.issue("leaf", "ca", "leaf", "basicConstraints=CA:FALSE", 1);
+    let forms = [
+        ("db.shop.example", ""),
+        ("other.example", ""),
+        ("db.shop.example", "basicConstraints=CA:FALSE"),
+        ("db.shop.example", "subjectAltName=DNS:other.example"),
+        ("other.example", "subjectAltName=DNS:DB.shop.example"),
+        ("other.example", "subjectAltName=DNS:*.shop.example"),
+        ("other.example", "subjectAltName=DNS:*.example"),
+        ("db.shop.example", "extendedKeyUsage=clientAuth"),
+    ];
+    let name = ["db.shop.example".to_owned()];
+    let verify = "verify -CAfile ca.crt -purpose sslserver -verify_hostname db.shop.example db.crt";
+
+    let mut accepted = 0;
+    for (common, extensions) in forms {
+        for (issuer, days) in [("ca", 1), ("ca", -1), ("other", 1), ("leaf", 1)] {
+            files.issue("db", issuer, common, extensions, days);
+            let theirs =
+                Command::new("openssl").args(verify.split(' ')).current_dir(&files.0).output();
+            let ours =
+                files.connect(files.identity("db"), "ca.crt", &name, Options::default()).await;
+
+            let case = format!("{common} {extensions}, by {issuer} for {days} days: {ours:?}");
+            assert_eq!(ours.is_ok(), theirs.unwrap().status.success(), "{case}");
+            accepted += usize::from(ours.is_ok());
+        }
+    }
+    assert_eq!(accepted, 4);
+}
