@@ -132,7 +132,9 @@ impl<'a> Chooser<'a> {
 
         if let Some(first) = first {
             if self.options.is_parallel && self.proven.contains(&first.data_center) {
-                self.add_rack(first, &mut batch);
+                let others = self.left.iter().copied().skip(1);
+                let of_rack: Vec<_> = others.filter(|member| rack(member) == rack(first)).collect();
+                self.add(&of_rack, &mut batch);
             }
             self.proven.insert(&first.data_center);
         }
@@ -141,19 +143,23 @@ impl<'a> Chooser<'a> {
         Ok(batch)
     }
 
-    /// Adds as many nodes of the same rack as the pre-stop check and the user's limit permit.
-    fn add_rack(&self, first: &Member, batch: &mut Batch) {
+    /// Adds as many of these members as the pre-stop check and the user's limit permit, the first
+    /// ones first. Usually all may stop, which one check shows. Otherwise each half is tried alone.
+    fn add(&self, members: &[&Member], batch: &mut Batch) {
+        let mut larger = batch.clone();
+        larger.extend(members.iter().map(|member| member.host_id));
+
         let finished = self.roll.turns.len() - self.left.len();
+        let has_early_leader = members.iter().any(|member| member.leader == Some(true))
+            && larger.len() < self.left.len();
+        let exceeds_limit = self.options.limit.is_some_and(|limit| finished + larger.len() > limit);
 
-        for member in self.left.iter().skip(1).filter(|member| rack(member) == rack(first)) {
-            batch.insert(member.host_id);
-
-            let is_early_leader = member.leader == Some(true) && batch.len() < self.left.len();
-            let exceeds_limit =
-                self.options.limit.is_some_and(|limit| finished + batch.len() > limit);
-            if is_early_leader || exceeds_limit || self.permit(batch).is_err() {
-                batch.remove(&member.host_id);
-            }
+        if !has_early_leader && !exceeds_limit && self.permit(&larger).is_ok() {
+            *batch = larger;
+        } else if members.len() > 1 {
+            let (first, second) = members.split_at(members.len() / 2);
+            self.add(first, batch);
+            self.add(second, batch);
         }
     }
 
