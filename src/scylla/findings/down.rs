@@ -256,8 +256,8 @@ impl Cluster<'_> {
         finding.message +=
             " Until it is back, no node can join or leave, and no tablet can migrate.";
         if members.iter().any(|member| self.is_stop_forgotten(member)) {
-            finding.remedy += " All its peers have restarted since, so find out when it has \
-                               stopped. After the hint window it needs a repair, and after \
+            finding.remedy += " Its peers' last news of it are as old as their own start, so find out \
+                               when it has stopped. After the hint window it needs a repair, and after \
                                gc_grace_seconds a start can bring deleted rows back.";
         }
         Some(finding)

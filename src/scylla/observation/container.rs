@@ -4,19 +4,18 @@ use crate::{
     observation::{KubernetesNode, NodeName, Pod, PodState},
     scylla::{
         cluster::members::START_MAX,
-        facts::cluster::{ClusterFacts, Downtime, Probe, Vitals},
+        facts::cluster::{ClusterFacts, Probe},
         input::PlanInput,
     },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use uuid::Uuid;
 
 /// A node whose container has started counts as starting for this time. After that, it does so only while its peers
 /// have not heard of it: a large node loads its tables before it gossips.
 const CONTAINER_START_MAX: SignedDuration = SignedDuration::from_mins(5);
 
-/// The last heartbeat of a process reaches all its peers within this time.
-const GOSSIP_DELAY: SignedDuration = SignedDuration::from_secs(10);
+/// A container and its process get their times in whole seconds from the same machine.
+const ROUNDING: SignedDuration = SignedDuration::from_secs(1);
 
 /// A node that gossips, but that its peers still see down, is heard of within this time.
 const SILENCE_MAX: SignedDuration = SignedDuration::from_secs(15);
@@ -29,12 +28,29 @@ pub(super) fn probe(
 ) -> Option<Probe> {
     let pod = input.pod(name)?;
     let host = input.state.host_of(name).map(|host| host.0);
-    let peers: Vec<_> = cluster.vitals.values().collect();
+    let news = News {
+        process_started: host.and_then(|host| cluster.pulses.get(&host)?.started),
+        last_heard: cluster
+            .vitals
+            .values()
+            .filter_map(|peer| peer.heard.get(&host?))
+            .max()
+            .copied(),
+    };
 
-    may_be_starting(pod, host, &peers, input.now).then_some(Probe::Container { since: pod.since })
+    may_be_starting(pod, news, input.now).then_some(Probe::Container { since: pod.since })
 }
 
-fn may_be_starting(pod: &Pod, host: Option<Uuid>, peers: &[&Vitals], now: Timestamp) -> bool {
+/// What its peers know of a node.
+#[derive(Clone, Copy, Default)]
+struct News {
+    /// The start of its last process that has gossiped.
+    process_started: Option<Timestamp>,
+    /// `None` unless a peer sees it down.
+    last_heard: Option<Timestamp>,
+}
+
+fn may_be_starting(pod: &Pod, news: News, now: Timestamp) -> bool {
     if !matches!(pod.state, PodState::Running | PodState::Changing) {
         return false;
     }
@@ -43,21 +59,13 @@ fn may_be_starting(pod: &Pod, host: Option<Uuid>, peers: &[&Vitals], now: Timest
         return false;
     }
 
-    let heard_by = |peer: &Vitals| peer.heard.get(&host?).copied();
-    let last_heard = peers.iter().filter_map(|peer| heard_by(peer)).max();
-
-    // A peer dates its news of a dead member at its own start, so only later news are a sign of life.
-    let has_gossiped = peers.iter().any(|peer| {
-        heard_by(peer).zip(peer.started).is_some_and(|(heard, started)| {
-            heard.duration_since(pod.since) > GOSSIP_DELAY
-                && heard.duration_since(started) >= Downtime::MIN
-        })
-    });
-    if has_gossiped && last_heard.is_some_and(|at| now.duration_since(at) > SILENCE_MAX) {
+    let has_gossiped =
+        news.process_started.is_some_and(|at| at.duration_since(pod.since) >= -ROUNDING);
+    if has_gossiped && news.last_heard.is_some_and(|at| now.duration_since(at) > SILENCE_MAX) {
         return false;
     }
 
-    let is_loading = last_heard.is_some_and(|at| at <= pod.since);
+    let is_loading = news.last_heard.is_some_and(|at| at <= pod.since);
     now.duration_since(pod.since) < if is_loading { START_MAX } else { CONTAINER_START_MAX }
 }
 
@@ -65,7 +73,6 @@ fn may_be_starting(pod: &Pod, host: Option<Uuid>, peers: &[&Vitals], now: Timest
 mod tests {
     use super::*;
 
-    const HOST: Uuid = Uuid::from_u128(1);
     const MINUTE: i64 = 60;
 
     /// The container starts at zero.
@@ -87,37 +94,33 @@ mod tests {
         }
     }
 
-    fn starts(peer_started: i64, heard: i64, now: i64) -> bool {
-        let peer = Vitals {
-            started: Some(at(peer_started)),
-            heard: [(HOST, at(heard))].into(),
-            ..Vitals::default()
-        };
-        may_be_starting(&pod(KubernetesNode::Exists), Some(HOST), &[&peer], at(now))
+    fn starts(process_started: i64, heard: i64, now: i64) -> bool {
+        let news = News { process_started: Some(at(process_started)), last_heard: Some(at(heard)) };
+        may_be_starting(&pod(KubernetesNode::Exists), news, at(now))
     }
 
     #[test]
     fn a_start_may_take_twenty_minutes_but_a_death_after_it_is_no_start() {
         assert!(starts(-900, -MINUTE, 20 * MINUTE));
-        assert!(!starts(-900, 8 * MINUTE, 20 * MINUTE));
+        assert!(!starts(5, 8 * MINUTE, 20 * MINUTE));
         assert!(!starts(-900, -MINUTE, 40 * MINUTE));
     }
 
     #[test]
     fn a_node_that_has_gossiped_and_falls_silent_does_not_start_however_young_its_container() {
-        assert!(starts(-900, 40, 42));
-        assert!(!starts(-900, 40, 65));
-        assert!(!starts(0, 2 * MINUTE, 3 * MINUTE));
+        assert!(starts(5, 20, 22));
+        assert!(!starts(5, 20, 45));
     }
 
+    /// A peer dates its news of a dead member at its own start.
     #[test]
     fn a_peer_that_has_started_sooner_shows_no_life_of_a_slow_node() {
-        assert!(starts(0, 30, 3 * MINUTE));
+        assert!(starts(-900, 30, 3 * MINUTE));
     }
 
     #[test]
     fn nothing_starts_on_a_deleted_kubernetes_node() {
-        assert!(may_be_starting(&pod(KubernetesNode::Exists), None, &[], at(10)));
-        assert!(!may_be_starting(&pod(KubernetesNode::Deleted), None, &[], at(10)));
+        assert!(may_be_starting(&pod(KubernetesNode::Exists), News::default(), at(10)));
+        assert!(!may_be_starting(&pod(KubernetesNode::Deleted), News::default(), at(10)));
     }
 }
