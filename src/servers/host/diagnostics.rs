@@ -16,6 +16,9 @@ const READING_MAX: Duration = Duration::from_secs(10);
 /// A start needs more than this for the segments of its commit log.
 const FREE_MIB_MIN: u64 = 32;
 
+/// So many failed starts in a row are a crash loop.
+const FAILED_STARTS_MIN: usize = 2;
+
 /// The values of `ExecMainCode` for a process that a signal has ended, without and with a core dump.
 const BY_SIGNAL: [&str; 2] = ["2", "3"];
 
@@ -64,6 +67,9 @@ fn parse(output: &str, unit: &str, folder: &str) -> Vec<Diagnostic> {
     let properties = Properties(head.lines().filter_map(|line| line.split_once('=')).collect());
 
     let mut lines = Vec::from_iter(properties.disk(folder));
+    if properties.get("ActiveState") == "activating" {
+        lines.extend(crash_loop(log));
+    }
     lines.push(properties.unit(unit));
     if properties.get("ProcessState") == "T" {
         lines.push(Diagnostic::new(
@@ -80,6 +86,24 @@ fn parse(output: &str, unit: &str, folder: &str) -> Vec<Diagnostic> {
     }
     lines.extend(quotes);
     lines
+}
+
+/// A unit that systemd starts again after each crash never has the state `failed`, so only its log shows the loop.
+fn crash_loop(log: &str) -> Option<Diagnostic> {
+    let since_success: Vec<_> =
+        log.lines().rev().take_while(|line| !line.starts_with("Started ")).collect();
+    let failures = since_success.iter().filter(|line| line.starts_with("Failed to start ")).count();
+    if failures < FAILED_STARTS_MIN {
+        return None;
+    }
+
+    let mut text = format!("at least {failures} starts in a row have failed");
+    if let Some((_, end)) =
+        since_success.iter().find_map(|line| line.split_once("Main process exited, "))
+    {
+        text = format!("{text}, the last one with {end}");
+    }
+    Some(Diagnostic::new(Level::Fault, "unit", &text))
 }
 
 struct Properties<'a>(BTreeMap<&'a str, &'a str>);
@@ -170,6 +194,17 @@ mod tests {
             worst("ActiveState=inactive\nResult=success\nFreeKiB=500000\n\nINFO done"),
             None
         );
+    }
+
+    #[test]
+    fn starts_that_keep_failing_are_a_fault_until_one_succeeds() {
+        let failure = "db.service: Main process exited, code=killed, status=6/ABRT\nFailed to start db.service.\n";
+        let starting =
+            |log: &str| worst(&format!("ActiveState=activating\nResult=success\n\n{log}"));
+
+        let text = "unit: at least 2 starts in a row have failed, the last one with code=killed, status=6/ABRT";
+        assert_eq!(starting(&failure.repeat(2)), Some((Level::Fault, text.into())));
+        assert_eq!(starting(&format!("{failure}{failure}Started db.service.\n{failure}")), None);
     }
 
     proptest! {
