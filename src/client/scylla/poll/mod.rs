@@ -6,6 +6,7 @@ pub(crate) mod pace;
 
 use super::{
     ask::{Access, Session, forget_others},
+    read::login_audit::LastCount,
     sample::DISKS_MAX,
     stillness::{Position, Stillness},
 };
@@ -158,6 +159,7 @@ struct Poll {
     was_focus: bool,
     /// How many members it saw down in the last poll.
     peers_down: usize,
+    audit_writes: LastCount,
     /// When its process was last asked in place of CQL.
     probed: Option<Instant>,
     /// Only the node of an idle cluster has one.
@@ -244,6 +246,7 @@ impl Poll {
             sampled: None,
             was_focus: false,
             peers_down: 0,
+            audit_writes: LastCount::default(),
             probed: None,
             idle: None,
         }
@@ -449,6 +452,7 @@ impl Poll {
             // A replacement may begin before the next sample.
             if has_lost_peer {
                 Box::pin(self.shared.access.count_audit_writes(route, vitals)).await;
+                self.audit_writes.complete(vitals);
             }
             return;
         }
@@ -462,6 +466,7 @@ impl Poll {
         let mut vitals =
             session.vitals(facts, api, quorum::count(facts, is_up).is_majority()).await;
         Box::pin(self.shared.access.add_audit_writes(route, &mut vitals)).await;
+        self.audit_writes.complete(&mut vitals);
         if let Some(earlier) = &earlier {
             vitals.note_downtimes(earlier, Timestamp::now());
         }

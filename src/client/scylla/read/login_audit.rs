@@ -14,7 +14,7 @@ use k8s_openapi::jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::Value;
 use std::time::Duration;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 /// The options of `system.config` that [`of_options`] needs.
 pub(crate) const KEYS: [&str; 4] =
@@ -27,6 +27,9 @@ const PENDING_WRITES: [&str; 2] =
 const OF_LOGINS: &str = r#"scheduling_group_name="sl:driver""#;
 /// A write to a living replica ends within this time.
 const WRITE_MAX: Duration = Duration::from_millis(300);
+
+/// A count stands in for failed readings for this time. A port that stays closed must not stop a recovery.
+const COUNT_HOLDS_FOR: Duration = Duration::from_mins(3);
 
 /// The node asks each peer that it sees up, and answers once all have answered or are marked down.
 const ASK_PEERS: &str = "/storage_proxy/schema_versions";
@@ -65,6 +68,34 @@ fn pending_writes(metrics: &str) -> Option<u64> {
     let lines = metrics.lines().filter(|line| line.contains(OF_LOGINS));
     let counts = lines.filter_map(|line| line.rsplit_once('}')?.1.trim().parse::<f64>().ok());
     counts.map(|count| count as u64).reduce(u64::saturating_add)
+}
+
+/// The last count of a node's pending writes. A reading that fails does not show that they have ended.
+#[derive(Default)]
+pub(crate) struct LastCount(Option<Count>);
+
+struct Count {
+    audit: LoginAudit,
+    process: Option<Timestamp>,
+    at: Instant,
+}
+
+impl LastCount {
+    /// Remembers the count in these vitals. If they have none, they get the last one of the same process.
+    pub fn complete(&mut self, vitals: &mut Vitals) {
+        if let Some(count) = vitals.pending_audit_writes() {
+            let audit = vitals.login_audit.clone().filter(|_| count > 0);
+            self.0 =
+                audit.map(|audit| Count { audit, process: vitals.started, at: Instant::now() });
+            return;
+        }
+
+        let Some(last) = &self.0 else { return };
+        let has_restarted = vitals.started.is_some() && vitals.started != last.process;
+        if !has_restarted && last.at.elapsed() < COUNT_HOLDS_FOR {
+            vitals.login_audit = Some(last.audit.clone());
+        }
+    }
 }
 
 impl Access {
@@ -158,6 +189,31 @@ mod tests {
             pending_writes(&(of_clients + &line("sl:driver", 0, 15) + &line("sl:driver", 1, 1))),
             Some(16)
         );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn pending_writes_outlast_a_failed_reading_but_no_restart() {
+        let mut last = LastCount::default();
+        let mut read = |pending_writes, started| {
+            let mut vitals = Vitals {
+                started: Timestamp::from_second(started).ok(),
+                login_audit: Some(LoginAudit { metrics_port: 9180, pending_writes }),
+                ..Vitals::default()
+            };
+            last.complete(&mut vitals);
+            vitals.pending_audit_writes()
+        };
+        let failed = || Fact::Unread { why: "no answer within 5 s".into() };
+
+        assert_eq!(
+            [read(Fact::Known(2), 1), read(failed(), 1), read(failed(), 9)],
+            [Some(2), Some(2), None]
+        );
+        assert_eq!([read(Fact::Known(0), 1), read(failed(), 1)], [Some(0), None]);
+
+        read(Fact::Known(2), 1);
+        sleep(COUNT_HOLDS_FOR).await;
+        assert_eq!(read(failed(), 1), None);
     }
 
     #[test]
