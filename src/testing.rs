@@ -3,6 +3,9 @@
 //! This is no interface: every item may change. The compiler finds no dead code among the items
 //! that are named here, so name only those that a test needs.
 
+#[cfg(any(test, fuzzing))]
+pub mod fuzzed;
+
 /// The command line, and what a terminal shows.
 pub mod cli {
     #[cfg(feature = "simulation")]

@@ -23,6 +23,11 @@ pub(super) fn of(plan: &Plan, cluster: &ClusterReport, nodes: &[NodeStatus]) -> 
     };
 
     let mut text = of_wait(plan, first);
+    let is_due =
+        plan.report.database_recovery.as_ref().is_some_and(|report| !report.due.is_empty());
+    if matches!(first, Blocker::RecoveryStepFailed { .. }) && is_due {
+        text += " The command for that is in status.recovery.due";
+    }
     if let Some(remark) = &plan.report.status.remark {
         text = format!("{text}. {remark}");
     }

@@ -103,6 +103,11 @@ class Members:
         texts = "\n".join([status.get("message", ""), *(it["message"] for it in status.get("conditions", []))])
         members = FOUNDERS + (self.stage.is_member(FOUNDERS) and not self.has_rack)
 
+        retries = [due for due in status.get("recovery", {}).get("due", []) if due["kind"] == "RetryReplacement"]
+        if "status.recovery.due" in texts and retries:
+            self.player.referee.excused.add(self.player.referee.pods[self.damaged].uid)
+            self.attempt(*shlex.split(retries[0]["command"])[1:])
+            return "retry the replacement"
         if re.search("[Rr]aise (replicas|it) again", texts) and self.replicas < members:
             self.scale(members)
             return "raise replicas"

@@ -14,6 +14,7 @@ use crate::{
         recovery::{RecoveryPlan, Situation, refusal::RecoveryReason},
         release::Release,
     },
+    stored::journal::DatabaseTask,
     text::outline::Section,
 };
 
@@ -141,6 +142,13 @@ pub(super) fn failed_start(context: Context<'_>) -> Option<String> {
     let Context { input, state } = context;
     let (_, last) = state.replacing().filter(|_| state.keeps_group())?;
     let instance = context.inventory().instance(&last.node)?;
+
+    // The task is stored before its requests, which may have failed. It is repeated then.
+    if let DatabaseTask::Replace { pvcs, .. } = &last.task
+        && pvcs.iter().any(|pvc| instance.pvcs.contains(pvc))
+    {
+        return None;
+    }
 
     let began_at = instance.emptied_at?.max(last.at);
     if input.now.duration_since(began_at) < ASKS_WITHIN {

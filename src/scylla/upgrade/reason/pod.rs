@@ -41,6 +41,12 @@ pub(crate) enum PodReason {
         pod: UnreadyPod,
         down: NodeName,
     },
+    /// This outdated pod has failed, and would not return before an earlier one that has lost its volume.
+    BehindLostVolume {
+        pod: UnreadyPod,
+        emptied: NodeName,
+        set: String,
+    },
     /// This outdated pod has failed, and no known node runs in it.
     Stray {
         pod: UnreadyPod,

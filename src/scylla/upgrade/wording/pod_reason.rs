@@ -9,6 +9,7 @@ use crate::{
     scylla::{
         cluster::layout_reasons::NAME_CONTAINER,
         facts::gossip_key::GossipKey,
+        procedure::pods::parallel_start,
         stop_check::room::gigabytes,
         upgrade::reason::pod::{PodReason, SetupReason, UnreadyPod},
     },
@@ -52,6 +53,13 @@ pub(crate) fn of_pod(reason: &PodReason, audience: Audience<'_>) -> String {
             name = pod.name,
             why = pod.why,
             command = deletion(pod)
+        ),
+        PodReason::BehindLostVolume { pod, emptied, set } => format!(
+            "{name} has failed, and lacks the change. With OrderedReady it would not return before \
+             {emptied}, which has lost its volume. Put podManagementPolicy: Parallel into Git, and \
+             recreate the StatefulSet, which keeps its pods and PVCs: {command}",
+            name = pod.name,
+            command = parallel_start(&format!("kubectl -n {}", shell_word(&pod.namespace)), set)
         ),
         PodReason::Stray { pod, ends_rollback } => {
             let cost = if *ends_rollback {

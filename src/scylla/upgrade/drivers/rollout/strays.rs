@@ -24,9 +24,20 @@ pub(crate) fn check(context: Context<'_>, drift: &Drift) -> Result<(), Wait> {
         |pod: &&UnreadyPod| pod.has_failed && !pod.is_emptied && drift.strays.contains(&pod.name);
     let Some(stray) = pods.iter().find(is_stray) else { return Ok(()) };
 
-    // The rollout first fixes a pod behind which this one would not return.
-    if pods.iter().any(|pod| readiness::holds_back(context, &pod.name, &stray.name)) {
-        return Ok(());
+    let mut earlier =
+        pods.iter().filter(|pod| readiness::holds_back(context, &pod.name, &stray.name)).peekable();
+    if earlier.peek().is_some() {
+        // The rollout first fixes a pod behind which this one would not return, but no commit fixes a lost volume.
+        let emptied = earlier.find(|pod| pod.is_emptied);
+        let Some((emptied, set)) = emptied.zip(context.input.set_of(&stray.name)) else {
+            return Ok(());
+        };
+
+        return Err(Wait::refused(PodReason::BehindLostVolume {
+            pod: stray.clone(),
+            emptied: emptied.name.clone(),
+            set: set.name.clone(),
+        }));
     }
 
     let ends_rollback = ends_rollback(context, &stray.name);

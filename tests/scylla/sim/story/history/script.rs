@@ -17,6 +17,9 @@ pub struct History {
     /// Keeps the claims and the places of the members from the operator, to show that it needs them.
     #[serde(skip)]
     pub hides_volumes: bool,
+    /// The requests of the first replacement are lost, and the operator stands still for a minute.
+    #[serde(skip)]
+    pub loses_replacement: bool,
 }
 
 /// The default is the plainest cluster, towards which a failure shrinks.
@@ -127,7 +130,8 @@ impl History {
             (events[0].0, events[1].0) = (0, events[0].0);
         }
 
-        let mut history = Self { seed, start, events, hides_volumes: false };
+        let mut history =
+            Self { seed, start, events, hides_volumes: false, loses_replacement: false };
         history.add_member_events(&mut Dice::of(seed, 92));
         history.start.is_automatic = Dice::of(seed, 93).coin();
         history

@@ -88,7 +88,13 @@ fn tell_one_history() {
 fn without_the_volumes_and_the_places_of_the_members_rules_break() {
     let blind = |events: &[(i64, Event)]| {
         let start = Start { has_clients: true, ..Start::default() };
-        let history = History { seed: 0, start, events: events.into(), hides_volumes: true };
+        let history = History {
+            seed: 0,
+            start,
+            events: events.into(),
+            hides_volumes: true,
+            loses_replacement: false,
+        };
         broken_rule(&history, true)
     };
 
@@ -105,7 +111,8 @@ fn only_the_mode_automatic_replaces_a_node_without_a_person_and_only_one_whose_v
         let mut events: Vec<_> = faults.iter().map(|fault| (0, *fault)).collect();
         events.push((900, Event::ClientsCome));
         let start = Start { has_clients: true, is_automatic, ..Start::default() };
-        let history = History { seed: 0, start, events, hides_volumes: false };
+        let history =
+            History { seed: 0, start, events, hides_volumes: false, loses_replacement: false };
 
         let team = play(&history, true).story;
         assert!(team.violation.is_none(), "{}", told(&history, true));
@@ -117,6 +124,18 @@ fn only_the_mode_automatic_replaces_a_node_without_a_person_and_only_one_whose_v
     assert!(!is_replaced(false, &[Event::LoseVolume(0)]));
     assert!(!is_replaced(true, &[Event::Starve(0)]));
     assert!(!is_replaced(true, &[Event::Starve(1), Event::LoseVolume(0)]));
+}
+
+#[test]
+fn a_replacement_whose_requests_are_lost_is_repeated_without_a_person() {
+    let start = Start { is_automatic: true, ..Start::default() };
+    let events = vec![(0, Event::LoseVolume(0)), (900, Event::EndFaults)];
+    let history = History { seed: 0, start, events, hides_volumes: false, loses_replacement: true };
+
+    let team = play(&history, true).story;
+    let needs_person = team.log.iter().any(|(_, line)| line.contains("RecoveryStepFailed"));
+    assert!(!team.history.loses_replacement, "no replacement was requested");
+    assert!(team.violation.is_none() && !needs_person, "{}", told(&history, true));
 }
 
 #[test]

@@ -16,7 +16,7 @@ use crate::sim::{
 };
 use group0_operator::testing::{
     cli::simulation::Volumes,
-    crd::{ConfirmedDead, Group0UpgradeStatus, Phase},
+    crd::{ConfirmedDead, DueKind, Group0UpgradeStatus, Phase},
     stored::{journal::DatabaseTask, names::Pvc},
 };
 
@@ -210,6 +210,10 @@ impl World<Team> {
                 let host = value.iter().map(|host| (key.clone(), host.parse().unwrap()));
                 self.cluster.settings = host.collect();
             }
+            DatabaseTask::Replace { .. } if self.story.history.loses_replacement => {
+                self.story.history.loses_replacement = false;
+                self.pass(60 * SECOND);
+            }
             DatabaseTask::Replace { pvcs, .. } => {
                 if self.live_claim(of).is_some_and(|pvc| pvcs.contains(&pvc)) {
                     let is_empty = self.story.servers[of].data == Data::Lost;
@@ -244,7 +248,15 @@ impl World<Team> {
 
         let replicas =
             self.cluster.hosts.len().min(FOUNDERS + usize::from(!self.story.set.has_rack));
-        if (says("Raise replicas again") || says("raise it again"))
+        if says("status.recovery.due")
+            && let Some(of) = self.due_retry(status)
+        {
+            self.note(format!("person: gives db-{of} an empty disk for the next attempt"));
+            let is_empty = self.story.servers[of].data == Data::Lost;
+            self.demand(Rule::KeepsData, is_empty, || format!("db-{of} loses its data"));
+            self.delete_claim(of);
+            self.delete_pod(of);
+        } else if (says("Raise replicas again") || says("raise it again"))
             && self.story.set.replicas < replicas
         {
             self.note("person: raises replicas again");
@@ -290,6 +302,14 @@ impl World<Team> {
         }
 
         true
+    }
+
+    /// Returns the pod whose failed replacement the due command begins again.
+    fn due_retry(&self, status: &Group0UpgradeStatus) -> Option<usize> {
+        let mut due = status.recovery.iter().flat_map(|recovery| &recovery.due);
+        let retry = due.find(|command| command.kind == DueKind::RetryReplacement)?;
+
+        self.story.set.number(&retry.pod)
     }
 
     /// Follows the runbook's row for another node that is down. Returns whether there is work for that.
