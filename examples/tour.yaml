@@ -1,4 +1,4 @@
-# Upgrades the cluster `db` after your approval. The tour of the manual applies it.
+# Upgrades the cluster `db` after your approval. docs/tasks/try-it.md applies it.
 apiVersion: group0.dev/v1alpha1
 kind: Group0Upgrade
 metadata:

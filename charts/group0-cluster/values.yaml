@@ -3,7 +3,7 @@
 fullnameOverride: ""
 
 # The number of nodes. Not used if the cluster has racks. Run `kubectl group0 decommission POD` before
-# you lower it, or that node stays a voter that is down (docs/node/members.md).
+# you lower it, or that node stays a voter that is down (docs/tasks/add-or-remove-node.md).
 replicas: 3
 
 # Racks. Each gets its own StatefulSet, named RELEASE-RACK. The first rack contains the first seed,

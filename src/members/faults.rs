@@ -1,6 +1,6 @@
 //! Finds the members that have lost their pod or their volume, and words the fix.
 
-use super::{Census, runbook};
+use super::{Census, RUNBOOK};
 use crate::{
     crd::{Dialect, MemberStatus},
     observation::{HostId, NodeFacts, NodeName},
@@ -39,7 +39,7 @@ impl<N: NodeFacts> Census<'_, N> {
             0 => String::new(),
             count => format!(". Further members without their pod or volume: {count}"),
         };
-        first.message = format!("{}{others}; see {}", first.message, self.link());
+        first.message = format!("{}{others}; see {}", first.message, manual::link(RUNBOOK));
         Some(first)
     }
 
@@ -59,7 +59,7 @@ impl<N: NodeFacts> Census<'_, N> {
              the cluster is to shrink, lower replicas; see {}. For a new node in that pod, save \
              what you need of that data, and run: kubectl delete -n {} pvc/{} pod/{pod}",
             former.host_id,
-            self.link(),
+            manual::link(RUNBOOK),
             self.observed.object.namespace,
             pvcs.join(" pvc/"),
             pod = former.pod_name.as_deref()?,
@@ -184,9 +184,5 @@ impl<N: NodeFacts> Census<'_, N> {
                       StatefulSet also needs podManagementPolicy: Parallel"
                     .into(),
         })
-    }
-
-    fn link(&self) -> String {
-        manual::link(runbook(self.places.dialect))
     }
 }

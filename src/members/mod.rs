@@ -8,7 +8,7 @@ pub(crate) mod admission;
 pub(crate) mod faults;
 
 use crate::{
-    crd::{Dialect, MAX_NODES, MemberStatus},
+    crd::{MAX_NODES, MemberStatus},
     observation::{HostId, Neighbour, NodeFacts, NodeView, Observation, Part, Places, PodState},
     plan::report::ClusterReport,
 };
@@ -157,13 +157,8 @@ fn is_of_these_volumes(
     pod.state == PodState::Running && by_operator.min(by_node) > *age + SignedDuration::from_secs(1)
 }
 
-/// Returns the page that says how to add, remove and replace a node.
-const fn runbook(dialect: Dialect) -> &'static str {
-    match dialect {
-        Dialect::Group0 => "node/members",
-        Dialect::ScyllaDb => "scylladb/members",
-    }
-}
+/// The page that explains each fault of the members, and leads to its fix.
+const RUNBOOK: &str = "operator/members";
 
 #[cfg(test)]
 mod tests {

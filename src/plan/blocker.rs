@@ -574,7 +574,7 @@ blockers! {
          it to recreate the schema by hand"
     ).refuses_recovery("Freeze"),
     /// A host does not answer, and does not count as permanently lost. Ends when the host is back,
-    /// or when its loss is [proven or declared](../node/recover.md#declare-a-host-or-a-machine-lost).
+    /// or when its loss is [proven or declared](members.md#declare-a-loss).
     NotProvenDead { host: HostId, name: String, why: String }: ByRepair => row(format!(
         "{name} (host {host}) does not answer, but does not count as permanently lost: {why}"
     )).refuses_recovery("Freeze"),

@@ -35,9 +35,9 @@ fn link_at(url: Option<&String>, page: &str) -> String {
     )
 }
 
-/// Whether this page is about ScyllaDB clusters.
+/// Whether this page is about ScyllaDB clusters. Each task page covers both databases.
 pub(crate) fn is_for_scylla(page: &str) -> bool {
-    page.contains("scylladb")
+    page.contains("scylladb") || page.starts_with("tasks/")
 }
 
 /// Checks the URL that a user gives.

@@ -69,12 +69,10 @@ impl Runbook {
         match (self, deployment) {
             (Self::Findings, _) => super::manual::SCYLLA_FINDINGS,
             (Self::Upgrade, Deployment::Machines) => "scylladb/upgrade",
-            (Self::Upgrade, Deployment::Pods) | (Self::UpgradeOfPods, _) => {
-                "scylladb/upgrade-kubernetes"
-            }
-            (Self::Rollout, _) => "scylladb/rollout",
+            (Self::Upgrade, Deployment::Pods) | (Self::UpgradeOfPods, _) => "tasks/upgrade-to-raft",
+            (Self::Rollout, _) => "tasks/roll-out",
             (Self::Recovery, Deployment::Machines) => "scylladb/recover",
-            (Self::Recovery, Deployment::Pods) => "scylladb/recover-kubernetes",
+            (Self::Recovery, Deployment::Pods) => "tasks/recover-lost-majority",
             (Self::OtherWriters, _) => "operator/gitops",
         }
     }

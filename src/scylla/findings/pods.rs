@@ -203,7 +203,7 @@ impl<'a> Cluster<'a> {
     fn neglected_pods(&self) -> Vec<Finding> {
         let by_cause = self.pods_by(|pod| Some((&pod.layout.as_ref()?.set, pod.neglect.as_ref()?)));
         let remedy = "Let a Group0Upgrade with spec.rollout finish the change. Or revert it, or go \
-                      back to RollingUpdate: `group0-operator explain scylladb/leave` has the steps.";
+                      back to RollingUpdate: `group0-operator explain operator/uninstall` has the steps.";
 
         let mut findings = Vec::new();
         for ((set, cause), pods) in by_cause {

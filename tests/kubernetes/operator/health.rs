@@ -17,7 +17,7 @@ const SAMPLE: Duration = Duration::from_secs(13);
 #[tokio::test(flavor = "multi_thread")]
 async fn the_example_moves_nothing_costs_no_write_and_reports_a_dead_node() {
     let scene = Scene::of_scylla(3).await;
-    let page = include_str!("../../../docs/scylladb/health.md");
+    let page = include_str!("../../../docs/tasks/check-health.md");
     let example = page.split("```yaml").nth(1).and_then(|it| it.split("```").next()).unwrap();
     let example: Value = serde_saphyr::from_str(example).unwrap();
     let passed = Box::new(|_: &_| Fate::Passed);

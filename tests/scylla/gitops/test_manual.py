@@ -9,7 +9,7 @@ from scylla.gitops.world import World, expect
 from support.fake_scylla.node import GOSSIP_KEY, SHARES_KEY, TIMEOUT_KEY
 from support.paths import ROOT
 
-PAGES = ROOT / "docs/scylladb"
+PAGES = ROOT / "docs"
 
 
 def run_block(world, page, words):
@@ -19,7 +19,7 @@ def run_block(world, page, words):
 
 
 def test_manual_guards_a_cluster(box):
-    page, folder = "upgrade-kubernetes.md", box.plane.folder
+    page, folder = "tasks/install.md", box.plane.folder
     example = (EXAMPLES / "group0upgrade.yaml").read_text()
     shown = re.findall(r"```yaml\n(.*?)```", (PAGES / page).read_text(), re.S)
     assert shown == [example.partition("\n")[2].lstrip()]
@@ -33,12 +33,12 @@ def test_manual_guards_a_cluster(box):
     for words in "OnDelete", "create secret", "kubectl apply":
         run_block(world, page, words)
     world.blocked_by("AwaitingApproval")
-    run_block(world, page, "group0 plan")
+    run_block(world, "tasks/upgrade-to-raft.md", "group0 plan")
     assert not world.kubelet.starts
 
     world.plugin("approve", "--yes")
     complete(world)
-    run_block(world, page, "ReadyForNextRelease")
+    run_block(world, "tasks/upgrade-to-raft.md", "ReadyForNextRelease")
     assert len(world.kubelet.starts) == 3 and GOSSIP_KEY not in world.file()
 
     box.call("PATCH", "configmaps/settings", {"data": {"scylla.yaml": f"{world.file()}{TIMEOUT_KEY}: 0\n"}})
@@ -54,7 +54,7 @@ def test_manual_makes_a_run_urgent(box):
     world.until("the pause of the first pod", lambda it: "must stay so" in it.get("message", ""), 240)
     assert len(world.kubelet.starts) == 1
 
-    run_block(world, "rollout.md", "urgent@")
+    run_block(world, "scylladb/rollout.md", "urgent@")
     complete(world)
     assert len(world.kubelet.starts) == 3
     expect(world.object["status"]["message"], "the run is urgent")
@@ -66,9 +66,9 @@ def test_manual_gives_the_pods_back(box):
     commit(world, settings=f"{SHARES_KEY}: 100\n")
     box.until("the first new pod", lambda: world.kubelet.starts)
 
-    run_block(world, "leave.md", "kubectl wait")
+    run_block(world, "operator/uninstall.md", "kubectl wait")
     assert len(world.kubelet.starts) == 3
-    run_block(world, "leave.md", "RollingUpdate")
+    run_block(world, "operator/uninstall.md", "RollingUpdate")
     time.sleep(5)
     assert len(world.kubelet.starts) == 3 and "OutdatedPod" not in world.plugin("health")
 

@@ -97,9 +97,11 @@ fn the_short_help_has_the_usual_options_and_the_long_one_all() {
 
 #[test]
 fn explain_knows_the_terms() {
-    for (term, title) in
-        [("voters", "Voter and majority"), ("Group 0", "Group 0"), ("rollback", "The two moves")]
-    {
+    for (term, title) in [
+        ("voters", "Voter and majority"),
+        ("Group 0", "Group 0"),
+        ("rollback", "The upgrade to Raft"),
+    ] {
         assert!(super::scene::run(&["explain", term]).1.starts_with(title), "{term}");
     }
 }

@@ -11,7 +11,7 @@ fn the_manual_shows_the_screen_of_the_example() {
     let (code, screen, _) = run(&["health", "--from", EXAMPLE]);
     let first = screen.split("\nnote ").next().unwrap();
     assert_eq!(code, 1);
-    assert!(include_str!("../../../docs/scylladb/health.md").contains(first), "{first}");
+    assert!(include_str!("../../../docs/tasks/check-health.md").contains(first), "{first}");
     assert_eq!(run(&["ok-to-stop", "10.0.0.1", "--from", EXAMPLE]).0, 1);
     assert_eq!(run(&["kubectl", "health", "--from", EXAMPLE]).1, screen);
 }

@@ -98,6 +98,7 @@ fn explain_on(
     dialect: Option<Dialect>,
     layout: Layout,
 ) -> Result<String, String> {
+    let topic = pages::present_name(topic);
     let named = topics().into_iter().find(|name| name.eq_ignore_ascii_case(topic));
     let section = || page(topic).map(|_| topic.to_owned());
     let of_command = [NAME, OPERATOR].into_iter().find_map(|it| pages::of_command(it, topic));
@@ -277,7 +278,8 @@ fn page_about(name: &str) -> Option<String> {
         pages::links("operator/reasons", meaning).into_iter().next()
     };
     let overrides = || {
-        overridable().iter().any(|it| it == name).then(|| "operator/steer#override-a-guard".into())
+        const SECTION: &str = "operator/steer#override-a-preflight-check";
+        overridable().iter().any(|it| it == name).then(|| SECTION.into())
     };
     let code = format!("`{name}`");
     let mentioned = || {
@@ -369,7 +371,7 @@ mod tests {
         assert!(for_servers(Some("RecoveryRefused"), None, LAYOUT).unwrap().contains("--ssh"));
 
         let refusal = Blocker::StopRefused { why: String::new() };
-        assert_eq!(refusal.how_to(), Some("scylladb/upgrade-kubernetes"));
+        assert_eq!(refusal.how_to(), Some("tasks/upgrade-to-raft"));
     }
 
     #[test]

@@ -13,17 +13,13 @@ macro_rules! pages {
 pages! {
     "node/certificates",
     "node/concepts",
-    "node/members",
     "node/password",
     "node/reach-a-node",
-    "node/recover",
     "node/recover-by-hand",
     "node/recovery-steps",
     "node/remove-a-node",
-    "node/replace-a-node",
     "node/run-locally",
     "node/stalls",
-    "node/use-schema-copies",
     "operator/exit-codes",
     "operator/gitops",
     "operator/guards",
@@ -34,12 +30,10 @@ pages! {
     "operator/steer",
     "operator/troubleshooting",
     "scylladb/audit",
-    "scylladb/clients",
     "scylladb/connect",
     "scylladb/drains",
     "scylladb/findings",
     "scylladb/health",
-    "scylladb/members",
     "scylladb/recover",
     "scylladb/recover-by-hand",
     "scylladb/releases",
@@ -52,45 +46,71 @@ pages! {
     "scylladb/ssh",
     "scylladb/start-conditions",
     "scylladb/upgrade",
-    "scylladb/recover-kubernetes",
     "scylladb/recover-release",
     "scylladb/recover-rows",
     "scylladb/recover-reference",
-    "scylladb/route",
     "scylladb/hold",
     "scylladb/large",
     "scylladb/layouts",
-    "scylladb/leave",
     "scylladb/packages",
     "scylladb/rollout",
-    "scylladb/upgrade-kubernetes",
     "scylladb/upgrade-reference",
     // The search for a topic prefers the runbooks above.
     "README",
+    "concepts",
+    "tasks/try-it",
+    "tasks/install",
+    "tasks/upgrade-to-raft",
+    "tasks/roll-out",
+    "tasks/check-health",
+    "tasks/add-or-remove-node",
+    "tasks/replace-node",
+    "tasks/recover-lost-majority",
     "contributing/releasing",
     "contributing/stages",
     "contributing/testing",
-    "scylladb/concepts",
-    "node/clients",
     "node/configuration",
     "node/cql",
     "node/performance",
     "node/protocol",
-    "node/tour",
     "operator/commands",
     "operator/group0upgrade",
     "operator/install",
     "operator/metrics",
+    "operator/uninstall",
     "operator/upgrade",
+}
+
+/// The pages of release 0.5.0 that are gone, each with the page that has its subject now.
+const RENAMED: [(&str, &str); 13] = [
+    ("node/clients", "node/cql"),
+    ("node/members", "tasks/add-or-remove-node"),
+    ("node/recover", "tasks/recover-lost-majority"),
+    ("node/replace-a-node", "tasks/replace-node"),
+    ("node/tour", "tasks/try-it"),
+    ("node/use-schema-copies", "node/recover-by-hand#read-a-schema-backup"),
+    ("scylladb/clients", "scylladb/safety-checks#canary-analysis"),
+    ("scylladb/concepts", "concepts"),
+    ("scylladb/leave", "operator/uninstall"),
+    ("scylladb/members", "tasks/add-or-remove-node"),
+    ("scylladb/recover-kubernetes", "tasks/recover-lost-majority"),
+    ("scylladb/route", "scylladb/releases#upgrade-paths"),
+    ("scylladb/upgrade-kubernetes", "tasks/upgrade-to-raft"),
+];
+
+/// Returns the present name of a page that release 0.5.0 had, and any other topic unchanged.
+pub(super) fn present_name(topic: &str) -> &str {
+    let path = topic.split_once('#').map_or(topic, |(path, _)| path);
+    RENAMED.iter().find(|(former, _)| *former == path).map_or(topic, |(_, present)| present)
 }
 
 /// Returns the section that explains a term to an administrator of ScyllaDB.
 pub(super) fn of_term(term: &str) -> Option<&'static str> {
     Some(match term.to_lowercase().replace([' ', '-'], "").trim_end_matches('s') {
-        "group0" | "raft" | "gossip" | "leader" => "scylladb/concepts#group-0",
-        "voter" | "nonvoter" | "majority" | "quorum" => "scylladb/concepts#voter-and-majority",
-        "move" | "jump" | "rollback" | "pointofnoreturn" => "scylladb/concepts#the-two-moves",
-        "recovery" => "scylladb/concepts#recovery",
+        "group0" | "raft" | "gossip" | "leader" => "concepts#group-0",
+        "voter" | "nonvoter" | "majority" | "quorum" => "concepts#voter-and-majority",
+        "move" | "jump" | "rollback" | "pointofnoreturn" => "concepts#the-upgrade-to-raft",
+        "recovery" => "concepts#recovery",
         _ => return None,
     })
 }
@@ -170,6 +190,13 @@ mod tests {
     fn every_page_of_the_manual_is_here() {
         for link in include_str!("../../../../docs/SUMMARY.md").split("](").skip(1) {
             assert!(page(link.split_once(".md").unwrap().0).is_some(), "{link}");
+        }
+    }
+
+    #[test]
+    fn a_former_name_leads_to_a_page() {
+        for (former, _) in RENAMED {
+            assert!(page(former).is_none() && page(present_name(former)).is_some(), "{former}");
         }
     }
 

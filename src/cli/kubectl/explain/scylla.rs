@@ -60,7 +60,7 @@ mod tests {
         let reasons = Blocker::REFERENCE.iter().filter(|it| it.0.starts_with("Rollout"));
         assert_eq!(
             reasons.map(|it| page_about(it.0, Deployment::Pods)).collect::<Vec<_>>(),
-            ["scylladb/rollout"; 4]
+            ["tasks/roll-out"; 4]
         );
     }
 

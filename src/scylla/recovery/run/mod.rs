@@ -224,7 +224,7 @@ fn await_raft(input: &PlanInput<'_>) -> Outcome {
     if let Some(cause) = addresses::changing(input) {
         step = format!(
             "{step}. On 5.2 and 5.4 that can hang, because {cause}: `kubectl group0 explain \
-             scylladb/upgrade-kubernetes` has the fix"
+             scylladb/layouts#stable-addresses` has the fix"
         );
     }
 

@@ -114,7 +114,7 @@ pub(super) fn of_unready(pod: &UnreadyPod) -> String {
 const fn departure(pod: &UnreadyPod) -> &'static str {
     if pod.has_no_member {
         ". No member of the cluster runs in this pod. If its node was decommissioned or removed, it \
-         can never start with that data: scylladb/members in the manual has the steps"
+         can never start with that data: tasks/add-or-remove-node in the manual has the steps"
     } else {
         ""
     }
@@ -178,7 +178,7 @@ pub(crate) fn of_setup(reason: SetupReason) -> Blocker {
             let why = format!(
                 "{address}, which changes with an eviction. The schema's move to Raft would then \
                  hang. First let each node broadcast the ClusterIP of its own Service: `kubectl \
-                 group0 explain scylladb/upgrade-kubernetes` has the steps"
+                 group0 explain scylladb/layouts#stable-addresses` has the steps"
             );
             Blocker::StopNeedsChange { why }
         }

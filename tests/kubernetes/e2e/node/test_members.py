@@ -23,7 +23,7 @@ def test_scaled_up(cluster):
 
 def runbook(heading, ordinal):
     """Returns the first commands of that section for this pod, which is db-3 there."""
-    section = (ROOT / "docs/node/members.md").read_text().partition(f"\n## {heading}\n")[2].partition("\n```\n")[0]
+    section = (ROOT / "docs/tasks/add-or-remove-node.md").read_text().partition(f"\n## {heading}\n")[2].partition("\n```\n")[0]
 
     lines = []
     for line in re.findall(r"^(?:helm|kubectl) .*", section, re.MULTILINE):
@@ -54,8 +54,8 @@ def test_runbook(cluster, operator_program):
     cluster.begin()
     cluster.complete()
 
-    follow("Add a node", 3)
-    follow("Add a node", 4)
+    follow("Add a node to group0-node", 3)
+    follow("Add a node to group0-node", 4)
     await_members(5)
 
     # The chart's own values have three replicas.
@@ -63,7 +63,7 @@ def test_runbook(cluster, operator_program):
         cluster.cluster_chart()
 
     for ordinal in 4, 3:
-        follow("Remove a node", ordinal)
+        follow("Remove a node from group0-node", ordinal)
         await_members(ordinal)
 
     node = cluster.other_nodes()[0]

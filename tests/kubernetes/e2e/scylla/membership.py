@@ -10,7 +10,7 @@ from kubernetes.e2e.scylla import lasting, outages, usual, writes
 from scylla.real.harness.cluster import until
 from support.paths import ROOT
 
-RUNBOOK = (ROOT / "docs/scylladb/members.md").read_text()
+RUNBOOK = "".join((ROOT / f"docs/tasks/{page}.md").read_text() for page in ("add-or-remove-node", "replace-node"))
 
 
 def commands(heading):
@@ -75,7 +75,7 @@ def lose_volume(database, pod):
 
 def replace(database, pod):
     """Returns the number of further commands that the person has run."""
-    [line] = commands("Replace a lost pod")
+    [line] = commands("In Kubernetes")
     options = line.replace("db-1", pod).split()[5:]
     survivors = [it for it in database.pods if it != pod]
     before = {it: database.get(f"pod/{it}")["metadata"]["uid"] for it in survivors}
@@ -133,11 +133,11 @@ def add_and_retire_rack(database):
     client.cql("CREATE KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc': 3} AND tablets = {'enabled': false}")
 
     with writes.application(database):
-        follow(database, "Add a node or a rack")
+        follow(database, "Add a node to ScyllaDB")
         settled(database, 4)
         assert f"decommission -n {database.namespace} db-b-0" in refusal(database, "scale", "statefulset/db-b", "--replicas=0")
 
-        follow(database, "Remove a node or a rack")
+        follow(database, "Remove a node from ScyllaDB")
         settled(database, 3)
 
     assert lasting.uids(database) == before

@@ -52,7 +52,7 @@ def test_replace_then_remove(user, program, is_on_gossip):
 def replace_by_runbook(user, loss):
     """A person at a terminal answers once, and starts the node for which the command asks."""
     [(host, node)] = loss.lost.items()
-    [line] = [it for it in commands("members") if it.startswith("group0-operator recover --context prod ")]
+    [line] = [it for it in commands("../tasks/replace-node") if it.startswith("group0-operator recover --context prod ")]
     keyboard, terminal = pty.openpty()
     os.write(keyboard, b"yes\n")
     agent = Agent(user, loss)

@@ -215,7 +215,7 @@ fn a_survivor_that_answers_while_its_pod_ends_is_reported_as_restarting() {
         running.contains("still stops") && running.ends_with("pkill -KILL -x scylla"),
         "{running}"
     );
-    assert!(status.message.contains("see scylladb/recover-kubernetes"), "{}", status.message);
+    assert!(status.message.contains("see tasks/recover-lost-majority"), "{}", status.message);
 }
 
 #[test]
