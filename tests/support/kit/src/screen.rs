@@ -53,6 +53,7 @@ pub fn after(seconds: i64, spec: &Group0UpgradeSpec, observed: &Pods, journal: &
     assert!(!text.contains("Unclassified"), "{text}");
     assert!(!(is_stalled && text.contains("to do      nothing")), "{text}");
     let page = status.message.rsplit_once("; see ").map(|(_, page)| page);
-    assert!(page.is_none_or(|page| page.contains("scylladb")), "{text}");
+    let is_for_scylla = |page: &str| page.starts_with("scylladb/") || page.starts_with("tasks/");
+    assert!(page.is_none_or(is_for_scylla), "{text}");
     text
 }
