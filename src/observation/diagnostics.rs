@@ -72,6 +72,9 @@ impl Diagnostics {
 
 /// Quotes the errors of a log, or else its last warning and its last lines.
 pub(crate) fn of_log(source: &str, log: &str) -> Vec<Diagnostic> {
+    // Seastar colours its first lines.
+    let log = console::strip_ansi_codes(log);
+
     let is_noise = |line: &str| ECHOES.iter().chain(&ROUTINE).any(|sign| line.contains(sign));
     let lines: Vec<_> =
         log.lines().filter(|line| !line.trim().is_empty() && !is_noise(line)).collect();
@@ -140,6 +143,11 @@ mod tests {
     fn last_words_without_a_level_are_quoted_and_those_of_systemd_are_not() {
         let log = "ERROR a\nCould not initialize seastar\nFailed to start scylla-server.service.";
         assert_eq!(quoted(log), ["ERROR a", "Could not initialize seastar"]);
+    }
+
+    #[test]
+    fn colours_are_left_out() {
+        assert_eq!(quoted("\u{1b}[31mERROR\u{1b}[0m init"), ["ERROR init"]);
     }
 
     #[test]

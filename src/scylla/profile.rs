@@ -13,7 +13,7 @@ pub(crate) const PROFILE: Profile = Profile {
          on machines. To see what the cluster needs, run `group0-operator check`",
     ),
     has_guards: false,
-    done_means: ["have moved to Raft"; 2],
+    done_means: ["report that they are on Raft"; 2],
     after_approval: "The operator asks one node to move the topology to Raft. This cannot be \
                      undone. During the move, do not add or remove nodes, do not run repairs, and \
                      do not let applications change the schema. First suspend ScyllaDB Manager \

@@ -69,7 +69,7 @@ fn a_wait_for_approval_shows_the_command() {
         &expect![[r"
             default/demo  Preflight, unchanged for 1 h 0 min (since 2026-07-01T11:00:00Z)
             cluster    ScyllaDB, StatefulSets a, b
-            progress   [------------------------] 0 of 3 nodes have moved to Raft
+            progress   [------------------------] 0 of 3 nodes report that they are on Raft
 
             waits for  AwaitingApproval: every node is ready to move the topology to Raft
             to do      review and approve the plan: kubectl group0 approve -n default demo

@@ -5,6 +5,7 @@ use super::{
     finding::{Finding, Fix, Grade, Remedy},
 };
 use crate::{
+    observation::Diagnostics,
     plan::finding::Code,
     scylla::{
         cluster::members::{Member, RESTART_MAX, START_MAX, State},
@@ -12,13 +13,18 @@ use crate::{
     },
     text::listed,
 };
+use k8s_openapi::jiff::SignedDuration;
+use std::collections::BTreeSet;
 use uuid::Uuid;
+
+/// A node that serves clients is seen up within this time after it began to gossip.
+const MEETS_PEERS_WITHIN: SignedDuration = SignedDuration::from_secs(30);
 
 impl Cluster<'_> {
     pub(super) fn of_nodes(&self) -> impl Iterator<Item = Finding> {
         let findings = [
             self.unlisted(),
-            self.closed(),
+            self.closed().or_else(|| self.closed_to_other_machines()),
             self.full(),
             self.frozen(),
             self.unreachable(),
@@ -44,6 +50,30 @@ impl Cluster<'_> {
 
         let remedy = "Switch CQL on, unless somebody wants it off.";
         Some(finding.remedy(remedy).on_each(&Remedy::Nodetool("enablebinary")))
+    }
+
+    /// This program also reaches such a node, through ssh or a port-forward. If no node has another
+    /// address, clients have their own way to them.
+    fn closed_to_other_machines(&self) -> Option<Finding> {
+        let mut hosts = BTreeSet::new();
+        let mut has_open_node = false;
+        for peer in self.facts().flat_map(|facts| &facts.peers) {
+            match peer.rpc_address {
+                Some(address) if address.is_loopback() && !peer.peer.is_loopback() => {
+                    hosts.extend(peer.host_id)
+                }
+                Some(address) => has_open_node |= !address.is_loopback(),
+                None => {}
+            }
+        }
+
+        let closed = self
+            .those(|member| has_open_node && member.answers() && hosts.contains(&member.host_id));
+        let message = "The node works for the other nodes, but announces a loopback address for CQL, \
+                       so clients on other machines cannot reach it.";
+        let remedy =
+            "Correct rpc_address and broadcast_rpc_address in its scylla.yaml, and restart it.";
+        Some(Finding::of_members(Code::CqlClosed, &closed, message)?.remedy(remedy))
     }
 
     fn full(&self) -> Option<Finding> {
@@ -101,7 +131,7 @@ impl Cluster<'_> {
     fn unseen(&self) -> Option<Finding> {
         let mut unseen = self.those(|member| {
             member.answers()
-                && self.is_settled(member.host_id)
+                && self.has_run_for(member.host_id, MEETS_PEERS_WITHIN)
                 && !self.seen_down_twice_by(member).is_empty()
         });
 
@@ -130,18 +160,19 @@ impl Cluster<'_> {
 
         let message = format!(
             "The node has just started, and most other nodes still see it down. That is a problem \
-             if it lasts until {} min after its start.",
+             if it lasts until {} s after its start, and {} min after theirs.",
+            MEETS_PEERS_WITHIN.as_secs(),
             RESTART_MAX.as_mins()
         );
         Finding::of_members(Code::NodeRestarting, &unseen, message)
     }
 
-    /// Whether this host has answered in both samples, and has had time to meet its peers.
-    fn is_settled(&self, host: Uuid) -> bool {
+    /// Whether this host has answered in both samples, and has gossiped for this time.
+    fn has_run_for(&self, host: Uuid, time: SignedDuration) -> bool {
         let started = self.cluster_facts.vitals.get(&host).and_then(|vitals| vitals.started);
 
         self.cluster_facts.earlier.contains_key(&host)
-            && started.is_none_or(|at| self.age(at) >= RESTART_MAX)
+            && started.is_none_or(|at| self.age(at) >= time)
     }
 
     fn seen_down_twice_by(&self, member: &Member) -> Vec<String> {
@@ -150,7 +181,7 @@ impl Cluster<'_> {
         for witness in &member.unseen_by {
             let before = self.cluster_facts.earlier.get(witness);
             let saw_down = before.and_then(|vitals| vitals.sees_down(member.host_id));
-            if saw_down == Some(true) && self.is_settled(*witness) {
+            if saw_down == Some(true) && self.has_run_for(*witness, RESTART_MAX) {
                 witnesses.push(self.name(*witness));
             }
         }
@@ -159,13 +190,22 @@ impl Cluster<'_> {
     }
 
     fn restarting(&self) -> Option<Finding> {
+        let restarting = self.in_state(State::Restarting);
+        let has_error = |member: &&Member| {
+            self.cluster_facts.diagnostics.get(&member.node).and_then(Diagnostics::worst).is_some()
+        };
+        let verdict = if restarting.iter().any(has_error) {
+            "and its diagnostics have errors"
+        } else {
+            "which is normal"
+        };
+
         let message = format!(
-            "The node stops or starts, which is normal. It counts as down if it has not started \
+            "The node stops or starts, {verdict}. It counts as down if it has not started \
              {0} min after its stop, or if its start takes {1} min, or {0} after a crash.",
             RESTART_MAX.as_mins(),
             START_MAX.as_mins()
         );
-        let restarting = self.in_state(State::Restarting);
         let finding = Finding::of_members(Code::NodeRestarting, &restarting, message)?;
         Some(finding.shown_by(self.silence_of(&restarting)))
     }
@@ -180,4 +220,32 @@ impl Cluster<'_> {
         let message = "The node leaves the cluster. Wait until it has left.";
         Finding::of_members(Code::NodeLeaving, &self.in_state(State::Leaving), message)
     }
+}
+
+#[test]
+fn a_loopback_address_for_clients_is_a_problem_unless_every_node_has_one() {
+    use crate::scylla::{facts::cluster::ClusterFacts, findings::STUCK_AFTER, health::assess};
+
+    let closed_nodes = |addresses: &[&str]| {
+        let file: serde_json::Value =
+            serde_json::from_str(include_str!("../../../examples/dead-node.json")).unwrap();
+        let mut cluster_facts: ClusterFacts =
+            serde_json::from_value(file["clusters"][0]["survey"].clone()).unwrap();
+
+        let answers = cluster_facts.nodes.iter_mut().flat_map(|node| &mut node.answer);
+        for peer in answers.flat_map(|facts| &mut facts.peers) {
+            if addresses.contains(&peer.peer.to_string().as_str()) {
+                peer.rpc_address = Some([127, 0, 0, 1].into());
+            }
+        }
+
+        let findings = assess(&cluster_facts, None, STUCK_AFTER).findings.into_iter();
+        findings
+            .filter(|finding| finding.code == Code::CqlClosed)
+            .flat_map(|finding| finding.nodes)
+            .collect::<Vec<_>>()
+    };
+
+    assert_eq!(closed_nodes(&["10.0.0.2"]), ["10.0.0.2"]);
+    assert!(closed_nodes(&["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4"]).is_empty());
 }

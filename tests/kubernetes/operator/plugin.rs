@@ -246,7 +246,7 @@ async fn the_plugin_moves_a_scylladb_cluster() {
     scene.upgrade(json!({"clusterRef": {"dialect": "ScyllaDB"}})).await;
     scene.until("to wait for approval", |status| status.blocked_by == "AwaitingApproval").await;
     let text = person.does("status");
-    assert!(text.contains("0 of 3 nodes have moved to Raft"), "{text}");
+    assert!(text.contains("0 of 3 nodes report that they are on Raft"), "{text}");
     assert!(person.is_refused("override ClockOff --for 1h --reason x").contains("ScyllaDB"));
     // Nothing forwards ports in this test, so the check reaches no node, and must say so.
     let said = person.group0("check");

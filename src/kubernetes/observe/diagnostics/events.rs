@@ -3,15 +3,20 @@
 use super::{Subject, unread};
 use crate::{
     crd::{Diagnostic, Level},
-    kubernetes::observe::pod::{own_pvcs, version},
+    kubernetes::observe::pod::{condition, own_pvcs, version},
 };
-use k8s_openapi::api::core::v1::{Event, Pod};
+use k8s_openapi::{
+    api::core::v1::{Event, Pod},
+    jiff::{SignedDuration, Timestamp},
+};
 use kube::{Api, ResourceExt as _, api::ListParams};
 use std::collections::BTreeSet;
 
 const SOURCE: &str = "event";
 /// The most warnings that are quoted for one object.
 const WARNINGS_MAX: usize = 2;
+/// The first mount of a volume often fails, and the next one succeeds.
+const SETUP_MAX: SignedDuration = SignedDuration::from_mins(1);
 
 /// Returns the events that these fields select, the newest first.
 async fn list(subject: Subject<'_>, fields: &str) -> Result<Vec<Event>, Diagnostic> {
@@ -41,12 +46,26 @@ fn quote(level: Level, event: &Event) -> Diagnostic {
 }
 
 /// Returns the newest warning of each reason. The status of the pod has the news of the others.
-fn warnings(events: &[Event]) -> Vec<Diagnostic> {
+fn warnings(events: &[Event], is_stuck: bool) -> Vec<Diagnostic> {
     let mut reasons = BTreeSet::from([Some("FailedScheduling"), Some("BackOff")]);
     let newest =
         events.iter().filter(|event| is_warning(event) && reasons.insert(event.reason.as_deref()));
 
-    newest.take(WARNINGS_MAX).map(|event| quote(Level::Error, event)).collect()
+    // A later event, such as the pull of the image, shows that the kubelet has got further.
+    let level = |event: &Event| {
+        let is_last = events.first() == Some(event);
+        if is_stuck && is_last { Level::Fault } else { Level::Error }
+    };
+    newest.take(WARNINGS_MAX).map(|event| quote(level(event), event)).collect()
+}
+
+/// Whether the kubelet has had its time, and has not set the pod's volumes and network up.
+fn lacks_sandbox(pod: &Pod, now: Timestamp) -> bool {
+    let sandbox = condition(pod, "PodReadyToStartContainers").filter(|it| it.status == "False");
+    let since = sandbox.and_then(|sandbox| sandbox.last_transition_time.as_ref());
+
+    pod.metadata.deletion_timestamp.is_none()
+        && since.is_some_and(|since| now.duration_since(since.0) >= SETUP_MAX)
 }
 
 pub(super) async fn of_pod(subject: Subject<'_>, pod: &Pod) -> Vec<Diagnostic> {
@@ -63,7 +82,7 @@ pub(super) async fn of_pod(subject: Subject<'_>, pod: &Pod) -> Vec<Diagnostic> {
     let mut lines = Vec::new();
     for fields in selectors {
         match list(subject, &fields).await {
-            Ok(events) => lines.extend(warnings(&events)),
+            Ok(events) => lines.extend(warnings(&events, lacks_sandbox(pod, Timestamp::now()))),
             Err(failure) => return vec![failure],
         }
     }
@@ -114,4 +133,26 @@ fn the_name_of_a_volume_hides_no_cause() {
         ..Event::default()
     };
     assert!(quote(Level::Error, &event).message.ends_with(r#"secret "db-login" not found"#));
+}
+
+#[test]
+fn a_mount_that_has_failed_for_a_minute_is_a_fault_until_the_kubelet_gets_further() {
+    let sandbox = serde_json::json!({
+        "type": "PodReadyToStartContainers", "status": "False", "lastTransitionTime": "2026-01-01T00:00:00Z",
+    });
+    let pod =
+        serde_json::from_value(serde_json::json!({"status": {"conditions": [sandbox]}})).unwrap();
+    let event = |kind: &str, reason: &str| Event {
+        type_: Some(kind.into()),
+        reason: Some(reason.into()),
+        ..Event::default()
+    };
+    let is_fault = |events: &[Event], now: &str| {
+        warnings(events, lacks_sandbox(&pod, now.parse().unwrap()))[0].is_fault()
+    };
+
+    let events = [event("Normal", "Pulling"), event("Warning", "FailedMount")];
+    assert!(is_fault(&events[1..], "2026-01-01T00:01:00Z"));
+    assert!(!is_fault(&events[1..], "2026-01-01T00:00:10Z"));
+    assert!(!is_fault(&events, "2026-01-01T00:01:00Z"));
 }

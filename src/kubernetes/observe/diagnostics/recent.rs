@@ -1,9 +1,9 @@
 //! Keeps the diagnostics between the operator's reconciles, so that a pod that is down costs few requests.
 
-use super::Subject;
+use super::{Subject, status::has_restarted};
 use crate::{
     crd::ClusterRef,
-    kubernetes::observe::reader::Reader,
+    kubernetes::observe::{reader::Reader, server_container::container_of},
     observation::{Diagnostics, NodeName, Observation, diagnostics::DIAGNOSED_MAX},
 };
 use futures::future::join_all;
@@ -78,7 +78,11 @@ impl Outage {
         // A fault of the former pod or container must not count against the next one.
         let version = pod.as_ref().and_then(|pod| pod.resource_version());
         let has_changed = self.last.as_ref().is_some_and(|(known, _)| *known != version);
-        if !has_changed && self.checked_at.elapsed() < PERIOD {
+
+        // A node whose container keeps restarting may serve between its outages, so that none lasts.
+        let may_loop = self.last.is_none()
+            && pod.as_deref().is_some_and(|pod| has_restarted(pod, &container_of(pod, cluster)));
+        if !has_changed && !may_loop && self.checked_at.elapsed() < PERIOD {
             return;
         }
 
