@@ -343,7 +343,8 @@ spec:
                     description: |-
                       How long the cluster must stay continuously healthy, in seconds. The operator waits for this
                       period before it restarts the next node, and before the point of no return. Healthy means
-                      that all nodes see each other as up and have exchanged their schemas.
+                      that all nodes see each other as up and have exchanged their schemas. For a new release of
+                      ScyllaDB, 0 means two minutes for each pod.
                     maximum: 86400.0
                     minimum: 0.0
                     type: integer

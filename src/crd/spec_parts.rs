@@ -185,7 +185,8 @@ pub struct Pacing {
     pub min_seconds_between_nodes: u32,
     /// How long the cluster must stay continuously healthy, in seconds. The operator waits for this
     /// period before it restarts the next node, and before the point of no return. Healthy means
-    /// that all nodes see each other as up and have exchanged their schemas.
+    /// that all nodes see each other as up and have exchanged their schemas. For a new release of
+    /// ScyllaDB, 0 means two minutes for each pod.
     #[serde(default)]
     #[schemars(range(max = 86400))]
     pub bake_seconds: u32,
