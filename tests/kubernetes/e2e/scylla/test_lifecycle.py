@@ -10,6 +10,7 @@ from scylla.qualify.catalogue import Job, qualifies
 
 CLUSTER = {"dialect": "ScyllaDB", "statefulSets": ["db"], "scylla": {"credentialsSecretRef": "login"}}
 DEAD_AFTER = 30
+CLIENTS_CONNECT_WITHIN = 20
 
 
 def manage(database, spec, patience=1200):
@@ -33,15 +34,20 @@ def test_lifecycle(new_database):
 
 @qualifies(Job.KIND, "2026.1")
 @pytest.mark.layout("life")
-def test_automatic(new_database):
-    """A partition starts nothing. A Kubernetes node that is deleted with its local volume is replaced without a person."""
+@pytest.mark.parametrize("logs_in_late", [pytest.param(False, id="connected"), pytest.param(True, id="logging_in")])
+def test_automatic(new_database, logs_in_late):
+    """A partition starts nothing. A Kubernetes node that is deleted with its local volume is replaced without a person.
+
+    If the clients log in just after the partition, the replacement waits an hour for their audit writes.
+    """
     new_database.plain(is_seed_in_template=False)
-    # The clients log in just after the partition, so the replacement waits an hour for their audit writes.
     administrator = manage(new_database, {"recovery": {"mode": "Automatic", "deadAfter": f"{DEAD_AFTER}s"}}, patience=4800)
     hosts = administrator.await_whole(3)
     machine = new_database.get("pod/db-1")["spec"]["nodeName"]
 
     with writes.application(new_database):
+        if not logs_in_late:
+            time.sleep(CLIENTS_CONNECT_WITHIN)
         worker("cut", machine)
         administrator.await_status("db-1 to be down", lambda status: any("since" in host for host in status.get("silent", [])))
         time.sleep(2 * DEAD_AFTER)
