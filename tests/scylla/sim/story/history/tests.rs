@@ -129,7 +129,7 @@ fn only_the_mode_automatic_replaces_a_node_without_a_person_and_only_one_whose_v
 #[test]
 fn a_replacement_whose_requests_are_lost_is_repeated_without_a_person() {
     let start = Start { is_automatic: true, ..Start::default() };
-    let events = vec![(0, Event::LoseVolume(0)), (900, Event::EndFaults)];
+    let events = vec![(0, Event::LoseVolume(0)), (400, Event::EndFaults)];
     let history = History { seed: 0, start, events, hides_volumes: false, loses_replacement: true };
 
     let team = play(&history, true).story;

@@ -210,10 +210,6 @@ impl World<Team> {
                 let host = value.iter().map(|host| (key.clone(), host.parse().unwrap()));
                 self.cluster.settings = host.collect();
             }
-            DatabaseTask::Replace { .. } if self.story.history.loses_replacement => {
-                self.story.history.loses_replacement = false;
-                self.pass(60 * SECOND);
-            }
             DatabaseTask::Replace { pvcs, .. } => {
                 if self.live_claim(of).is_some_and(|pvc| pvcs.contains(&pvc)) {
                     let is_empty = self.story.servers[of].data == Data::Lost;

@@ -22,7 +22,7 @@ use group0_operator::testing::{
         instance::{Instance, Space},
         inventory::{Pods, RemoteNode},
     },
-    stored::journal::{Action, Failure},
+    stored::journal::{Action, DatabaseTask, Failure},
 };
 use group0_testkit::observed::{known, new_pod};
 use std::iter::empty;
@@ -165,6 +165,13 @@ impl World<Team> {
         Some(match action {
             Action::Recreate { uid, .. } => self.evict(of, uid).map_err(Failure::Refused),
             Action::Maintain { .. } => Ok(()),
+            Action::RecoverDatabase { task: DatabaseTask::Replace { .. }, .. }
+                if self.story.history.loses_replacement =>
+            {
+                self.story.history.loses_replacement = false;
+                self.pass(60 * SECOND);
+                Err(Failure::Unknown("the API server does not answer".into()))
+            }
             Action::RecoverDatabase { task, .. } => {
                 self.carry_out(of, task);
                 Ok(())
