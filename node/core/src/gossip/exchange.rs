@@ -5,7 +5,11 @@ use super::{
     packet::{Delta, Digest, Entry, Packet},
 };
 use crate::ids::{Generation, HostId};
-use std::{collections::BTreeSet, net::SocketAddr, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::SocketAddr,
+    time::Duration,
+};
 
 /// The maximum number of times that a process raises its own generation. It does so when a peer
 /// remembers a higher generation of this host. For an outdated store, one raise is enough.
@@ -77,10 +81,9 @@ impl Gossip {
 
     /// The addresses of seeds and known hosts where no host is alive.
     fn lost_addresses(&self) -> Vec<SocketAddr> {
-        let alive: BTreeSet<_> =
+        let alive: BTreeMap<_, _> =
             self.detector.active().map(|identity| (identity.host, identity.address)).collect();
-        let is_alive =
-            |host: &HostId| *host == self.me.host || alive.iter().any(|(it, _)| it == host);
+        let is_alive = |host: &HostId| *host == self.me.host || alive.contains_key(host);
         let known = self
             .known
             .iter()
@@ -92,7 +95,7 @@ impl Gossip {
         let mut addresses: BTreeSet<_> =
             hosts.filter(|(host, _)| !is_alive(host)).map(|(_, address)| address).collect();
         addresses.extend(
-            self.seeds.iter().filter(|seed| !alive.iter().any(|(_, address)| address == *seed)),
+            self.seeds.iter().filter(|seed| !alive.values().any(|address| address == *seed)),
         );
         addresses.remove(&self.me.address);
         addresses.into_iter().collect()
@@ -209,9 +212,9 @@ impl Gossip {
     /// - the hosts whose endpoints this node lacks;
     /// - the permanently removed hosts that the digest still lists.
     fn answer_to(&self, asker: HostId, entries: &[Entry]) -> Delta {
-        let theirs = |host: HostId| entries.iter().find(|entry| entry.host == host);
+        let theirs: BTreeMap<_, _> = entries.iter().map(|entry| (entry.host, entry)).collect();
         let is_lacked = |mine: &Endpoint| {
-            theirs(mine.host).is_none_or(|entry| mine.entry().is_newer_than(entry))
+            theirs.get(&mine.host).is_none_or(|entry| mine.entry().is_newer_than(entry))
         };
         let is_wanted = |entry: &&Entry| {
             !self.removed.contains(&entry.host)
