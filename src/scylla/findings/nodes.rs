@@ -60,7 +60,7 @@ impl Cluster<'_> {
         for peer in self.facts().flat_map(|facts| &facts.peers) {
             match peer.rpc_address {
                 Some(address) if address.is_loopback() && !peer.peer.is_loopback() => {
-                    hosts.extend(peer.host_id)
+                    hosts.extend(peer.host_id);
                 }
                 Some(address) => has_open_node |= !address.is_loopback(),
                 None => {}
