@@ -222,30 +222,34 @@ impl Cluster<'_> {
     }
 }
 
-#[test]
-fn a_loopback_address_for_clients_is_a_problem_unless_every_node_has_one() {
+#[cfg(test)]
+mod tests {
+    use super::*;
     use crate::scylla::{facts::cluster::ClusterFacts, findings::STUCK_AFTER, health::assess};
 
-    let closed_nodes = |addresses: &[&str]| {
-        let file: serde_json::Value =
-            serde_json::from_str(include_str!("../../../examples/dead-node.json")).unwrap();
-        let mut cluster_facts: ClusterFacts =
-            serde_json::from_value(file["clusters"][0]["survey"].clone()).unwrap();
+    #[test]
+    fn a_loopback_address_for_clients_is_a_problem_unless_every_node_has_one() {
+        let closed_nodes = |addresses: &[&str]| {
+            let file: serde_json::Value =
+                serde_json::from_str(include_str!("../../../examples/dead-node.json")).unwrap();
+            let mut cluster_facts: ClusterFacts =
+                serde_json::from_value(file["clusters"][0]["survey"].clone()).unwrap();
 
-        let answers = cluster_facts.nodes.iter_mut().flat_map(|node| &mut node.answer);
-        for peer in answers.flat_map(|facts| &mut facts.peers) {
-            if addresses.contains(&peer.peer.to_string().as_str()) {
-                peer.rpc_address = Some([127, 0, 0, 1].into());
+            let answers = cluster_facts.nodes.iter_mut().flat_map(|node| &mut node.answer);
+            for peer in answers.flat_map(|facts| &mut facts.peers) {
+                if addresses.contains(&peer.peer.to_string().as_str()) {
+                    peer.rpc_address = Some([127, 0, 0, 1].into());
+                }
             }
-        }
 
-        let findings = assess(&cluster_facts, None, STUCK_AFTER).findings.into_iter();
-        findings
-            .filter(|finding| finding.code == Code::CqlClosed)
-            .flat_map(|finding| finding.nodes)
-            .collect::<Vec<_>>()
-    };
+            let findings = assess(&cluster_facts, None, STUCK_AFTER).findings.into_iter();
+            findings
+                .filter(|finding| finding.code == Code::CqlClosed)
+                .flat_map(|finding| finding.nodes)
+                .collect::<Vec<_>>()
+        };
 
-    assert_eq!(closed_nodes(&["10.0.0.2"]), ["10.0.0.2"]);
-    assert!(closed_nodes(&["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4"]).is_empty());
+        assert_eq!(closed_nodes(&["10.0.0.2"]), ["10.0.0.2"]);
+        assert!(closed_nodes(&["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4"]).is_empty());
+    }
 }
