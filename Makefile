@@ -65,11 +65,16 @@ bench: ## measure the node beside etcd
 	$(if $(TABLES),--tables $(TABLES)) $(if $(SECONDS),--seconds $(SECONDS)) $(if $(DIR),--dir '$(DIR)')
 
 .PHONY: growth
-# How the cost of each command and statement grows with its input. Takes SEED=n, and ONLY=commands or statements. Needs GNU time.
+# How the cost of each command and statement grows with its input. Takes SEED=n, and ONLY=commands, statements or clusters. Needs GNU time.
 growth: PROFILE = dist
 growth:
 	$(COMPILE)
 	PYTHONPATH=tests python3 -B -m project.growth $(BUILT) $(if $(SEED),--seed $(SEED)) $(if $(ONLY),--only $(ONLY))
+
+.PHONY: fuzz
+# Fuzz each parser of ours for SECONDS (1200), or ONLY one. Needs cargo-fuzz.
+fuzz:
+	PYTHONPATH=tests python3 -B -m project.fuzz $(or $(CARGO_TARGET_DIR),target)/fuzz $(if $(ONLY),--only $(ONLY)) $(if $(SECONDS),--seconds $(SECONDS))
 
 # tests/README.md says what each depth has: quick, ci or all.
 DEPTH = quick

@@ -7,6 +7,8 @@
 
 pub mod cql;
 pub mod discovery;
+#[cfg(any(test, fuzzing))]
+pub mod fuzzed;
 pub mod gossip;
 pub mod group0;
 pub mod ids;

@@ -10,6 +10,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from project.growth import table
+from project.growth.clusters import processor_seconds
 from support.subnet import reserve_subnet
 
 TABLES = 90
@@ -66,8 +67,7 @@ class Node:
             self.request(QUERY, text + b"\0\x01\0")
 
     def seconds(self) -> float:
-        """The processor time of all its threads, to the nanosecond."""
-        return time.clock_gettime((~int(self.process.name) << 3) | 2)
+        return processor_seconds(int(self.process.name))
 
     def peak_megabytes(self) -> float:
         line = next(line for line in (self.process / "status").read_text().splitlines() if line.startswith("VmHWM:"))

@@ -23,8 +23,9 @@ pub struct Workspace {
     pub roots: Vec<String>,
 }
 
-/// The manifests of the workspace, and of the client that is built separately.
-const MANIFESTS: [&str; 2] = ["Cargo.toml", "tests/kubernetes/e2e/client/Cargo.toml"];
+/// The manifests of the workspace, and of the crates that are built separately.
+const MANIFESTS: [&str; 3] =
+    ["Cargo.toml", "tests/kubernetes/e2e/client/Cargo.toml", "tests/project/fuzz/Cargo.toml"];
 
 impl Workspace {
     /// Asks Cargo.
