@@ -106,7 +106,13 @@ async fn continues(state: State) {
         if state != State::Recovering {
             restarted_once(&starts, &self::starts(&local).await);
         }
-        assert_rows(&release, state, &(same_schema(local.nodes()).await.join("\n") + "\n"));
+
+        // A node purges old deletions 30 s after its start, which a run on a busy machine can outlast.
+        let found = same_schema(local.nodes()).await.join("\n") + "\n";
+        let expected = release.text(&state.rows());
+        let is_kept = |line: &&str| !line.contains("] deleted@") || found.contains(line);
+        let expected: String = expected.split_inclusive('\n').filter(is_kept).collect();
+        assert_rows(&release, state, &expected, &found);
         takes_changes(&local).await;
     }
 }
@@ -122,12 +128,11 @@ async fn opens(local: &Local, release: &Release, state: State) {
     }
     assert_eq!(stored, expected, "{} {state:?}: the stored state of the nodes", release.commit());
     for (_, node) in local.alive() {
-        assert_rows(release, state, &rows(node).await);
+        assert_rows(release, state, &release.text(&state.rows()), &rows(node).await);
     }
 }
 
-fn assert_rows(release: &Release, state: State, found: &str) {
-    let expected = release.text(&state.rows());
+fn assert_rows(release: &Release, state: State, expected: &str, found: &str) {
     let only = |one: &str, other: &str| {
         let lines = one.lines().filter(|line| !other.lines().any(|known| known == *line));
         lines.take(5).fold(String::new(), |mut text, line| {
@@ -135,7 +140,7 @@ fn assert_rows(release: &Release, state: State, found: &str) {
             text
         })
     };
-    let (lost, new) = (only(&expected, found), only(found, &expected));
+    let (lost, new) = (only(expected, found), only(found, expected));
     assert!(
         expected == found,
         "{} {state:?}: the schema differs\nlost:\n{lost}new:\n{new}",
