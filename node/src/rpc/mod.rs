@@ -29,9 +29,13 @@ pub const SCHEMA_BYTES: usize = 256 << 20;
 const _: () = assert!(schema::BYTES_MAX + group0::HISTORY_BYTES_MAX <= SCHEMA_BYTES);
 /// The size of a chunk of a schema in bytes.
 pub const CHUNK_BYTES: usize = 1 << 20;
-/// The interval of keep-alive pings on an idle connection. The reply must arrive within the same
-/// time, so a dead connection is detected within 2 s.
-pub const KEEP_ALIVE: Duration = Duration::from_secs(1);
+/// A connection counts as broken if the peer's kernel has not acknowledged a packet for this time.
+/// Unlike a ping, this check costs an idle node nothing, and a peer that is short of processor time
+/// passes it.
+pub const UNACKNOWLEDGED_MAX: Duration = Duration::from_secs(2);
+/// The interval of pings on an idle connection. They keep it open in firewalls, and end it if the
+/// peer is gone. A node has connections with each peer, so frequent pings would be most of its work.
+pub const PING_EVERY: Duration = Duration::from_mins(2);
 /// The HTTP/2 flow-control window of a stream in bytes. It is large enough for a schema chunk and
 /// for most batches of Raft messages, so sending them does not wait for a window update.
 pub const STREAM_WINDOW: u32 = 2 << 20;

@@ -1,18 +1,26 @@
 //! Connections to peers: one for each combination of address and purpose ([`Lane`]). A connection
 //! is made when it is first needed, and again after it has failed.
 
-use super::{CONNECTION_WINDOW, KEEP_ALIVE, MESSAGE_BYTES, STREAM_WINDOW};
-use group0_api::{tls::Client, v1::peer_client::PeerClient};
+use super::{CONNECTION_WINDOW, MESSAGE_BYTES, PING_EVERY, STREAM_WINDOW, UNACKNOWLEDGED_MAX};
+use futures::TryFutureExt as _;
+use group0_api::{
+    tls::{Client, dial},
+    v1::peer_client::PeerClient,
+};
+use hyper_util::rt::TokioIo;
 use std::{
     collections::HashMap,
+    io,
     net::{IpAddr, SocketAddr},
     sync::{Arc, Mutex, PoisonError},
     time::Duration,
 };
+use tokio::net::TcpStream;
 use tonic::{
     Status,
     transport::{Channel, Endpoint},
 };
+use tower::service_fn;
 
 /// The time limit for connecting. A peer in the same network answers within milliseconds.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
@@ -94,22 +102,33 @@ impl Line {
     async fn connect(&self) -> Result<Channel, Status> {
         let endpoint =
             Endpoint::from_shared(format!("http://{}", self.address)).map_err(unavailable)?;
-        let local = self.local.filter(|local| local.is_ipv4() == self.address.is_ipv4());
         let endpoint = endpoint
-            .local_address(local)
             .connect_timeout(CONNECT_TIMEOUT)
-            .tcp_nodelay(true)
-            .http2_keep_alive_interval(KEEP_ALIVE)
-            .keep_alive_timeout(KEEP_ALIVE)
+            .http2_keep_alive_interval(PING_EVERY)
             .keep_alive_while_idle(true)
             .initial_stream_window_size(STREAM_WINDOW)
             .initial_connection_window_size(CONNECTION_WINDOW);
-        let connected = match &self.tls {
-            Some(tls) => endpoint.connect_with_connector(tls.connector(local)).await,
-            None => endpoint.connect().await,
+
+        let (to, local) = (self.address, self.local);
+        let connected = if let Some(tls) = self.tls.clone() {
+            let connector = service_fn(move |_| {
+                let tls = tls.clone();
+                async move { tls.greet(open(to, local).await?).await.map(TokioIo::new) }
+            });
+            endpoint.connect_with_connector(connector).await
+        } else {
+            let connector = service_fn(move |_| open(to, local).map_ok(TokioIo::new));
+            endpoint.connect_with_connector(connector).await
         };
         connected.map_err(unavailable)
     }
+}
+
+async fn open(to: SocketAddr, local: Option<IpAddr>) -> io::Result<TcpStream> {
+    let stream = dial(to, local.filter(|local| local.is_ipv4() == to.is_ipv4())).await?;
+    let millis = u32::try_from(UNACKNOWLEDGED_MAX.as_millis()).map_err(io::Error::other)?;
+    rustix::net::sockopt::set_tcp_user_timeout(&stream, millis)?;
+    Ok(stream)
 }
 
 /// Whether the connection failed. Otherwise the peer itself returned this status.

@@ -1,6 +1,6 @@
 //! The server for peers. It turns their requests into inputs and the core's replies into responses.
 
-use super::{CHUNK_BYTES, CONNECTION_WINDOW, KEEP_ALIVE, MESSAGE_BYTES, STREAM_WINDOW, wire};
+use super::{CHUNK_BYTES, CONNECTION_WINDOW, MESSAGE_BYTES, PING_EVERY, STREAM_WINDOW, wire};
 use crate::{
     listeners,
     port::{Asked, PeerAnswer, Port, PortError},
@@ -33,8 +33,7 @@ pub async fn serve(
         .max_decoding_message_size(MESSAGE_BYTES)
         .max_encoding_message_size(MESSAGE_BYTES);
     let router = Server::builder()
-        .http2_keepalive_interval(Some(KEEP_ALIVE))
-        .http2_keepalive_timeout(Some(KEEP_ALIVE))
+        .http2_keepalive_interval(Some(PING_EVERY))
         .initial_stream_window_size(STREAM_WINDOW)
         .initial_connection_window_size(CONNECTION_WINDOW)
         .max_concurrent_streams(STREAMS)

@@ -50,7 +50,7 @@ impl Admin {
             .keep_alive_timeout(limit)
             .keep_alive_while_idle(true);
         let connected = match tls {
-            Some(tls) => endpoint.connect_with_connector(tls.connector(None)).await,
+            Some(tls) => endpoint.connect_with_connector(tls.connector()).await,
             None => endpoint.connect().await,
         };
         let channel =

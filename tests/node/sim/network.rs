@@ -4,7 +4,8 @@
 //! The network guarantees what the core of a node expects (see `group0_core::io`). It does not
 //! model connections, only their visible effects. For example, the answers to one watch arrive in
 //! order. If a process dies, the requests that it has sent or received fail. They also fail if the
-//! process stays paused or isolated for the duration [`KEEP_ALIVE`].
+//! process stays paused or isolated for the duration [`KEEP_ALIVE`]. Real connections between nodes
+//! outlast such a pause, unless their buffers fill or the peer runs an earlier release.
 
 use crate::{
     events::Events,

@@ -48,18 +48,14 @@ impl Client {
     }
 
     /// Returns a connector for `Endpoint::connect_with_connector`. The URI of the endpoint must
-    /// have an IP address and the scheme `http`, although the connection uses TLS. If `local` is
-    /// given, connections are made from this address.
-    pub fn connector(&self, local: Option<IpAddr>) -> Connector {
-        Connector { client: self.clone(), local }
+    /// have an IP address and the scheme `http`, although the connection uses TLS.
+    pub fn connector(&self) -> Connector {
+        Connector(self.clone())
     }
 
-    async fn connect(
-        &self,
-        to: SocketAddr,
-        local: Option<IpAddr>,
-    ) -> io::Result<TlsStream<TcpStream>> {
-        let stream = dial(to, local).await?;
+    /// Performs the handshake of one connection.
+    pub async fn greet(&self, stream: TcpStream) -> io::Result<TlsStream<TcpStream>> {
+        let to = stream.peer_addr()?;
         let handshake =
             TlsConnector::from(self.identity.material().client).connect(self.name.clone(), stream);
         let why = match timeout(HANDSHAKE_MAX, handshake).await {
@@ -80,7 +76,8 @@ impl Client {
     }
 }
 
-async fn dial(to: SocketAddr, local: Option<IpAddr>) -> io::Result<TcpStream> {
+/// Opens a TCP connection, from the address `local` if it is given.
+pub async fn dial(to: SocketAddr, local: Option<IpAddr>) -> io::Result<TcpStream> {
     let socket = if to.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
     if let Some(local) = local {
         socket.bind(SocketAddr::new(local, 0))?;
@@ -93,10 +90,7 @@ async fn dial(to: SocketAddr, local: Option<IpAddr>) -> io::Result<TcpStream> {
 /// Makes the connections of one endpoint: the first one, and a new one each time the last has
 /// failed.
 #[derive(Clone, Debug)]
-pub struct Connector {
-    client: Client,
-    local: Option<IpAddr>,
-}
+pub struct Connector(Client);
 
 impl Service<Uri> for Connector {
     type Response = TokioIo<TlsStream<TcpStream>>;
@@ -108,8 +102,9 @@ impl Service<Uri> for Connector {
     }
 
     fn call(&mut self, uri: Uri) -> Self::Future {
-        let Self { client, local } = self.clone();
-        async move { client.connect(address(&uri)?, local).await.map(TokioIo::new) }.boxed()
+        let client = self.0.clone();
+        async move { client.greet(dial(address(&uri)?, None).await?).await.map(TokioIo::new) }
+            .boxed()
     }
 }
 

@@ -20,7 +20,7 @@ mod identity;
 mod material;
 mod server;
 
-pub use client::{Client, Connector};
+pub use client::{Client, Connector, dial};
 pub use error::{Part, TlsError};
 pub use identity::{Files, Identity};
 pub use material::{Pem, is_of_nodes};

@@ -184,7 +184,7 @@ async fn connect(issued: &Issued, name: &'static str, to: SocketAddr) -> Result<
     let identity = Identity::parse(&issued.as_pem()).expect("good certificates");
     let client = Client::new(identity, ServerName::try_from(name).expect("a name"));
     let uri: Uri = format!("http://{to}").parse().expect("an address");
-    client.connector(None).call(uri).await.map(drop).map_err(|error| error.to_string())
+    client.connector().call(uri).await.map(drop).map_err(|error| error.to_string())
 }
 
 #[tokio::test]

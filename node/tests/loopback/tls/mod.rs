@@ -148,7 +148,7 @@ async fn without_certificate(
 async fn with(pem: &Pem<'_>, to: SocketAddr) -> Result<Channel, tonic::transport::Error> {
     let client = Client::from_pem(pem).expect("good certificates");
     let endpoint = Endpoint::from_shared(format!("http://{to}")).expect("an address");
-    endpoint.connect_with_connector(client.connector(None)).await
+    endpoint.connect_with_connector(client.connector()).await
 }
 
 async fn claim(channel: Channel) -> Result<(), Status> {

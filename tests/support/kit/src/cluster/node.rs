@@ -333,7 +333,7 @@ impl Node {
             Endpoint::from_shared(format!("http://{}:7001", self.address)).expect("an address");
         let connected = match &self.encryption {
             Some(encryption) => {
-                endpoint.connect_with_connector(encryption.client().connector(None)).await
+                endpoint.connect_with_connector(encryption.client().connector()).await
             }
             None => endpoint.connect().await,
         };
