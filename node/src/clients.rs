@@ -16,7 +16,7 @@ use group0_core::{
         frame::Event,
         reply::{ClientReply, CqlError},
     },
-    io::{Apply, ClientRequest},
+    io::ClientRequest,
 };
 use std::{
     net::SocketAddr,
@@ -126,12 +126,9 @@ impl Clients {
         }
     }
 
-    /// Sends the change to all connections, if CQL has events for it.
-    pub fn tell(&self, apply: &Apply) {
-        for event in apply.events() {
-            // Sending fails only if there are no connections.
-            drop(self.events.send(event));
-        }
+    /// The channel whose events reach the clients that have registered for them.
+    pub fn events(&self) -> broadcast::Sender<Event> {
+        self.events.clone()
     }
 }
 

@@ -2,7 +2,8 @@
 //! out the returned [`Effects`] in this order: `ahead` (messages that need not wait for the disk),
 //! `persist`, `send`, `apply`, `reply`.
 //!
-//! The loop has its own thread, so that a slow transaction delays nothing else. If a transaction
+//! The loop shares a thread with the connections to peers, because waking another thread costs more
+//! than a Raft message. A slow transaction delays only these connections. If a transaction
 //! fails, the loop drops the remaining effects of the current turn (one batch of inputs). The state
 //! machine then makes no further changes. The process stays alive to report the reason and to
 //! answer reads.
@@ -16,7 +17,7 @@ use crate::{
     port::{Answers, Asker, ClientAnswer, Delivery, Inbox},
 };
 use group0_core::{
-    cql::reply::ClientReply,
+    cql::{frame::Event, reply::ClientReply},
     ids::{Micros, Now},
     io::{Apply, Effects, Input, Reply, RequestId, Send},
     store::Persist,
@@ -27,7 +28,8 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 use tokio::{
-    sync::mpsc,
+    sync::{broadcast, mpsc},
+    task::{spawn_blocking, yield_now},
     time::{Instant, sleep_until},
 };
 use tokio_util::sync::CancellationToken;
@@ -142,8 +144,10 @@ pub struct DriverIo<S, O> {
     pub outgoing: O,
     /// The inputs.
     pub inbox: Inbox,
-    /// Receives what the machine applies.
+    /// Receives what the machine applies, except the events for CQL clients.
     pub applied: mpsc::UnboundedSender<Apply>,
+    /// Receives the events for CQL clients. They wake no thread unless a client has registered.
+    pub events: broadcast::Sender<Event>,
     /// Receives failures of the store, and when a transaction begins and ends.
     pub health: Health,
     /// Counts transactions, persisted steps and refusals.
@@ -154,14 +158,12 @@ pub struct DriverIo<S, O> {
     pub injections: Injections,
     /// Stops the loop when it is cancelled.
     pub stop: CancellationToken,
-    /// The store. It is dropped last, because closing it takes a while.
+    /// The store.
     pub store: S,
 }
 
 /// Runs one machine.
 pub struct Driver<M, S, O> {
-    // The fields are dropped in this order. The services stop when the inbox is dropped, and must not
-    // wait until a large schema is freed.
     askers: BTreeMap<RequestId, Asker>,
     io: DriverIo<S, O>,
     machine: M,
@@ -197,7 +199,7 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
     pub async fn run(mut self, first: Effects) {
         let mut effects = first;
         loop {
-            if let Err(error) = self.carry_out(effects) {
+            if let Err(error) = self.carry_out(effects).await {
                 tracing::error!(target: "storage", %error, "a transaction failed; from now on this node only answers reads");
                 self.io.health.set_broken(error.to_string());
                 if matches!(error, DiskError::Full { .. }) {
@@ -208,14 +210,21 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
             let Some(inputs) = self.gather().await else { break };
             effects = self.turn(inputs);
         }
-        if let Err(error) = self.into_store().close() {
-            tracing::warn!(target: "storage", %error, "the last checkpoint failed; the next start needs all files of the store");
-        }
+
+        // The last messages must reach the peers while the store closes and a large schema is freed.
+        let (machine, store) = self.into_parts();
+        let close = move || {
+            if let Err(error) = store.close() {
+                tracing::warn!(target: "storage", %error, "the last checkpoint failed; the next start needs all files of the store");
+            }
+            drop(machine);
+        };
+        drop(spawn_blocking(close).await);
     }
 
-    /// Drops everything else first, so that the services do not wait for the store.
-    fn into_store(self) -> S {
-        self.io.store
+    /// Drops everything else, which stops the services.
+    fn into_parts(self) -> (M, S) {
+        (self.machine, self.io.store)
     }
 
     /// Runs after the store has failed: answers reads and refuses all other requests. Requests that
@@ -239,9 +248,14 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
     }
 
     async fn gather(&mut self) -> Option<Vec<Delivery>> {
+        // The connections write the messages of the last turn, and read those for the next one.
+        yield_now().await;
+
         let wake = self.wake_at.and_then(|at| self.io.clock.at(at));
         let woken = async {
             match wake {
+                // A timer would round this time up to the next millisecond.
+                Some(at) if at <= Instant::now() => {}
                 Some(at) => sleep_until(at).await,
                 None => std::future::pending().await,
             }
@@ -262,17 +276,14 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
         Some(inputs)
     }
 
-    /// Passes the inputs to the state machine, and returns their combined effects. First passes
-    /// [`Input::Measured`] and [`Input::Wake`], if they are due. Once the answers to CQL clients
-    /// contain [`ROWS_MAX`] rows, keeps the remaining inputs for the next turn.
+    /// Passes the inputs to the state machine, and returns their combined effects. Passes
+    /// [`Input::Measured`] before them and [`Input::Wake`] after them, if these are due. Once the
+    /// answers to CQL clients contain [`ROWS_MAX`] rows, keeps the remaining inputs for the next turn.
     fn turn(&mut self, inputs: Vec<Delivery>) -> Effects {
         let now = self.io.clock.now();
-        let wake = self.wake_at.is_some_and(|at| at <= now.elapsed) || inputs.is_empty();
-        let own = [self.measured(now), wake.then_some(Input::Wake)];
-        let mut turn: Option<Effects> = None;
-        for input in own.into_iter().flatten() {
-            turn = Some(after(turn, self.machine.step(now, input)));
-        }
+        let is_woken = self.wake_at.is_some_and(|at| at <= now.elapsed) || inputs.is_empty();
+        let mut turn = self.measured(now).map(|input| self.machine.step(now, input));
+
         let (mut inputs, mut answered) = (inputs.into_iter(), 0);
         while answered < ROWS_MAX
             && let Some(Delivery { input, asker }) = inputs.next()
@@ -284,6 +295,10 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
             }
         }
         self.left.extend(inputs);
+
+        if is_woken {
+            turn = Some(after(turn, self.machine.step(self.io.clock.now(), Input::Wake)));
+        }
         turn.unwrap_or_else(|| Effects { wake_at: self.wake_at, ..Effects::default() })
     }
 
@@ -309,17 +324,23 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
         (round_trip.is_some() || fsync.is_some()).then_some(Input::Measured { round_trip, fsync })
     }
 
-    fn carry_out(&mut self, effects: Effects) -> Result<(), DiskError> {
+    async fn carry_out(&mut self, effects: Effects) -> Result<(), DiskError> {
         let Effects { ahead, persist, send, apply, reply, wake_at } = effects;
+        let precedes_sync =
+            !ahead.is_empty() && self.has_work_for_store(&persist) && !persist.is_deferred;
         for send in ahead {
             self.io.outgoing.carry_out(send);
+        }
+        if precedes_sync {
+            // The connections must write these messages before the disk blocks the thread.
+            yield_now().await;
         }
         self.persist(&persist)?;
         for send in send {
             self.io.outgoing.carry_out(send);
         }
         for apply in apply {
-            drop(self.io.applied.send(apply));
+            self.announce(apply);
         }
         for reply in reply {
             self.reply(reply);
@@ -329,6 +350,21 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
             self.with_store(S::tidy)?;
         }
         Ok(())
+    }
+
+    fn announce(&self, apply: Apply) {
+        let events = apply.events();
+        if events.is_empty() {
+            drop(self.io.applied.send(apply));
+        }
+        for event in events {
+            // Sending fails only if no client has registered.
+            drop(self.io.events.send(event));
+        }
+    }
+
+    const fn has_work_for_store(&self, persist: &Persist) -> bool {
+        !persist.writes.is_empty() || (self.has_deferred && !persist.is_deferred)
     }
 
     /// Lets `/readyz` report a disk that does not answer during the call.
@@ -341,7 +377,7 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
 
     fn persist(&mut self, persist: &Persist) -> Result<(), DiskError> {
         self.io.injections.strike("before", &persist.points);
-        if !persist.writes.is_empty() || (self.has_deferred && !persist.is_deferred) {
+        if self.has_work_for_store(persist) {
             let begin = Instant::now();
             self.with_store(|store| store.commit(persist))?;
             let took = begin.elapsed();
@@ -383,10 +419,9 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
     }
 
     fn answer_client(&mut self, id: RequestId, answer: ClientAnswer) {
-        self.answer(id, true, |answers| match answers {
-            Answers::Client(client) => client.try_send(answer).is_ok(),
-            _ => false,
-        });
+        if let Some(Asker { answers: Answers::Client(client), .. }) = self.askers.remove(&id) {
+            drop(client.send(answer));
+        }
     }
 
     /// Sends one answer to the client or peer that made the request `id`. If a status update cannot
@@ -404,7 +439,7 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
 }
 
 fn closed() -> Answers {
-    Answers::Client(mpsc::channel(1).0)
+    Answers::Admin(mpsc::channel(1).0)
 }
 
 fn after(before: Option<Effects>, effects: Effects) -> Effects {

@@ -20,7 +20,7 @@ use crate::{
     tls::Tls,
 };
 use futures::future;
-use group0_api::tls::Identity;
+use group0_api::tls::{Identity, Server};
 use group0_core::{
     ids::Now,
     io::{Apply, Effects, Input, Settings},
@@ -28,7 +28,8 @@ use group0_core::{
 };
 use std::{fmt, io, net::SocketAddr, path::PathBuf, pin::pin, thread, time::Duration};
 use tokio::{
-    runtime::Handle,
+    net::TcpListener,
+    runtime,
     sync::{mpsc, watch},
     task::JoinSet,
     time::{sleep, timeout},
@@ -133,6 +134,8 @@ pub async fn start<M: Machine>(
     let (stop, round_trips) = (CancellationToken::new(), RoundTrips::default());
     let (listeners, workdir) = (Listener::all(&config, cql), config.workdir.clone());
     let service = admin::Admin::new(port.clone(), workdir.clone(), config.allows_node_certificate);
+    let clients =
+        Clients::new(listeners, sources.credentials.clone(), port.clone(), sources.metrics.clone());
     let outgoing = Network::new(
         port.clone(),
         sources.metrics.clone(),
@@ -147,21 +150,20 @@ pub async fn start<M: Machine>(
         outgoing,
         inbox,
         applied: apply,
+        events: clients.events(),
         health: sources.health.clone(),
         metrics: sources.metrics.clone(),
         round_trips,
         injections: injections.clone(),
         stop: stop.clone(),
     };
-    let driver = run_driver(Driver::new(machine, driver_io), first)?;
+    let driver =
+        run_driver(Driver::new(machine, driver_io), first, back.peer, peers, port.clone())?;
     drop(sources.port.set(port.clone()));
-    spawn(&mut tasks, "Peer", server::serve(back.peer, peers, port.clone()));
     spawn(&mut tasks, "Admin", service.serve(back.admin, admin));
     tasks.spawn(follow(identities, port.clone()));
     let (end, ended) = watch::channel(None);
     background.spawn(restart_after_full_disk(sources.health.clone(), workdir, end.clone()));
-    let clients =
-        Clients::new(listeners, sources.credentials.clone(), port.clone(), sources.metrics.clone());
     tasks.spawn(attend(
         applied,
         Audience { clients, health: sources.health.clone(), injections, end },
@@ -194,15 +196,44 @@ async fn resolve(config: &Config, own: SocketAddr, image: &Image) -> Result<Seed
     Ok(seeds)
 }
 
-/// Runs the driver loop of the node in its own thread, because each transaction blocks that thread.
+/// Runs the driver loop and the connections to peers in a thread of their own, because each
+/// transaction blocks that thread.
 fn run_driver<M: Machine>(
     driver: Driver<M, Disk, Network>,
     first: Effects,
+    listener: TcpListener,
+    tls: Option<Server>,
+    port: Port,
 ) -> io::Result<thread::JoinHandle<()>> {
-    let runtime = Handle::current();
-    thread::Builder::new()
-        .name("driver".to_owned())
-        .spawn(move || runtime.block_on(driver.run(first)))
+    let runtime = runtime::Builder::new_current_thread().enable_all().build()?;
+    let listener = {
+        let _entered = runtime.enter();
+        TcpListener::from_std(listener.into_std()?)?
+    };
+
+    let run = async move {
+        let mut tasks = JoinSet::new();
+        spawn(&mut tasks, "Peer", server::serve(listener, tls, port.clone()));
+        let last_messages = async {
+            port.stopped().await;
+            farewell(&mut tasks).await;
+        };
+        drop(future::join(tokio::spawn(driver.run(first)), last_messages).await);
+    };
+    thread::Builder::new().name("driver".to_owned()).spawn(move || {
+        runtime.block_on(run);
+        // A DNS lookup in progress would delay the end of the process.
+        runtime.shutdown_background();
+    })
+}
+
+/// Gives the connections of these tasks time to close gracefully.
+async fn farewell(tasks: &mut JoinSet<()>) {
+    let ended = async {
+        sleep(FAREWELL_MIN).await;
+        while tasks.join_next().await.is_some() {}
+    };
+    drop(timeout(FAREWELL, ended).await);
 }
 
 /// Returns the addresses of REST and of metrics. `prometheus_port: 0` turns the port for metrics
@@ -272,7 +303,6 @@ async fn attend(mut applied: mpsc::UnboundedReceiver<Apply>, mut audience: Audie
 
 impl Audience {
     async fn hear(&mut self, apply: Apply) {
-        self.clients.tell(&apply);
         match apply {
             Apply::Drained => self.end(Ended::Drained),
             Apply::Restart => self.end(Ended::Restart),
@@ -325,11 +355,7 @@ impl Running {
         self.stop.cancel();
         let driver = self.driver.take();
         let stopped = tokio::task::spawn_blocking(move || driver.map(thread::JoinHandle::join));
-        let farewell = async {
-            sleep(FAREWELL_MIN).await;
-            while self.tasks.join_next().await.is_some() {}
-        };
-        drop(future::join(timeout(2 * DRAIN, stopped), timeout(FAREWELL, farewell)).await);
+        drop(future::join(timeout(2 * DRAIN, stopped), farewell(&mut self.tasks)).await);
         self.tasks.shutdown().await;
         self.background.shutdown().await;
     }

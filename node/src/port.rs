@@ -23,6 +23,7 @@ use tokio::{
     sync::{
         Semaphore,
         mpsc::{self, error::TrySendError},
+        oneshot,
     },
     task::spawn_blocking,
 };
@@ -74,7 +75,7 @@ pub enum Answers {
     /// Answers to a peer.
     Peer(mpsc::Sender<PeerAnswer>),
     /// The answer to a CQL client.
-    Client(mpsc::Sender<ClientAnswer>),
+    Client(oneshot::Sender<ClientAnswer>),
     /// Answers to the operator.
     Admin(mpsc::Sender<AdminReply>),
 }
@@ -156,8 +157,13 @@ impl Port {
 
     /// Sends a request of a CQL client and waits for the reply.
     pub async fn client(&self, request: ClientRequest) -> Result<ClientReply, PortError> {
-        let mut asked = self.ask(false, Answers::Client, |id| Input::Client { id, request })?;
-        match asked.next().await.ok_or(PortError::Unanswered)? {
+        let (sender, answer) = oneshot::channel();
+        let mut sent =
+            self.send(false, Answers::Client(sender), |id| Input::Client { id, request })?;
+        let answer = answer.await.map_err(|_| PortError::Unanswered)?;
+        sent.is_open = false;
+
+        match answer {
             ClientAnswer::Reply(reply) => Ok(reply),
             ClientAnswer::Read(read) => self.read(read).await,
         }
@@ -190,44 +196,60 @@ impl Port {
         answers: impl FnOnce(mpsc::Sender<A>) -> Answers,
         input: impl FnOnce(RequestId) -> Input,
     ) -> Result<Asked<A>, PortError> {
-        let id = RequestId(self.next.fetch_add(1, Ordering::Relaxed));
         let (sender, receiver) = mpsc::channel(if watches { WATCH_QUEUE } else { 1 });
-        let asker = Asker { id, answers: answers(sender), watches };
+        let request = self.send(watches, answers(sender), input)?;
+        Ok(Asked { request, answers: receiver, watches })
+    }
+
+    fn send(
+        &self,
+        watches: bool,
+        answers: Answers,
+        input: impl FnOnce(RequestId) -> Input,
+    ) -> Result<Sent, PortError> {
+        let id = RequestId(self.next.fetch_add(1, Ordering::Relaxed));
+        let asker = Asker { id, answers, watches };
         self.asks.try_send(Delivery { input: input(id), asker: Some(asker) }).map_err(|error| {
             match error {
                 TrySendError::Full(_) => PortError::Overloaded,
                 TrySendError::Closed(_) => PortError::Stopped,
             }
         })?;
-        Ok(Asked { id, answers: receiver, port: self.clone(), watches, is_open: true })
+        Ok(Sent { id, own: self.own.clone(), is_open: true })
     }
 }
 
 /// A request that was sent. Dropping this value informs the driver that no further reply is needed.
 #[derive(Debug)]
-pub struct Asked<A> {
+struct Sent {
     id: RequestId,
-    answers: mpsc::Receiver<A>,
-    port: Port,
-    watches: bool,
+    own: mpsc::UnboundedSender<Delivery>,
     /// Whether the driver may still send a reply.
     is_open: bool,
+}
+
+impl Drop for Sent {
+    fn drop(&mut self) {
+        if self.is_open {
+            drop(self.own.send(Delivery { input: Input::Gone(self.id), asker: None }));
+        }
+    }
+}
+
+/// The replies to a request. Dropping this value ends the request.
+#[derive(Debug)]
+pub struct Asked<A> {
+    request: Sent,
+    answers: mpsc::Receiver<A>,
+    watches: bool,
 }
 
 impl<A> Asked<A> {
     /// The next reply; `None` after the last one, or if the driver has stopped.
     pub async fn next(&mut self) -> Option<A> {
         let answer = self.answers.recv().await;
-        self.is_open = self.watches;
+        self.request.is_open = self.watches;
         answer
-    }
-}
-
-impl<A> Drop for Asked<A> {
-    fn drop(&mut self) {
-        if self.is_open {
-            self.port.tell(Input::Gone(self.id));
-        }
     }
 }
 
@@ -281,7 +303,7 @@ mod tests {
                 let Some(Asker { answers: Answers::Client(client), .. }) = asker else {
                     unreachable!("a client")
                 };
-                client.try_send(ClientAnswer::Read(read(size))).expect("it waits");
+                client.send(ClientAnswer::Read(read(size))).expect("it waits");
             };
             let (reply, ()) = tokio::join!(port.client(request), answer);
             let Ok(ClientReply::Rows(set)) = reply else { unreachable!("{reply:?}") };

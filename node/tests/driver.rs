@@ -24,7 +24,10 @@ use std::{
     sync::{Arc, Mutex},
     time::Duration,
 };
-use tokio::{sync::mpsc, task::JoinHandle};
+use tokio::{
+    sync::{broadcast, mpsc},
+    task::JoinHandle,
+};
 use tokio_util::sync::CancellationToken;
 
 type Log = Arc<Mutex<Vec<&'static str>>>;
@@ -131,6 +134,7 @@ fn world(is_full: bool) -> World {
         outgoing: Recorded { log: Arc::clone(&log), is_full },
         inbox,
         applied: apply,
+        events: broadcast::Sender::new(1),
         health: health.clone(),
         metrics: Metrics::default(),
         round_trips: RoundTrips::default(),

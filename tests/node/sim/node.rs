@@ -281,11 +281,8 @@ impl NodeProcess {
         let now = self.clock.now(life.started, moment.now);
         let mut changes = Vec::new();
         let is_woken = life.wake_at.is_some_and(|at| at <= moment.now);
-        let gathered: Vec<_> = is_woken
-            .then_some(Input::Wake)
-            .into_iter()
-            .chain(life.inbox.drain(..life.inbox.len().min(TURN)))
-            .collect();
+        let inputs = life.inbox.drain(..life.inbox.len().min(TURN));
+        let gathered: Vec<_> = inputs.chain(is_woken.then_some(Input::Wake)).collect();
         if gathered.len() > 1 {
             out.event("several steps in one turn");
         }
