@@ -196,7 +196,7 @@ fn a_deferred_transaction_is_synced_by_the_next_other_one() {
 fn transactions_of_any_size_survive_checkpoints_and_restarts() {
     let workdir = tempfile::tempdir().expect("a directory");
     let mut expected = Vec::new();
-    for size in [200_000, 0, (1 << 20) - 44, 1, 1_200_000, 200_000, 0] {
+    for size in [200_000, 0, (4 << 20) - 44, 1, 4_400_000, 200_000, 0] {
         let disk = Disk::open(workdir.path()).expect("it opens");
         assert!(disk.load().expect("it loads") == expected, "before size {size}");
         expected.clear();

@@ -33,7 +33,7 @@ const ANSWER_MAX: Duration = Duration::from_secs(5);
 /// The maximum number of schema changes that a test sends while it waits for the disk to fail. The
 /// disk fills up, or the simulated failure begins, before this number is reached. A full disk still
 /// takes the changes that fit into the write-ahead log, whose space is allocated in advance.
-const CHANGES_MAX: usize = 3_200;
+const CHANGES_MAX: usize = 9_000;
 const KEYSPACE: &str =
     "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}";
 
@@ -192,7 +192,7 @@ impl SmallDisk {
 
 #[tokio::test]
 async fn a_node_whose_disk_is_full_says_so_and_goes_on_when_there_is_space() {
-    let disk = SmallDisk::mount(16).await.expect("this machine can mount a small disk");
+    let disk = SmallDisk::mount(32).await.expect("this machine can mount a small disk");
     let address = Ipv4Addr::new(127, 25, 0, 1);
     let node = disk.start(address);
     node.client().await.query(KEYSPACE).await.expect("there is space");
@@ -209,7 +209,7 @@ async fn a_node_whose_disk_is_full_says_so_and_goes_on_when_there_is_space() {
 
 #[tokio::test]
 async fn a_node_does_not_start_on_a_full_disk_and_says_why() {
-    let disk = SmallDisk::mount(16).await.expect("this machine can mount a small disk");
+    let disk = SmallDisk::mount(32).await.expect("this machine can mount a small disk");
     disk.fill();
     let address = Ipv4Addr::new(127, 25, 0, 2);
     let mut node = disk.start(address);

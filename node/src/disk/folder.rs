@@ -1,7 +1,8 @@
 //! The directory that has the files of a store.
 
-use super::File;
+use super::{File, wal};
 use redb::backends::FileBackend;
+use rustix::fs::{Advice, fadvise};
 use std::{
     fs::{self, TryLockError},
     io::{self, ErrorKind},
@@ -46,6 +47,10 @@ impl Directory {
         let mut options = fs::File::options();
         options.read(true).write(true).create(is_new).truncate(is_new);
         let file = locked(options.open(self.path.join(name))?)?;
+        if name == wal::FILE {
+            // Reading ahead would cache it in large folios, which slow each sync down.
+            let _ = fadvise(&file, 0, None, Advice::Random);
+        }
         Ok(Arc::new(FileBackend::new(file)))
     }
 }

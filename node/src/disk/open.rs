@@ -21,9 +21,9 @@ use std::{io, path::Path, sync::Mutex};
 
 /// The name of a new database until it is complete.
 const UNFINISHED: &str = "group0.redb.new";
-/// The maximum size of redb's page cache in bytes. A small cache is enough, because the node reads
-/// the whole file only once, and the operating system caches it too.
-const CACHE_BYTES: usize = 4 << 20;
+/// The maximum size of redb's page cache in bytes. It holds the pages that one checkpoint changes.
+/// The node needs no more, because it reads the whole file only once.
+const CACHE_BYTES: usize = 3 * wal::SEGMENT_BYTES;
 /// The size of a segment of the log on other backends than files, in bytes.
 const SMALL_SEGMENT_BYTES: usize = 64 << 10;
 /// A log or a count that is larger than this is some other file, and is not read.

@@ -11,8 +11,8 @@ use std::{
 const EVERY: Duration = Duration::from_secs(5);
 
 /// The free space that a node needs to start again, in bytes. It first moves its write-ahead log
-/// into the database, which can take several MiB.
-const NEEDED: usize = 8 << 20;
+/// into the database, which can grow by twice the size of that log.
+const NEEDED: usize = 4 * super::wal::SEGMENT_BYTES;
 
 /// The file with which the space is tried.
 const PROBE: &str = "group0.space";

@@ -28,9 +28,11 @@ use std::{collections::BTreeMap, error::Error, io, mem};
 pub const FILE: &str = "group0.wal";
 /// The size of a segment in bytes. A checkpoint writes each page of the database once, however many
 /// transactions have changed it. So a larger segment means less work, but a longer start.
-pub const SEGMENT_BYTES: usize = 1 << 20;
+pub const SEGMENT_BYTES: usize = 4 << 20;
 /// The size of the file's header in bytes: one page, which no record shares.
 const HEADER_BYTES: usize = 4_096;
+/// The file is filled in parts of this size, which bounds the units in which Linux caches it.
+const FOLIO_BYTES_MAX: usize = 64 << 10;
 const RECORD_HEADER_BYTES: usize = 32;
 /// The maximum number of bytes that the encoding adds to a write: its kind, its table, two lengths.
 const CHANGE_OVERHEAD_BYTES: usize = 12;
@@ -172,7 +174,11 @@ impl Wal {
         // The zeros make the file system allocate the space now.
         let mut bytes = stamp.seal([size as u64, 0]);
         bytes.resize(size, 0);
-        file.write(0, &bytes)?;
+        // After one large write, Linux caches the file in large folios, and then passes over a whole
+        // folio for each record and each sync.
+        for (part, offset) in bytes.chunks(FOLIO_BYTES_MAX).zip((0..).step_by(FOLIO_BYTES_MAX)) {
+            file.write(offset, part)?;
+        }
         file.sync_data()?;
         let (nonce, records) = (stamp.nonce, Records::default());
         Ok(Self { file, nonce, segment_bytes, segment: 0, used: 0, records, durable: commits })
