@@ -42,11 +42,11 @@ pub const BYTES_MAX: usize = ROWS_MAX * ROW_BYTES_MAX;
 #[derive(Clone, Debug, Default)]
 pub struct History {
     /// The older rows.
-    blocks: VecDeque<Arc<Block>>,
+    blocks: Arc<VecDeque<Arc<Block>>>,
     /// The number of removed rows at the beginning of the first block.
     skipped: usize,
     /// The rows after the blocks. After a migration from an older format, these are all rows.
-    latest: imbl::Vector<HistoryRow>,
+    latest: imbl::Vector<Arc<HistoryRow>>,
     /// The number of the oldest row.
     first: u64,
     len: usize,
@@ -80,7 +80,7 @@ impl History {
                     let block: Block = postcard::from_bytes(value).ok()?;
                     history.len += block.states.len();
                     history.newest = history.newest.max(block.newest);
-                    history.blocks.push_back(Arc::new(block));
+                    Arc::make_mut(&mut history.blocks).push_back(Arc::new(block));
                 }
                 _ => return None,
             }
@@ -93,7 +93,7 @@ impl History {
 
     /// The last state id.
     pub fn last(&self) -> Option<TimeUuid> {
-        self.states().next_back()
+        self.latest.back().map(|row| row.state).or_else(|| self.states().next_back())
     }
 
     /// The state ids of all rows, oldest first.
@@ -110,7 +110,8 @@ impl History {
     /// All rows, oldest first. The decompressed rows stay in memory as long as the history, so a
     /// node uses [`Self::unpack`].
     pub fn rows(&self) -> impl DoubleEndedIterator<Item = &HistoryRow> {
-        self.each_block().flat_map(|(block, skipped)| &block.rows()[skipped..]).chain(&self.latest)
+        let older = self.each_block().flat_map(|(block, skipped)| &block.rows()[skipped..]);
+        older.chain(self.latest.iter().map(Arc::as_ref))
     }
 
     /// Up to `most` rows with the largest state ids below `below`, in descending order.
@@ -221,7 +222,7 @@ impl History {
     ) -> impl Iterator<Item = HistoryRow> {
         let blocks = self.each_block().filter(move |(block, _)| is_chosen(block));
         let older = blocks.flat_map(|(block, skipped)| block.unpack().skip(skipped));
-        older.chain(self.latest.iter().cloned())
+        older.chain(self.latest.iter().map(|row| HistoryRow::clone(row)))
     }
 
     /// The state ids, last row first, without the blocks whose ids are all below `state`.
@@ -234,19 +235,19 @@ impl History {
     fn push(&mut self, row: HistoryRow) {
         self.len += 1;
         self.newest = self.newest.max(Some(row.state));
-        self.latest.push_back(row);
+        self.latest.push_back(Arc::new(row));
     }
 
     /// Replaces the oldest rows that are in no block with a block.
     fn pack(&mut self, persist: &mut Persist) {
         let from = self.end() - self.latest.len() as u64;
-        let block = Block::pack(self.latest.slice(..block::ROWS).into_iter());
+        let block = Block::pack(self.latest.slice(..block::ROWS).iter().map(Arc::as_ref));
         let value = postcard::to_vec(&block).unwrap_or_default();
         persist.writes.extend([
             Write::DeleteRange(Table::History, row_key(from), row_key(from + block::ROWS as u64)),
             Write::Put(Table::History, block_key(from), value),
         ]);
-        self.blocks.push_back(Arc::new(block));
+        Arc::make_mut(&mut self.blocks).push_back(Arc::new(block));
     }
 
     fn drop_oldest(&mut self, persist: &mut Persist) -> Option<TimeUuid> {
@@ -256,7 +257,7 @@ impl History {
             Some(_) => {
                 let key = block_key(self.first - self.skipped as u64);
                 persist.writes.push(Write::Delete(Table::History, key));
-                self.blocks.pop_front();
+                Arc::make_mut(&mut self.blocks).pop_front();
                 self.skipped = 0;
             }
             None => {

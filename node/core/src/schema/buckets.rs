@@ -7,7 +7,7 @@
 use super::{RowKey, Rows, Schema};
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The number of buckets. It balances the two costs of a comparison: with 10,000 tables, all
 /// digests together take about as many bytes as the rows of one bucket. This number and [`bucket`]
@@ -19,13 +19,20 @@ const BUCKETS: u16 = 1_024;
 pub struct Digests(OrdMap<u16, u128>);
 
 impl Digests {
-    /// Adds to the digest of the key's bucket. The sum wraps around.
-    pub(super) fn add(&mut self, key: &RowKey, digest: u128) {
-        let bucket = bucket(key);
-        let sum = self.0.entry(bucket).or_default();
-        *sum = sum.wrapping_add(digest);
-        if *sum == 0 {
-            self.0.remove(&bucket);
+    /// Adds to the digest of each key's bucket. The sums wrap around.
+    pub(super) fn add<'a>(&mut self, rows: impl Iterator<Item = (&'a RowKey, u128)>) {
+        // Most changes concern one table, so all their rows are in one bucket.
+        let mut sums = BTreeMap::<u16, u128>::new();
+        for (key, digest) in rows {
+            let sum = sums.entry(bucket(key)).or_default();
+            *sum = sum.wrapping_add(digest);
+        }
+
+        for (bucket, sum) in sums {
+            match self.0.get(&bucket).map_or(sum, |former| former.wrapping_add(sum)) {
+                0 => self.0.remove(&bucket),
+                sum => self.0.insert(bucket, sum),
+            };
         }
     }
 

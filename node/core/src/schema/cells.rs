@@ -8,6 +8,9 @@ use crate::{ids::Micros, value::Value};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, ser::SerializeTuple as _};
 use std::{collections::BTreeMap, fmt, sync::Arc};
 
+/// The row of a table has fewer cells than this, and all other rows have fewer than that row.
+const CELLS_USUAL: usize = 20;
+
 /// The cells of a row, by column name. Clones share their memory.
 ///
 /// A schema has hundreds of thousands of cells, and most of them are rarely read. So they are kept
@@ -33,13 +36,19 @@ impl<'a> EncodedCell<'a> {
     /// Every lookup and every merge passes over the cells of a row with this function. It therefore
     /// reads only the lengths of names and texts, and does not check that they are UTF-8.
     pub fn take(bytes: &'a [u8]) -> Option<(Self, &'a [u8])> {
-        let (column, rest) = split_bytes(bytes)?;
-        let (at, rest) = split_number(rest)?;
+        Self::split::<false>(bytes)
+    }
+
+    /// With `CHECKED`, also returns `None` unless the cell is certainly valid, and encoding it again
+    /// would give the same bytes.
+    fn split<const CHECKED: bool>(bytes: &'a [u8]) -> Option<(Self, &'a [u8])> {
+        let (column, rest) = split_text::<CHECKED>(bytes)?;
+        let (at, rest) = split_number::<CHECKED>(rest)?;
         // postcard stores the sign of a number in its lowest bit.
         let at = Micros((at >> 1).cast_signed() ^ -(at & 1).cast_signed());
         let (has_value, rest) = match rest {
             [0, rest @ ..] => (false, rest),
-            [1, value @ ..] => (true, after_value(value)?),
+            [1, value @ ..] => (true, after_value::<CHECKED>(value)?),
             _ => return None,
         };
         Some((Self { column, at, has_value, bytes: &bytes[..bytes.len() - rest.len()] }, rest))
@@ -54,18 +63,8 @@ impl<'a> EncodedCell<'a> {
         })
     }
 
-    /// Whether the cell can be decoded, and has the size that encoding it again would give.
-    fn is_canonical(self) -> bool {
-        let size = self.text().map_or_else(
-            || self.decode().map(|cell| encoded_size(&cell)),
-            |text| str::from_utf8(text).ok().map(|text| encoded_size(&(self.at, 1_u8, TEXT, text))),
-        );
-        let name = str::from_utf8(self.column).ok().map(|name| encoded_size(&name));
-        size.zip(name).is_some_and(|(size, name)| size + name == self.bytes.len())
-    }
-
     pub fn decode(self) -> Option<Cell> {
-        postcard::from_bytes(split_bytes(self.bytes)?.1).ok()
+        postcard::from_bytes(split_bytes::<false>(self.bytes)?.1).ok()
     }
 
     /// Like [`Self::decode`], but faster for a text.
@@ -78,8 +77,9 @@ impl<'a> EncodedCell<'a> {
 
     /// The bytes of the value, if it is a text.
     pub fn text(self) -> Option<&'a [u8]> {
-        let [1, TEXT, text @ ..] = split_number(split_bytes(self.bytes)?.1)?.1 else { return None };
-        Some(split_bytes(text)?.0)
+        let (_, cell) = split_bytes::<false>(self.bytes)?;
+        let (_, [1, TEXT, text @ ..]) = split_number::<false>(cell)? else { return None };
+        Some(split_bytes::<false>(text)?.0)
     }
 
     /// The name of the column.
@@ -91,48 +91,76 @@ impl<'a> EncodedCell<'a> {
 /// The numbers of the variants of [`Value`] that are frequent in a schema.
 const TEXT: u8 = 0;
 const INT: u8 = 1;
+const DOUBLE: u8 = 5;
 const BLOB: u8 = 10;
 const SET: u8 = 12;
 const MAP: u8 = 13;
 
 /// Returns the bytes after an encoded [`Value`], or `None` if the value is incomplete.
-fn after_value(bytes: &[u8]) -> Option<&[u8]> {
-    let [kind @ (SET | MAP), rest @ ..] = bytes else { return after_element(bytes) };
-    let (count, rest) = split_number(rest)?;
-    let elements = if *kind == MAP { count.checked_mul(2)? } else { count };
-    (0..elements).try_fold(rest, |rest, _| after_element(rest))
+fn after_value<const CHECKED: bool>(bytes: &[u8]) -> Option<&[u8]> {
+    after_frequent_value::<CHECKED>(bytes).or_else(|| {
+        let (value, rest) = postcard::take_from_bytes::<Value>(bytes).ok()?;
+        (!CHECKED || encoded_size(&value) == bytes.len() - rest.len()).then_some(rest)
+    })
 }
 
-fn after_element(bytes: &[u8]) -> Option<&[u8]> {
+/// Like [`after_value`], but decodes nothing. Returns `None` for other values than the frequent ones.
+fn after_frequent_value<const CHECKED: bool>(bytes: &[u8]) -> Option<&[u8]> {
+    let [kind @ (SET | MAP), rest @ ..] = bytes else { return after_element::<CHECKED>(bytes) };
+    let (count, rest) = split_number::<CHECKED>(rest)?;
+    let elements = if *kind == MAP { count.checked_mul(2)? } else { count };
+    (0..elements).try_fold(rest, |rest, _| after_element::<CHECKED>(rest))
+}
+
+#[inline]
+fn after_element<const CHECKED: bool>(bytes: &[u8]) -> Option<&[u8]> {
     match bytes {
-        [TEXT | BLOB, rest @ ..] => Some(split_bytes(rest)?.1),
-        [INT, rest @ ..] => Some(split_number(rest)?.1),
-        _ => postcard::take_from_bytes::<Value>(bytes).ok().map(|(_, rest)| rest),
+        [TEXT, rest @ ..] => Some(split_text::<CHECKED>(rest)?.1),
+        [BLOB, rest @ ..] => Some(split_bytes::<CHECKED>(rest)?.1),
+        [DOUBLE, rest @ ..] => Some(split_number::<CHECKED>(rest)?.1),
+        [INT, rest @ ..] => {
+            let (number, rest) = split_number::<CHECKED>(rest)?;
+            u32::try_from(number).is_ok().then_some(rest)
+        }
+        _ => None,
     }
 }
 
 /// Splits off an unsigned number. postcard stores seven bits in each byte, the lowest bits first.
-fn split_number(bytes: &[u8]) -> Option<(u64, &[u8])> {
+#[inline]
+fn split_number<const CHECKED: bool>(bytes: &[u8]) -> Option<(u64, &[u8])> {
+    if let [short @ ..0x80, rest @ ..] = bytes {
+        return Some((u64::from(*short), rest));
+    }
+
     let mut number = 0;
-    for (index, byte) in bytes.iter().take(10).enumerate() {
+    for (index, &byte) in bytes.iter().take(LENGTH_MAX).enumerate() {
         number |= u64::from(byte & 0x7f) << (7 * index);
         if byte & 0x80 == 0 {
-            return Some((number, &bytes[index + 1..]));
+            let is_canonical = byte != 0 && (index + 1 < LENGTH_MAX || byte == 1);
+            return (!CHECKED || is_canonical).then(|| (number, &bytes[index + 1..]));
         }
     }
     None
 }
 
-/// Splits off a text or a blob, which follows its length.
-fn split_bytes(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
-    let (length, rest) = split_number(bytes)?;
+/// Splits off a blob, which follows its length.
+#[inline]
+fn split_bytes<const CHECKED: bool>(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (length, rest) = split_number::<CHECKED>(bytes)?;
     rest.split_at_checked(usize::try_from(length).ok()?)
+}
+
+#[inline]
+fn split_text<const CHECKED: bool>(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let is_text = |text: &[u8]| text.is_ascii() || str::from_utf8(text).is_ok();
+    split_bytes::<CHECKED>(bytes).filter(|(text, _)| !CHECKED || is_text(text))
 }
 
 impl Cells {
     /// Splits off the cells that [`Self::bytes`] has encoded. Returns `None` if they are invalid.
     pub(super) fn take(bytes: &[u8]) -> Option<(Self, &[u8])> {
-        let (count, rest) = split_number(bytes)?;
+        let (count, rest) = split_number::<false>(bytes)?;
         let rest = (0..count).try_fold(rest, |rest, _| Some(EncodedCell::take(rest)?.1))?;
         Some((Self(bytes[..bytes.len() - rest.len()].into()), rest))
     }
@@ -144,14 +172,11 @@ impl Cells {
     }
 
     fn take_canonical(bytes: &[u8]) -> Option<(Self, &[u8])> {
-        let (count, mut rest) = split_number(bytes)?;
-        if encoded_size(&count) != bytes.len() - rest.len() {
-            return None;
-        }
+        let (count, mut rest) = split_number::<true>(bytes)?;
         let mut previous = None;
         for _ in 0..count {
-            let (cell, after) = EncodedCell::take(rest)?;
-            if previous >= Some(cell.column) || !cell.is_canonical() {
+            let (cell, after) = EncodedCell::split::<true>(rest)?;
+            if previous >= Some(cell.column) {
                 return None;
             }
             (previous, rest) = (Some(cell.column), after);
@@ -161,7 +186,8 @@ impl Cells {
 
     /// Joins cells to a row. If a column occurs several times, its first cell is kept.
     pub(super) fn join<'a>(cells: impl IntoIterator<Item = EncodedCell<'a>>) -> Self {
-        let mut cells: Vec<_> = cells.into_iter().collect();
+        let (all, mut cells) = (cells, Vec::with_capacity(CELLS_USUAL));
+        cells.extend(all);
         cells.sort_by_key(|cell| cell.column);
         cells.dedup_by_key(|cell| cell.column);
         let size = cells.iter().map(|cell| cell.bytes.len()).sum::<usize>();
@@ -171,6 +197,13 @@ impl Cells {
             bytes.extend_from_slice(cell.bytes);
         }
         Self(bytes.into())
+    }
+
+    /// This row with further cells, which replace those of the same columns.
+    pub(super) fn with<'a>(&self, cells: impl IntoIterator<Item = EncodedCell<'a>>) -> Self {
+        // The closure shortens the lifetime of each cell to that of this row.
+        let cells = cells.into_iter().map(|cell| EncodedCell { ..cell });
+        Self::join(cells.chain(self.encoded()))
     }
 
     /// The cells, sorted by column name.
@@ -190,6 +223,11 @@ impl Cells {
 
     pub(super) fn find(&self, column: &[u8]) -> Option<EncodedCell<'_>> {
         self.encoded().find(|cell| cell.column == column)
+    }
+
+    /// The value of a column. `None` if the cell is missing or deleted.
+    pub fn value(&self, column: &str) -> Option<Value> {
+        self.find(column.as_bytes())?.value()
     }
 
     /// The cell of a column.
@@ -229,7 +267,7 @@ impl Cells {
 
     /// The bytes after the number of cells.
     fn entries(&self) -> &[u8] {
-        split_number(&self.0).map_or(&[], |(_, entries)| entries)
+        split_number::<false>(&self.0).map_or(&[], |(_, entries)| entries)
     }
 
     /// The decoded cells.
@@ -291,6 +329,7 @@ mod tests {
             any::<Vec<u8>>().prop_map(Value::Blob),
             any::<i32>().prop_map(Value::Int),
             any::<i64>().prop_map(Value::Timestamp),
+            any::<f64>().prop_map(|number| Value::Double(number.into())),
             any::<bool>().prop_map(Value::Boolean),
         ];
         plain.prop_recursive(2, 8, 3, |inner| {
@@ -320,8 +359,21 @@ mod tests {
         #[test]
         fn skipping_a_value_ends_where_decoding_it_ends(value in any_value()) {
             let bytes = encoded(&(&value, 7_u8));
-            prop_assert_eq!(after_value(&bytes), Some(&[7_u8][..]));
-            prop_assert_eq!(after_value(&bytes[..bytes.len() - 2]), None);
+            for after in [after_value::<false>, after_value::<true>] {
+                prop_assert_eq!(after(&bytes), Some(&[7_u8][..]));
+                prop_assert_eq!(after(&bytes[..bytes.len() - 2]), None);
+            }
+        }
+
+        #[test]
+        fn a_checked_value_is_one_that_encodes_to_the_same_bytes(
+            kind in 0..15_u8,
+            rest in prop::collection::vec(prop::sample::select(&[0, 1, 2, 0x10, 0x80, 0xff]), 0..12),
+        ) {
+            let bytes = [vec![kind], rest].concat();
+            let decoded = postcard::take_from_bytes::<Value>(&bytes).ok();
+            let same = decoded.filter(|(value, rest)| [&encoded(value), *rest].concat() == bytes);
+            prop_assert_eq!(after_value::<true>(&bytes), same.map(|(_, rest)| rest));
         }
     }
 }

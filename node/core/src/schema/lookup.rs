@@ -257,15 +257,11 @@ impl Schema {
     pub fn table(&self, keyspace: &str, name: &str) -> Option<Table> {
         let view = RowKey::new(SchemaTable::Views, [keyspace, name]);
         let base = self.rows().is_live(&view).then(|| self.text(&view, "base_table_name"));
-        if base.is_none()
-            && !self.rows().is_live(&RowKey::new(SchemaTable::Tables, [keyspace, name]))
-        {
-            return None;
-        }
-        let flags = RowKey::new(SchemaTable::Tables, [keyspace, name]);
-        let layout = match base {
-            Some(_) => Layout::Cql,
-            None => Layout::of_flags(self.rows().value(&flags, "flags")),
+        let layout = if base.is_some() {
+            Layout::Cql
+        } else {
+            let row = self.rows().cells.get(&RowKey::new(SchemaTable::Tables, [keyspace, name]));
+            Layout::of_flags(row.filter(|row| row.is_live())?.value("flags"))
         };
         let columns = layout.visible(self.columns(keyspace, name));
         Some(Table { keyspace: keyspace.to_owned(), name: name.to_owned(), base, layout, columns })
@@ -290,13 +286,13 @@ impl Schema {
     pub fn dropped_columns(&self, keyspace: &str, table: &str) -> Vec<DroppedColumn> {
         let above = RowKey::new(SchemaTable::DroppedColumns, [keyspace, table]);
         let dropped = |(key, cells): (&RowKey, &Cells)| {
-            let millis = match value(cells, "dropped_time") {
+            let millis = match cells.value("dropped_time") {
                 Some(Value::Timestamp(millis)) => millis,
                 _ => 0,
             };
             DroppedColumn {
                 name: key.part(2).to_owned(),
-                kind: kind_of(&plain(value(cells, "type"))),
+                kind: kind_of(&plain(cells.value("type"))),
                 at: Micros(millis.saturating_mul(1000)),
             }
         };
@@ -327,11 +323,12 @@ impl Schema {
 
     /// The views of a table.
     pub fn views_of(&self, keyspace: &str, base: &str) -> Vec<Table> {
-        let names = self.names(SchemaTable::Views, keyspace).into_iter();
-        names
-            .filter_map(|name| self.table(keyspace, &name))
-            .filter(|view| view.base.as_deref() == Some(base))
-            .collect()
+        let views = self.rows().live_below(&RowKey::new(SchemaTable::Views, [keyspace]));
+        let is_of_base = |view: &Cells| {
+            view.find(b"base_table_name").and_then(EncodedCell::text) == Some(base.as_bytes())
+        };
+        let views = views.filter(|(_, view)| is_of_base(view));
+        views.filter_map(|(key, _)| self.table(keyspace, key.part(1))).collect()
     }
 
     /// The indexes of a keyspace, by table and name.
@@ -340,8 +337,8 @@ impl Schema {
         let index = |(key, cells): (&RowKey, &Cells)| Index {
             table: key.part(1).to_owned(),
             name: key.part(2).to_owned(),
-            kind: plain(value(cells, "kind")),
-            options: map_of(value(cells, "options")),
+            kind: plain(cells.value("kind")),
+            options: map_of(cells.value("options")),
         };
         rows.map(index).collect()
     }
@@ -365,21 +362,25 @@ impl Schema {
     }
 }
 
-fn value(cells: &Cells, column: &str) -> Option<Value> {
-    cells.get(column)?.value
-}
-
 fn column(name: &str, cells: &Cells) -> Column {
-    let descending = plain(value(cells, "clustering_order")) == "desc";
-    let role = match plain(value(cells, "kind")).as_str() {
-        "partition_key" => ColumnRole::PartitionKey,
-        "clustering" => ColumnRole::Clustering { descending },
-        "static" => ColumnRole::Static,
+    let (mut order, mut role, mut kind, mut position) = (None, None, None, -1);
+    for cell in cells.encoded() {
+        match cell.column {
+            b"clustering_order" => order = cell.text(),
+            b"kind" => role = cell.text(),
+            b"type" => kind = cell.text().and_then(|text| str::from_utf8(text).ok()),
+            b"position" if let Some(Value::Int(stored)) = cell.value() => position = stored,
+            _ => {}
+        }
+    }
+
+    let role = match role {
+        Some(b"partition_key") => ColumnRole::PartitionKey,
+        Some(b"clustering") => ColumnRole::Clustering { descending: order == Some(b"desc") },
+        Some(b"static") => ColumnRole::Static,
         _ => ColumnRole::Regular,
     };
-    let position =
-        if let Some(Value::Int(position)) = value(cells, "position") { position } else { -1 };
-    Column { name: name.to_owned(), kind: kind_of(&plain(value(cells, "type"))), role, position }
+    Column { name: name.to_owned(), kind: kind_of(kind.unwrap_or("")), role, position }
 }
 
 fn kind_of(text: &str) -> CqlType {

@@ -125,27 +125,33 @@ impl Schema {
         let count = |table| rows.live_below(&RowKey::new(table, [])).count();
         let tables = count(SchemaTable::Tables) + count(SchemaTable::Views);
         let mut schema = Self { rows: rows.clone(), tables, ..Self::default() };
-        schema.account_for_added(rows);
+        schema.summarize(rows, &Rows::default());
         schema
     }
 
-    fn account_for_added(&mut self, rows: &Rows) {
-        for (key, row) in rows.summaries() {
-            self.digests.add(key, row.digest);
-            self.digest = self.digest.wrapping_add(row.digest);
+    /// Updates the digests, the size and the newest timestamp.
+    fn summarize(&mut self, added: &Rows, gone: &Rows) {
+        let mut gone_bytes = 0;
+        let gone = gone.summaries().map(|(key, row)| {
+            gone_bytes += row.bytes;
+            (key, row.digest.wrapping_neg())
+        });
+        let added = added.summaries().map(|(key, row)| {
             self.bytes += row.bytes;
             self.newest = self.newest.max(row.newest);
-        }
+            (key, row.digest)
+        });
+
+        let rows = added.chain(gone);
+        self.digests
+            .add(rows.inspect(|(_, digest)| self.digest = self.digest.wrapping_add(*digest)));
+        self.bytes = self.bytes.saturating_sub(gone_bytes);
     }
 
     /// Updates the derived values after the rows have changed.
     fn account_for(&mut self, merged: &Merged) {
-        self.account_for_added(&merged.changed);
-        for (key, row) in merged.gone.summaries() {
-            self.digests.add(key, row.digest.wrapping_neg());
-            self.digest = self.digest.wrapping_sub(row.digest);
-            self.bytes = self.bytes.saturating_sub(row.bytes);
-        }
+        self.summarize(&merged.changed, &merged.gone);
+
         let keys = merged.changed.cells.keys().chain(merged.gone.cells.keys());
         let tables =
             keys.filter(|key| matches!(key.table, SchemaTable::Tables | SchemaTable::Views));
@@ -155,7 +161,8 @@ impl Schema {
                 cells.filter(|cell| cell.has_value).count()
             };
             let was_live = merged.gone.is_live(key) || values(&self.rows) > values(&merged.changed);
-            self.tables = self.tables + usize::from(self.rows.is_live(key)) - usize::from(was_live);
+            let is_live = merged.changed.is_live(key) || self.rows.is_live(key);
+            self.tables = self.tables + usize::from(is_live) - usize::from(was_live);
         }
     }
 

@@ -192,7 +192,7 @@ impl Rows {
 
     /// The value of a cell. `None` if the cell is missing or deleted.
     pub fn value(&self, key: &RowKey, column: &str) -> Option<Value> {
-        self.cells.get(key)?.get(column)?.value
+        self.cells.get(key)?.value(column)
     }
 
     /// Whether the row exists for a reader: it must have a cell that is not deleted.
@@ -241,9 +241,10 @@ impl Rows {
 
     /// Writes several cells of a row.
     fn extend<'a>(&mut self, key: &RowKey, cells: impl IntoIterator<Item = EncodedCell<'a>>) {
-        let mut all: Vec<EncodedCell<'_>> = cells.into_iter().collect();
-        all.extend(self.cells.get(key).into_iter().flat_map(Cells::encoded));
-        let row = Cells::join(all);
+        let row = match self.cells.get(key) {
+            Some(former) => former.with(cells),
+            None => Cells::join(cells),
+        };
         self.cells.insert(key.clone(), row);
     }
 
@@ -301,12 +302,16 @@ impl Rows {
             return;
         }
         if let Some(former) = former {
-            let gone = former.encoded().filter(|cell| won.find(cell.column).is_some());
-            let gone: Vec<_> = gone.collect();
-            if !gone.is_empty() {
+            let mut winners = won.encoded().peekable();
+            let is_replaced = |cell: &EncodedCell<'_>| {
+                while winners.next_if(|winner| winner.column < cell.column).is_some() {}
+                winners.peek().is_some_and(|winner| winner.column == cell.column)
+            };
+            let mut gone = former.encoded().filter(is_replaced).peekable();
+            if gone.peek().is_some() {
                 merged.gone.extend(key, gone);
             }
-            self.cells.insert(key.clone(), Cells::join(won.encoded().chain(former.encoded())));
+            self.cells.insert(key.clone(), former.with(won.encoded()));
         } else {
             self.cells.insert(key.clone(), won.clone());
         }
@@ -322,11 +327,15 @@ impl Rows {
         if ours.is_none() && covered.is_none() {
             return cells.clone();
         }
-        Cells::join(cells.encoded().filter(|cell| {
+        let wins = |cell: &EncodedCell<'_>| {
             let former = ours.and_then(|ours| ours.find(cell.column));
             covered.is_none_or(|since| cell.at > since)
                 && former.is_none_or(|former| beats(*cell, former))
-        }))
+        };
+        if cells.encoded().all(|cell| wins(&cell)) {
+            return cells.clone();
+        }
+        Cells::join(cells.encoded().filter(wins))
     }
 
     /// The newest deletion at or above a key.

@@ -145,6 +145,10 @@ impl FromStr for CqlType {
     type Err = UnknownType;
 
     fn from_str(text: &str) -> Result<Self, UnknownType> {
+        if let Some(native) = Self::native(text) {
+            return Ok(native);
+        }
+
         let unknown = |_| UnknownType(text.to_owned());
         let tokens = lexer::tokens(text).map_err(unknown)?;
         whole(|input: &mut Input<'_>| {

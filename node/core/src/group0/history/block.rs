@@ -22,9 +22,9 @@ pub struct Block {
 }
 
 impl Block {
-    pub fn pack(rows: impl Iterator<Item = HistoryRow>) -> Self {
+    pub fn pack<'a>(rows: impl Iterator<Item = &'a HistoryRow>) -> Self {
         let (states, texts): (Vec<_>, Vec<_>) =
-            rows.map(|row| (row.state, row.description)).unzip();
+            rows.map(|row| (row.state, &row.description)).unzip();
         let texts = postcard::to_vec(&texts).unwrap_or_default();
         // The copy frees the compressor's buffer, which is as large as the uncompressed texts.
         let descriptions =

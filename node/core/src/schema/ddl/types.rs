@@ -140,6 +140,10 @@ const TYPE_TEXT_MAX: usize = 10_000;
 /// `frozen<…>` around each tuple, so it may nest deeper than the statement did.
 fn is_storable(kind: &CqlType) -> bool {
     let text = kind.to_string();
+    if CqlType::native(&text).is_some() {
+        return true;
+    }
+
     // In a statement, the type stands within the parentheses of the columns.
     text.len() <= TYPE_TEXT_MAX && lexer::is_within_limits(&format!("({text})"))
 }
