@@ -33,6 +33,16 @@ impl Random {
         range.start + self.next() % width
     }
 
+    /// Up to `count` of the items.
+    pub fn sample<T>(&mut self, mut items: Vec<T>, count: usize) -> Vec<T> {
+        let mut chosen = Vec::new();
+        while chosen.len() < count && !items.is_empty() {
+            let index = usize::try_from(self.within(0..items.len() as u64)).unwrap_or(0);
+            chosen.push(items.swap_remove(index));
+        }
+        chosen
+    }
+
     /// A separate generator for one part of the node.
     pub const fn fork(&mut self) -> Self {
         Self::seeded(self.next())

@@ -54,6 +54,8 @@ pub(super) struct Detector {
     has_left: bool,
     refused: u64,
     new_members: Vec<Identity>,
+    /// Whether `foca` has reported something since the last [`Self::take_has_changed`].
+    has_changed: bool,
 }
 
 impl Detector {
@@ -68,6 +70,7 @@ impl Detector {
             has_left: false,
             refused: 0,
             new_members: Vec::new(),
+            has_changed: false,
         }
     }
 
@@ -170,6 +173,11 @@ impl Detector {
         std::mem::take(&mut self.new_members)
     }
 
+    /// Whether the active members may have changed since the last call.
+    pub fn take_has_changed(&mut self) -> bool {
+        std::mem::take(&mut self.has_changed)
+    }
+
     /// The number of inputs that `foca` refused.
     pub const fn refused(&self) -> u64 {
         self.refused
@@ -189,6 +197,7 @@ impl Detector {
             self.timers.insert((now + after, self.scheduled), timer);
         }
         while let Some(notification) = self.runtime.to_notify() {
+            self.has_changed = true;
             self.notice(&notification);
         }
     }

@@ -42,9 +42,9 @@ impl Gossip {
         let (seeds, hosts) =
             self.lost_addresses().into_iter().partition(|address| self.seeds.contains(address));
         let (peer, seeds, hosts) = (
-            self.choose(peers, 1),
-            self.choose(seeds, CONTACTS_MAX),
-            self.choose(hosts, dead_hosts),
+            self.random.sample(peers, 1),
+            self.random.sample(seeds, CONTACTS_MAX),
+            self.random.sample(hosts, dead_hosts),
         );
         for address in peer.into_iter().chain(seeds).chain(hosts) {
             self.send_digest(address);
@@ -68,6 +68,7 @@ impl Gossip {
             if now.saturating_sub(since) >= WAITING_KEPT
                 && let Some(endpoint) = self.endpoints.remove(&host)
             {
+                self.is_live_outdated = true;
                 self.forgotten.insert(host, (endpoint.entry(), now));
             }
         }
@@ -101,24 +102,19 @@ impl Gossip {
         addresses.into_iter().collect()
     }
 
-    fn choose(&mut self, mut addresses: Vec<SocketAddr>, count: usize) -> Vec<SocketAddr> {
-        let mut chosen = Vec::new();
-        while chosen.len() < count && !addresses.is_empty() {
-            let index = usize::try_from(self.random.within(0..addresses.len() as u64)).unwrap_or(0);
-            chosen.push(addresses.swap_remove(index));
-        }
-        chosen
+    pub(super) fn send(&mut self, to: SocketAddr, packet: &Packet) {
+        self.send_to_all([to], packet);
     }
 
     /// Sends a packet. Skips our own address, which may once have belonged to a host that is dead
     /// now.
-    pub(super) fn send(&mut self, to: SocketAddr, packet: &Packet) {
-        if to == self.me.address {
-            return;
-        }
-        match packet.encode() {
-            Some(bytes) => self.send.push((to, bytes)),
-            None => self.ignored.oversized += 1,
+    fn send_to_all(&mut self, addresses: impl IntoIterator<Item = SocketAddr>, packet: &Packet) {
+        let bytes = packet.encode();
+        for to in addresses.into_iter().filter(|to| *to != self.me.address) {
+            match &bytes {
+                Some(bytes) => self.send.push((to, bytes.clone())),
+                None => self.ignored.oversized += 1,
+            }
         }
     }
 
@@ -153,11 +149,11 @@ impl Gossip {
 
     /// Sends our endpoint to those live peers that are chosen.
     pub(super) fn push_own_endpoint_to(&mut self, is_chosen: impl Fn(HostId) -> bool) {
-        let packet = Packet::Delta(Delta { endpoints: vec![self.me.clone()], ..Delta::default() });
         let chosen = self.detector.active().filter(|identity| is_chosen(identity.host));
         let peers: Vec<_> = chosen.map(|identity| identity.address).collect();
-        for address in peers {
-            self.send(address, &packet);
+        if !peers.is_empty() {
+            let delta = Delta { endpoints: vec![self.me.clone()], ..Delta::default() };
+            self.send_to_all(peers, &Packet::Delta(delta));
         }
     }
 
@@ -252,7 +248,9 @@ impl Gossip {
         } else if !self.removed.contains(&host) && self.is_newer(&endpoint) {
             self.detect(now, &endpoint);
             self.forgotten.remove(&host);
-            self.endpoints.insert(host, endpoint);
+            let status = endpoint.status;
+            let former = self.endpoints.insert(host, endpoint);
+            self.is_live_outdated |= former.is_none_or(|former| former.status != status);
             self.changed.insert(host);
         }
     }

@@ -66,6 +66,8 @@ pub struct Gossip {
     known: BTreeMap<HostId, SocketAddr>,
     removed: BTreeSet<HostId>,
     live: BTreeSet<HostId>,
+    /// Whether an endpoint has appeared or gone, or its status has changed, since `live` was updated.
+    is_live_outdated: bool,
     seen_by: BTreeSet<HostId>,
     detector: Detector,
     timing: Timing,
@@ -187,6 +189,7 @@ impl Gossip {
             known: known.into_iter().take(HOSTS_MAX).collect(),
             removed,
             live: BTreeSet::new(),
+            is_live_outdated: false,
             seen_by: BTreeSet::new(),
             detector,
             timing,
@@ -239,9 +242,12 @@ impl Gossip {
     ) -> GossipEffects {
         if !self.ended {
             let version = self.me.version.saturating_add(1);
-            self.set_own_endpoint(Endpoint { version, schema_version, ..self.me.clone() });
+            let published = self.endpoints.get_mut(&self.me.host);
+            for endpoint in published.into_iter().chain([&mut self.me]) {
+                (endpoint.version, endpoint.schema_version) = (version, schema_version);
+            }
             self.has_unpushed_version = true;
-            if now < self.version_push_at {
+            if now < self.version_push_at && !waiting.is_empty() {
                 self.push_own_endpoint_to(|host| waiting.contains(&host));
             }
         }
@@ -290,9 +296,8 @@ impl Gossip {
     /// the caller sends its message without a receiver's host id, so that any host at the address
     /// accepts the message.
     pub fn host_at(&self, address: SocketAddr) -> Option<HostId> {
-        self.live().find(|host| {
-            self.endpoints.get(host).is_some_and(|endpoint| endpoint.address == address)
-        })
+        let there = self.endpoints.values().filter(|endpoint| endpoint.address == address);
+        there.map(|endpoint| endpoint.host).find(|host| self.is_up(*host))
     }
 
     /// The latest generation of another process of this host that a peer has reported.
@@ -344,6 +349,7 @@ impl Gossip {
     fn remove(&mut self, now: Duration, host: HostId) {
         if host != self.me.host && self.removed.insert(host) {
             self.endpoints.remove(&host);
+            self.is_live_outdated = true;
             self.known.remove(&host);
             self.detector.declare_removed(host, now);
         }
@@ -385,15 +391,25 @@ impl Gossip {
         GossipEffects { send: std::mem::take(&mut self.send), events, wake_at }
     }
 
-    /// Updates the set of live hosts, and returns the changes. A host is live if the failure
-    /// detector sees it as active and its endpoint is known. A host whose endpoint reports a
-    /// shutdown is not live.
-    fn refresh_live(&mut self) -> Vec<GossipEvent> {
+    /// A host is live if the failure detector sees it as active and its endpoint is known. A host
+    /// whose endpoint reports a shutdown is not live.
+    fn live_now(&self) -> BTreeSet<HostId> {
         let is_known = |host: &HostId| {
             self.endpoints.get(host).is_some_and(|it| it.status != RingStatus::Shutdown)
         };
-        let live: BTreeSet<_> =
-            self.detector.active().map(|identity| identity.host).filter(is_known).collect();
+        self.detector.active().map(|identity| identity.host).filter(is_known).collect()
+    }
+
+    /// Updates the set of live hosts, and returns the changes.
+    fn refresh_live(&mut self) -> Vec<GossipEvent> {
+        // Most steps change nothing here, and must cost the same in a cluster of any size.
+        self.is_live_outdated |= self.detector.take_has_changed();
+        if !std::mem::take(&mut self.is_live_outdated) {
+            debug_assert_eq!(self.live, self.live_now());
+            return Vec::new();
+        }
+
+        let live = self.live_now();
         let down = self.live.difference(&live).copied().map(GossipEvent::Down);
         let events =
             down.chain(live.difference(&self.live).copied().map(GossipEvent::Up)).collect();
