@@ -197,22 +197,27 @@ impl Discovery {
         peers.iter().filter(|peer| self.learn_one(peer)).count() > 0
     }
 
-    fn learn_one(&mut self, peer: &DiscoveryPeer) -> bool {
+    fn is_news(&self, peer: &DiscoveryPeer) -> bool {
         let Some(host) = peer.host else {
-            let named = self.known.values().any(|hint| hint.address == peer.address);
-            return !named && self.unidentified.insert(peer.address);
+            let is_named = self.known.values().any(|hint| hint.address == peer.address);
+            return !is_named && !self.unidentified.contains(&peer.address);
         };
-        let hint = Hint { address: peer.address, generation: peer.generation };
-        let newer = !self.removed.contains(&host)
-            && self
-                .known
-                .get(&host)
-                .is_none_or(|old| host != self.me && old.generation < hint.generation);
-        if newer {
-            self.known.insert(host, hint);
-            self.unidentified.remove(&peer.address);
+        let is_newer = |old: &Hint| host != self.me && old.generation < peer.generation;
+        !self.removed.contains(&host) && self.known.get(&host).is_none_or(is_newer)
+    }
+
+    fn learn_one(&mut self, peer: &DiscoveryPeer) -> bool {
+        if !self.is_news(peer) {
+            return false;
         }
-        newer
+
+        if let Some(host) = peer.host {
+            self.known.insert(host, Hint { address: peer.address, generation: peer.generation });
+            self.unidentified.remove(&peer.address);
+        } else {
+            self.unidentified.insert(peer.address);
+        }
+        true
     }
 
     fn forget(&mut self, removed: BTreeSet<HostId>) -> bool {
@@ -270,10 +275,12 @@ fn begin(state: &mut Discovery, actions: &mut Vec<Action>) {
 }
 
 fn add_peers(state: &mut Discovery, peers: &[DiscoveryPeer], actions: &mut Vec<Action>) {
-    let before: BTreeSet<_> = state.known().iter().map(|peer| (peer.host, peer.address)).collect();
-    if !state.learn(peers) {
+    if !peers.iter().any(|peer| state.is_news(peer)) {
         return;
     }
+
+    let before: BTreeSet<_> = state.known().iter().map(|peer| (peer.host, peer.address)).collect();
+    state.learn(peers);
     actions.push(Action::Persist(state.known()));
     if state.outcome == Outcome::Searching {
         let fresh = state

@@ -12,13 +12,16 @@ use crate::{
     store::{Point, Table, Write},
     upgrade::machine::Event,
 };
-use std::{net::SocketAddr, time::Duration};
+use std::{collections::BTreeSet, net::SocketAddr, time::Duration};
 
 /// The first pause between two attempts to join group 0. The pause doubles each time, up to
 /// `JOIN_BACKOFF_LAST`. Attempts must be repeated, because the outcome of a membership change may
 /// be unknown.
 const JOIN_BACKOFF_FIRST: Duration = Duration::from_millis(10);
 const JOIN_BACKOFF_LAST: Duration = Duration::from_secs(1);
+
+/// A retry asks this many random members of a group, and as many random other hosts.
+const RETRY_SAMPLE: usize = 3;
 
 /// The back-off of joining.
 #[derive(Debug, Default)]
@@ -66,14 +69,50 @@ impl Node {
     /// Gives an event to the state machine and carries out its actions.
     pub(super) fn joining_event(&mut self, event: joining::Event) {
         self.learn_ring();
-        let (next, actions) = joining::step(&self.group0.joining, event);
+        let is_retry = event == joining::Event::Retry;
+        let (next, mut actions) = joining::step(&self.group0.joining, event);
         if next != self.group0.joining {
             self.watchers.touch();
         }
         self.group0.joining = next;
+
+        if is_retry {
+            let asked = self.hosts_to_ask_again();
+            actions.retain(|action| match action {
+                joining::Action::Exchange(address, _) => asked.contains(address),
+                _ => true,
+            });
+        }
         for action in actions {
             self.perform_joining(action);
         }
+    }
+
+    /// If every host asked all others again and again, a large cluster would have no processor time
+    /// left to form its group. So a retry asks a sample, and the hosts without whose first answer
+    /// no group can be founded. It skips hosts whose answer is still on its way.
+    fn hosts_to_ask_again(&mut self) -> BTreeSet<SocketAddr> {
+        let (joining, endpoints) = (&self.group0.joining, self.cluster.endpoints());
+        let mut idle = joining.discovery().known();
+        let pending: BTreeSet<_> = self.calls.purposes().filter_map(exchanged_with).collect();
+        idle.retain(|peer| peer.host != Some(self.host) && !pending.contains(&peer.address));
+
+        let is_member = |peer: &DiscoveryPeer| {
+            let endpoint = peer.host.and_then(|host| endpoints.get(&host));
+            endpoint.is_some_and(|endpoint| endpoint.group.is_some())
+        };
+        let (members, others): (Vec<_>, Vec<_>) = idle.into_iter().partition(is_member);
+
+        let mut asked = BTreeSet::new();
+        if members.is_empty() && joining.group().is_none() {
+            let missing = joining.discovery().missing().into_iter().map(|(address, _)| address);
+            asked.extend(missing.filter(|address| !pending.contains(address)));
+        }
+        for peers in [members, others] {
+            let sample = self.random.sample(peers, RETRY_SAMPLE);
+            asked.extend(sample.iter().map(|peer| peer.address));
+        }
+        asked
     }
 
     /// Adds the hosts of `system.peers` to discovery.
@@ -179,7 +218,7 @@ impl Node {
         }
     }
 
-    /// Discovery made no progress: it asks every host again after a back-off.
+    /// Discovery made no progress: it asks again after a back-off.
     pub(super) fn peer_exchange_failed(&mut self, cause: &str) {
         if self.group0.joining.is_searching() && !self.timers.is_set(Timer::JoiningRetry) {
             self.perform_joining(joining::Action::Backoff(Some(cause.into())));
@@ -221,6 +260,10 @@ impl Node {
             self.timers.set(Timer::JoiningRetry, self.now.elapsed);
         }
     }
+}
+
+const fn exchanged_with(purpose: &Purpose) -> Option<SocketAddr> {
+    if let Purpose::Exchange(address) = purpose { Some(*address) } else { None }
 }
 
 /// Whether joining can try again after this error.

@@ -73,12 +73,11 @@ struct Modification {
 impl Modification {
     /// Whether the configuration is as requested. A voter satisfies a request for a non-voter.
     fn is_done(&self, configuration: &Configuration) -> bool {
-        let members = configuration.members();
         let added = |(member, can_vote): &(Member, bool)| match can_vote {
             true => configuration.voters.contains(&member.host),
-            false => members.contains(&member.host),
+            false => configuration.contains(&member.host),
         };
-        self.add.iter().all(added) && !self.remove.iter().any(|host| members.contains(host))
+        self.add.iter().all(added) && !self.remove.iter().any(|host| configuration.contains(host))
     }
 
     /// Checks whether this request would add permanently removed hosts to group 0, and returns the
