@@ -5,7 +5,7 @@
 //! epoch must be at least the highest one that an operator has claimed on this node. The code calls
 //! an operator's request for a change an *order*.
 
-use super::{Node, barrier::Waiter, local::key};
+use super::{Node, Timer, barrier::Waiter, local::key};
 use crate::{
     gossip::Endpoint,
     ids::{Generation, GroupId},
@@ -28,12 +28,20 @@ use std::{
 /// The release of this program.
 pub const RELEASE: &str = env!("CARGO_PKG_VERSION");
 
+/// From this number of peers on, a node pauses between two statuses for its watchers. Each event on
+/// any host changes the status of all, and a status has a row for each peer.
+const PAUSING_PEERS_MIN: u32 = 10;
+/// That pause, for each peer.
+const PAUSE_PER_PEER: Duration = Duration::from_millis(3);
+
 /// The watches of the status, and whether the status has changed.
 #[derive(Debug, Default)]
 pub struct Watchers {
     watching: BTreeSet<RequestId>,
     counter: u64,
     touched: bool,
+    /// Whether the watchers lack the latest status.
+    is_unsent: bool,
     /// The readiness that was last reported to the process.
     pub reported_ready: Option<Result<(), String>>,
 }
@@ -282,15 +290,22 @@ impl Node {
         AdminReply::Done
     }
 
-    /// Sends the status to its watchers if it has changed in this step.
+    /// Sends the status to its watchers if it has changed.
     pub(super) fn settle_watchers(&mut self) {
-        if !std::mem::take(&mut self.watchers.touched) {
+        if std::mem::take(&mut self.watchers.touched) {
+            self.watchers.counter += 1;
+            self.watchers.is_unsent = !self.watchers.watching.is_empty();
+        }
+        if !self.watchers.is_unsent || self.timers.is_set(Timer::StatusPause) {
             return;
         }
-        self.watchers.counter += 1;
-        if self.watchers.watching.is_empty() {
-            return;
+
+        self.watchers.is_unsent = false;
+        let peers = u32::try_from(self.cluster.hosts().len()).unwrap_or(u32::MAX);
+        if peers >= PAUSING_PEERS_MIN {
+            self.timers.set(Timer::StatusPause, self.now.elapsed + PAUSE_PER_PEER * peers);
         }
+
         let status = self.status();
         for id in self.watchers.watching.clone() {
             self.reply_admin(id, AdminReply::Status(Box::new(status.clone())));

@@ -216,8 +216,8 @@ impl Node {
                 Timer::OperationUnconfirmed(id) => self.operation_unconfirmed(id),
                 Timer::OperationExpired(id) => self.operation_expired(id),
                 Timer::AgreementExpired(id) => self.agreement_expired(id),
-                // `settle_reads` runs at the end of each step.
-                Timer::ReadExpired => {}
+                // `settle_reads` and `settle_watchers` run at the end of each step.
+                Timer::ReadExpired | Timer::StatusPause => {}
                 Timer::SyncCheck(host) => self.sync_check(host),
                 Timer::Purge => self.check_purge(),
             }

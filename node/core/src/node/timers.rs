@@ -41,6 +41,8 @@ pub enum Timer {
     AgreementExpired(RequestId),
     /// The oldest delayed read has waited long enough.
     ReadExpired,
+    /// The watchers may get the next status.
+    StatusPause,
     /// To check whether the schema version of a host still differs.
     SyncCheck(HostId),
     /// To purge the deletions that no member needs any more.
