@@ -13,8 +13,9 @@ use serde::{Deserialize, Serialize};
 pub struct Proposal {
     /// The command, based on the schema that the proposing node had applied.
     pub command: Command,
-    /// The encoding of `command`.
-    pub encoded: Bytes,
+    /// The encoding of `command`, followed by that of `source`.
+    pub bytes: Bytes,
+    command_bytes: usize,
     /// Absent for a merge of rows, for a very long statement, and in proposals of release 0.1.0.
     pub source: Option<Source>,
 }
@@ -30,24 +31,33 @@ pub struct Source {
     pub applied: u64,
 }
 
-impl Source {
-    /// Turns an encoded command into a proposal by appending this `Source`. Appends nothing if the
-    /// result would be too large for a log entry. Release 0.1.0 ignores bytes after a command, so
-    /// nodes of that release accept the proposal too.
-    pub fn append_to(&self, command: &mut Vec<u8>) {
-        let source = postcard::to_vec(self).unwrap_or_default();
-        if command.len() + source.len() <= MAX_COMMAND_BYTES {
-            command.extend(source);
-        }
-    }
-}
-
 impl Proposal {
+    /// Encodes a proposal. Leaves `source` out if the result would be too large for a log entry.
+    /// Release 0.1.0 ignores bytes after a command, so nodes of that release accept the proposal too.
+    pub fn new(command: Command, mut source: Option<Source>) -> Self {
+        let mut bytes = command.encode();
+        let command_bytes = bytes.len();
+
+        let encoded = source.as_ref().and_then(|source| postcard::to_vec(source).ok());
+        match encoded {
+            Some(encoded) if command_bytes + encoded.len() <= MAX_COMMAND_BYTES => {
+                bytes.extend(encoded);
+            }
+            _ => source = None,
+        }
+        Self { command, bytes: bytes.into(), command_bytes, source }
+    }
+
     /// Decodes a proposal. Returns `None` if the data does not begin with a command.
-    pub fn read(data: &Bytes) -> Option<Self> {
-        let (command, rest) = Command::take(data)?;
-        let encoded = data.slice(..data.len() - rest.len());
-        Some(Self { command, encoded, source: postcard::from_bytes(rest).ok() })
+    pub fn read(bytes: Bytes) -> Option<Self> {
+        let (command, rest) = Command::take(&bytes)?;
+        let (command_bytes, source) = (bytes.len() - rest.len(), postcard::from_bytes(rest).ok());
+        Some(Self { command, bytes, command_bytes, source })
+    }
+
+    /// The data of the log entry.
+    pub fn encoded_command(&self) -> Bytes {
+        self.bytes.slice(..self.command_bytes)
     }
 }
 

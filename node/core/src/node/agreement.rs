@@ -11,6 +11,7 @@ use crate::{
     gossip::Endpoint,
     ids::{HostId, TimeUuid},
     io::{Reply, RequestId},
+    upgrade::UpgradeState,
 };
 use std::{collections::BTreeSet, time::Duration};
 
@@ -31,9 +32,16 @@ pub struct Agreement {
 pub enum Missing {
     /// Hosts that have not answered our push.
     Pushes(BTreeSet<HostId>),
-    /// Every live, fully upgraded host must report the state id `state` or a later one as its schema
-    /// version, or have the Raft log up to `index`.
-    Command { state: TimeUuid, index: u64 },
+    /// Every live, fully upgraded host must show this change to its clients.
+    Command(Applied),
+}
+
+/// A change that this node has applied.
+#[derive(Clone, Copy, Debug)]
+pub struct Applied {
+    pub state: TimeUuid,
+    /// An index of the Raft log at or after its command.
+    pub index: u64,
 }
 
 impl Node {
@@ -65,22 +73,47 @@ impl Node {
         let live = |host: &HostId| self.cluster.is_up(*host);
         let agreed = match &agreement.missing {
             Missing::Pushes(hosts) => !hosts.iter().any(live),
-            Missing::Command { state, index } => {
-                self.peers_without(*state).all(|peer| self.delays_reads_for(peer, *index))
-            }
+            Missing::Command(change) => self.do_peers_show(*change),
         };
         if agreed {
             self.agreement_expired(id);
         }
     }
 
-    /// The live, fully upgraded peers that have not reported the state id `state` or a later one.
-    pub(super) fn peers_without(&self, state: TimeUuid) -> impl Iterator<Item = &Endpoint> {
-        self.cluster.endpoints().values().filter(move |peer| {
-            peer.is_final
-                && self.cluster.is_up(peer.host)
-                && !has_applied(peer.schema_version, state)
+    /// The last change that this node has applied from the log of group 0.
+    pub(super) fn last_applied(&self) -> Option<Applied> {
+        Some(Applied { state: self.history.last()?, index: self.group0.applied() })
+    }
+
+    /// Whether each live, fully upgraded peer shows this change to its clients.
+    pub(super) fn do_peers_show(&self, change: Applied) -> bool {
+        let mut peers = self.cluster.endpoints().values().filter(|peer| self.is_awaited(peer));
+        peers.all(|peer| {
+            has_applied(peer.schema_version, change.state)
+                || self.delays_reads_for(peer, change.index)
         })
+    }
+
+    /// The schema version that a client of this peer reads, as far as this node knows.
+    pub(super) fn version_shown_by(&self, peer: &Endpoint) -> uuid::Uuid {
+        let has_our_log = self.upgrade_state() == UpgradeState::PostRaft
+            && self.is_awaited(peer)
+            && self.delays_reads_for(peer, self.group0.applied());
+        match self.history.last() {
+            Some(state) if has_our_log => state.0,
+            _ => peer.schema_version,
+        }
+    }
+
+    /// Whether that host needs gossip to learn that this node has one of its changes.
+    pub(super) fn awaits_our_version(&self, creator: HostId) -> bool {
+        let leader = self.group0.raft.as_ref().and_then(|(_, group)| group.role().leader);
+        let release = self.cluster.endpoints().get(&creator).map(|peer| peer.release.as_str());
+        creator != self.host && (leader != Some(creator) || release != Some(RELEASE))
+    }
+
+    fn is_awaited(&self, peer: &Endpoint) -> bool {
+        peer.is_final && self.cluster.is_up(peer.host)
     }
 
     /// Whether the peer is known to answer no read before it has applied its log up to `index`. A

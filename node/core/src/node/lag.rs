@@ -80,7 +80,7 @@ impl Node {
     }
 
     fn snapshot_lags(&mut self) -> Option<Lagging> {
-        let applied = self.group0.raft.as_ref().map(|(_, group)| group.status().applied);
+        let applied = self.group0.raft.as_ref().map(|(_, group)| group.applied());
         self.lag.snapshot = self.lag.snapshot.filter(|(before, _)| applied == Some(*before));
         let (applied, since) = self.lag.snapshot?;
         let failure = self.group0.snapshots.pull_failure.as_deref();

@@ -8,8 +8,8 @@
 //!   feature that starts the upgrade; [`boot`] lets this node join the ring; [`departure`] handles
 //!   the decommission of this node and the removal of other hosts;
 //! - schema changes: [`operations`] carries them out for clients, [`ordering`] puts them in order
-//!   on the leader, [`agreement`] delays the answer until the live nodes have the change, and
-//!   [`reads`] delays their reads until they have applied it;
+//!   on the leader, in a [`batch`], [`agreement`] delays the answer until the live nodes have the
+//!   change, and [`reads`] delays their reads until they have applied it;
 //! - the schema: [`sync`] exchanges it with other nodes, [`lag`] reports failed exchanges,
 //!   [`purge`] removes old tombstones, [`tables`] answers `SELECT`;
 //! - the upgrade to group 0: [`upgrade`] and [`joining`] carry out the actions of the state
@@ -34,6 +34,7 @@
 mod admin;
 mod agreement;
 mod barrier;
+mod batch;
 mod boot;
 mod calls;
 mod cluster;
@@ -131,7 +132,7 @@ impl Node {
             && self.upgrade_state() == UpgradeState::PostRaft
             && self.group0.raft.is_some();
         match input {
-            Input::Wake => {}
+            Input::Wake => self.group0.ordering.awaits_wake = false,
             Input::Message { header, message } => self.message(&header, message),
             Input::Request { id, header, request } => self.request(id, &header, request),
             Input::Gone(id) => self.gone(id),
@@ -177,6 +178,10 @@ impl Node {
     /// if the node has nothing to do without input. That is the case when a shutdown has stopped
     /// gossip and Raft.
     fn wake_at(&self) -> Option<Duration> {
+        if self.group0.ordering.awaits_wake {
+            return Some(self.now.elapsed);
+        }
+
         let raft = self
             .group0
             .raft
@@ -230,7 +235,7 @@ impl Node {
     /// Handles a client's request. The answer may follow in a later step.
     fn client(&mut self, id: RequestId, request: ClientRequest) {
         if request.statement.is_schema_change() {
-            self.schema_change(id, &request);
+            self.schema_change(id, request);
         } else {
             self.read_when_current(id, request);
         }

@@ -7,15 +7,16 @@
 
 use super::{
     Node, Timer,
-    agreement::{Agreement, Missing},
+    agreement::{Agreement, Applied, Missing},
     barrier::Waiter,
+    batch::Tip,
     boot::Boot,
     recovery::{Mode, RESTART_FIRST},
 };
 use crate::{
     cql::reply::{ClientReply, CqlError},
     group0::{
-        Command, Mark, PreviousState, Source,
+        Command, Mark, PreviousState, Proposal, Source,
         operation::{self, Action, Event, Operation},
     },
     ids::{HostId, Micros, TimeUuid},
@@ -27,10 +28,10 @@ use crate::{
     },
     upgrade::{UpgradeState, machine},
 };
-use bytes::Bytes;
 use std::{
     borrow::Cow,
     collections::{BTreeMap, BTreeSet, VecDeque},
+    sync::Arc,
     time::Duration,
 };
 
@@ -89,12 +90,16 @@ pub struct Operations {
 }
 
 impl Operations {
-    /// Returns the oldest queued operation if its command may be proposed now.
-    fn next(&mut self) -> Option<RequestId> {
-        self.is_draining &= !self.in_flight.is_empty();
+    /// Whether the command of the oldest queued operation may be proposed now.
+    pub(super) fn has_next(&self) -> bool {
         let is_full =
             self.in_flight.len() >= IN_FLIGHT_MAX || self.in_flight_bytes >= MAX_COMMAND_BYTES;
-        if self.is_draining || is_full { None } else { self.queued.pop_front() }
+        !self.queued.is_empty() && !self.is_draining && !is_full
+    }
+
+    /// Returns the oldest queued operation if its command may be proposed now.
+    pub(super) fn next(&mut self) -> Option<RequestId> {
+        if self.has_next() { self.queued.pop_front() } else { None }
     }
 }
 
@@ -110,8 +115,7 @@ struct Open {
 #[derive(Debug)]
 struct Submitted {
     state: TimeUuid,
-    /// The encoded [`crate::group0::Proposal`].
-    bytes: Bytes,
+    proposal: Proposal,
     /// The name of the changed element, for the log. `None` for a merge of rows.
     subject: Option<String>,
 }
@@ -119,13 +123,13 @@ struct Submitted {
 #[derive(Clone, Debug)]
 enum Work {
     /// A client's statement.
-    Statement(Box<ClientRequest>),
+    Statement(Arc<ClientRequest>),
     /// Schema rows to merge. `is_from_upgrade` is set for rows that the upgrade procedure submits.
     Merge { rows: Rows, description: String, is_from_upgrade: bool },
 }
 
 impl Node {
-    pub(super) fn schema_change(&mut self, id: RequestId, request: &ClientRequest) {
+    pub(super) fn schema_change(&mut self, id: RequestId, request: ClientRequest) {
         let refuse = |error| Reply::Client { id, reply: ClientReply::Error(error) };
         let upgrade_state = self.upgrade_state();
         if self.shutdown.has_begun() || !self.boot.is_completed() {
@@ -151,9 +155,9 @@ impl Node {
             // while it waits for a majority, and then refuse it.
             self.effects.reply.push(refuse(too_large(request.text.len())));
         } else if upgrade_state == UpgradeState::PostRaft {
-            self.open_operation(id, Work::Statement(Box::new(request.clone())));
+            self.open_operation(id, Work::Statement(Arc::new(request)));
         } else {
-            self.change_by_gossip(id, request);
+            self.change_by_gossip(id, &request);
         }
     }
 
@@ -281,10 +285,13 @@ impl Node {
     /// need one. Returns whether anything has changed.
     pub(super) fn settle_operations(&mut self) -> bool {
         let mut has_changed = false;
-        while let Some(id) = self.operations.next() {
-            self.take_turn(id);
+        if self.operations.has_next() && !self.orders_own_changes() {
+            while let Some(id) = self.operations.next() {
+                self.take_turn(id, None);
+            }
             has_changed = true;
         }
+
         let Operations { before_barrier, behind_barrier, open, .. } = &mut self.operations;
         if behind_barrier.is_empty() {
             behind_barrier.extend(before_barrier.drain(..).filter(|id| open.contains_key(id)));
@@ -307,11 +314,19 @@ impl Node {
         }
     }
 
-    /// Validates a queued change, and proposes its command if it needs one.
-    fn take_turn(&mut self, id: RequestId) {
-        let Some(open) = self.operations.open.get(&id) else { return };
-        let (submitted, reply) = self.make_command(open.work.clone());
-        let size = submitted.as_ref().map(|submitted| submitted.bytes.len());
+    /// Validates a queued change, and proposes its command if it needs one. The leader passes the
+    /// `tip` of its log, on which the command takes effect without a rebase.
+    pub(super) fn take_turn(&mut self, id: RequestId, tip: Option<&Tip>) {
+        let Some(work) = self.operations.open.get(&id).map(|open| open.work.clone()) else {
+            return;
+        };
+        let (submitted, reply) = match tip.map(|tip| self.make_command(&work, tip)) {
+            Some(made @ (Some(_), _)) => made,
+            // An answer without a command must not depend on commands that are not committed.
+            _ => self.make_command(&work, &self.applied_tip()),
+        };
+
+        let size = submitted.as_ref().map(|submitted| submitted.proposal.bytes.len());
         if let Some(size) = size.filter(|size| *size > MAX_COMMAND_BYTES) {
             return self.close_operation(id, ClientReply::Error(too_large(size)));
         }
@@ -333,43 +348,48 @@ impl Node {
 
     /// Whether group 0 can probably commit a command now: a leader is known, and a majority of the
     /// voters is up.
-    fn has_quorum(&self) -> bool {
+    pub(super) fn has_quorum(&self) -> bool {
         self.group0.raft.as_ref().is_some_and(|(_, group)| {
             let is_up = |host: &HostId| *host == self.host || self.cluster.is_up(*host);
-            group.status().leader.is_some() && group.configuration().is_majority(is_up)
+            group.role().leader.is_some() && group.configuration().is_majority(is_up)
         })
     }
 
     /// Returns the group 0 command for a schema change, if one is needed, and the client's reply.
     ///
-    /// The command is based on the schema that this node has applied, and ignores commands in
-    /// flight. It carries the state id of that schema, and takes effect only if that id is still
-    /// the latest. If another command takes effect first, this command has no effect unless the
-    /// leader rebases it (see [`super::ordering`]).
-    fn make_command(&mut self, work: Work) -> (Option<Submitted>, ClientReply) {
-        let at = self.next_timestamp(None);
+    /// The command carries the state id of `base`, and takes effect only if that id is still the
+    /// latest. If another command takes effect first, this command has no effect unless the leader
+    /// rebases it (see [`super::ordering`]).
+    fn make_command(&mut self, work: &Work, base: &Tip) -> (Option<Submitted>, ClientReply) {
+        let at = self.timestamp_after(base);
         let (state, creator) = (self.random.time_uuid(at), self.host);
         let request = match work {
-            Work::Statement(request) => *request,
+            Work::Statement(request) => request,
             Work::Merge { rows, description, .. } => {
+                let (rows, description) = (rows.clone(), description.clone());
                 let command = Command { rows, previous: None, state, creator, description };
-                let bytes = command.encode().into();
-                return (Some(Submitted { state, bytes, subject: None }), ClientReply::Void);
+                let proposal = Proposal::new(command, None);
+                return (Some(Submitted { state, proposal, subject: None }), ClientReply::Void);
             }
         };
-        let change = match self.prepare(&self.schema.clone(), &request, at, Some(state)) {
+
+        let change = match self.prepare(&base.schema, request, at, Some(state)) {
             Ok(Some(change)) => change,
             Ok(None) => return (None, ClientReply::Void),
             Err(error) => return (None, ClientReply::Error(error)),
         };
         let reply = success(&change);
-        let ClientRequest { text, keyspace, .. } = request;
-        let description = format!("CQL DDL statement: \"{}\"", beginning(&text));
-        let previous = Some(PreviousState(self.history.last()));
-        let mut bytes =
-            Command { rows: change.rows, previous, state, creator, description }.encode();
-        Source { text, keyspace, applied: self.group0.applied() }.append_to(&mut bytes);
-        (Some(Submitted { state, bytes: bytes.into(), subject: Some(change.subject) }), reply)
+
+        let description = format!("CQL DDL statement: \"{}\"", beginning(&request.text));
+        let previous = Some(PreviousState(base.last));
+        let command = Command { rows: change.rows, previous, state, creator, description };
+        let source = Source {
+            text: request.text.clone(),
+            keyspace: request.keyspace.clone(),
+            applied: self.group0.applied(),
+        };
+        let proposal = Proposal::new(command, Some(source));
+        (Some(Submitted { state, proposal, subject: Some(change.subject) }), reply)
     }
 
     /// Passes an event to the state machine of an operation and carries out the action, which is
@@ -406,17 +426,18 @@ impl Node {
         let open = self.operations.open.get(&id);
         let Some(submitted) = open.and_then(|open| open.submitted.as_ref()) else { return };
         if self.operations.in_flight.insert(Mark::of(submitted.state), id).is_none() {
-            self.operations.in_flight_bytes += submitted.bytes.len();
+            self.operations.in_flight_bytes += submitted.proposal.bytes.len();
         }
         self.timers.set(Timer::OperationUnconfirmed(id), self.now.elapsed + RESUBMIT_AFTER);
-        self.propose(submitted.bytes.clone());
+        self.propose(submitted.proposal.clone());
     }
 
     fn forget_command(&mut self, id: RequestId) -> Option<Submitted> {
         self.timers.unset(Timer::OperationUnconfirmed(id));
         let submitted = self.operations.open.get_mut(&id)?.submitted.take()?;
         self.operations.in_flight.remove(&Mark::of(submitted.state));
-        self.operations.in_flight_bytes -= submitted.bytes.len();
+        self.operations.in_flight_bytes -= submitted.proposal.bytes.len();
+        self.operations.is_draining &= !self.operations.in_flight.is_empty();
         Some(submitted)
     }
 
@@ -468,7 +489,7 @@ impl Node {
         tracing::info!(target: "schema", "Altering {} version={state}", subject.escape_debug());
         if let Some(open) = self.drop_operation(id) {
             let index = self.group0.applied();
-            self.await_agreement(id, open.reply, Missing::Command { state, index });
+            self.await_agreement(id, open.reply, Missing::Command(Applied { state, index }));
         }
     }
 

@@ -11,19 +11,21 @@
 //! [`Mark`]. Otherwise a proposal that a node has resent could take effect twice.
 //!
 //! The leader waits until it has applied its whole log before it appends the next batch of
-//! commands. All commands of a batch share one write to disk and one round trip.
+//! commands. All commands of a batch share one write to disk and one round trip. The changes of its
+//! own clients wait for that moment, too, so that it builds each of their commands only once.
 
-use super::Node;
+use super::{
+    Node,
+    batch::{Batch, Tip},
+};
 use crate::{
     cql::parse::parse,
     group0::{Command, Mark, PreviousState, Proposal},
-    ids::TimeUuid,
+    ids::{Micros, TimeUuid},
     io::ClientRequest,
     raft::MAX_COMMAND_BYTES,
-    schema::Schema,
     upgrade::UpgradeState,
 };
-use bytes::Bytes;
 use std::collections::{BTreeSet, VecDeque};
 
 /// The maximum size in bytes of the proposals that wait at the leader. The leader drops further
@@ -40,13 +42,18 @@ const BATCH_BYTES: usize = 1 << 20;
 const MARKS_KEPT: usize = 8_192;
 
 /// The proposals that wait at the leader, and the marks of recently applied commands.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub struct Ordering {
-    waiting: VecDeque<Bytes>,
+    waiting: VecDeque<Proposal>,
     waiting_bytes: usize,
     /// The index and the mark of each applied command after the index `known_after`.
     marks: VecDeque<(u64, Mark)>,
     known_after: u64,
+    /// Whether the next batch waits for [`crate::io::Input::Wake`]. The commit index and the answers
+    /// of the last batch then leave first, and the followers apply it while the leader builds the next.
+    pub awaits_wake: bool,
+    /// The last batch, until it is committed.
+    pub batch: Option<Batch>,
 }
 
 impl Ordering {
@@ -71,32 +78,31 @@ impl Ordering {
         after >= self.known_after && later.all(|(_, other)| *other != mark)
     }
 
-    fn push(&mut self, proposal: Bytes) {
-        if self.waiting_bytes + proposal.len() <= WAITING_BYTES_MAX {
-            self.waiting_bytes += proposal.len();
+    fn push(&mut self, proposal: Proposal) {
+        if self.waiting_bytes + proposal.bytes.len() <= WAITING_BYTES_MAX {
+            self.waiting_bytes += proposal.bytes.len();
             self.waiting.push_back(proposal);
         }
     }
 
-    fn pop(&mut self) -> Option<Bytes> {
-        self.waiting.pop_front().inspect(|proposal| self.waiting_bytes -= proposal.len())
+    fn pop(&mut self) -> Option<Proposal> {
+        self.waiting.pop_front().inspect(|proposal| self.waiting_bytes -= proposal.bytes.len())
     }
 }
 
-/// The schema and the last state id, as they will be once the whole log is applied.
-struct Tip {
-    schema: Schema,
-    last: Option<TimeUuid>,
-}
-
 impl Node {
-    /// Passes an encoded [`Proposal`] to the leader. The proposal may get lost.
-    pub(super) fn propose(&mut self, proposal: Bytes) {
+    /// Passes a proposal to the leader. The proposal may get lost.
+    pub(super) fn propose(&mut self, proposal: Proposal) {
         match &mut self.group0.raft {
             Some((_, group)) if group.is_leader() => self.group0.ordering.push(proposal),
-            Some((_, group)) => drop(group.propose(proposal)),
+            Some((_, group)) => drop(group.propose(proposal.bytes)),
             None => {}
         }
+    }
+
+    /// Whether the changes of this node's clients take their turn in [`Self::settle_ordering`].
+    pub(super) fn orders_own_changes(&self) -> bool {
+        self.group0.is_leader() && self.has_quorum()
     }
 
     /// On the leader, appends the next batch of proposals to the Raft log once all earlier entries
@@ -107,36 +113,56 @@ impl Node {
         let Some((_, group)) = self.group0.raft.as_ref().filter(|(_, it)| it.is_leader()) else {
             // The nodes repeat their proposals when they learn of the new leader.
             while ordering.pop().is_some() {}
+            ordering.batch = None;
             return false;
         };
-        let is_due = !ordering.waiting.is_empty() && group.is_log_applied();
+
+        let is_due = !ordering.awaits_wake && group.is_log_applied() && self.has_proposals();
         if is_due {
             self.append_batch();
         }
         is_due
     }
 
+    /// Whether a further command waits for the leader.
+    pub(super) fn has_proposals(&self) -> bool {
+        !self.group0.ordering.waiting.is_empty() || self.operations.has_next()
+    }
+
     fn append_batch(&mut self) {
-        let mut tip = Tip { schema: self.schema.clone(), last: self.history.last() };
+        let mut batch = Batch::after(self.applied_tip());
         let (mut marks, mut bytes) = (BTreeSet::new(), 0);
-        while bytes < BATCH_BYTES
-            && let Some(data) = self.group0.ordering.pop()
-        {
-            let Some(proposal) = Proposal::read(&data) else { continue };
+
+        while bytes < BATCH_BYTES {
+            while self.group0.ordering.waiting.is_empty()
+                && let Some(id) = self.operations.next()
+            {
+                self.take_turn(id, batch.base_for_own_change());
+            }
+            let Some(proposal) = self.group0.ordering.pop() else { break };
             if !marks.insert(Mark::of(proposal.command.state)) {
                 continue;
             }
-            let Proposal { command, encoded, .. } =
-                self.rebase(&proposal, &tip).unwrap_or(proposal);
+
+            let proposal = self.rebase(&proposal, batch.tip()).unwrap_or(proposal);
+            let (encoded, command) = (proposal.encoded_command(), proposal.command);
             bytes += encoded.len();
             let Some((_, group)) = &mut self.group0.raft else { return };
-            let takes_effect = group.propose(encoded).is_ok()
-                && command.applies_to(tip.last)
-                && !self.history.contains(command.state);
-            if takes_effect && !self.group0.ordering.waiting.is_empty() {
-                let _ = tip.schema.merge(&command.rows);
-                tip.last = Some(command.state);
+            if group.propose(encoded.clone()).is_err() {
+                continue;
             }
+
+            // A single command must not wait for a merge that no other command needs.
+            if batch.is_empty() && !self.has_proposals() {
+                return;
+            }
+            batch.push(encoded, command, &self.history);
+        }
+        self.group0.ordering.batch = Some(batch);
+
+        // The batch is full. The other nodes must not fill every further batch, too.
+        while let Some(id) = self.operations.next() {
+            self.take_turn(id, None);
         }
     }
 
@@ -153,21 +179,24 @@ impl Node {
         }
         let (text, keyspace) = (source.text.clone(), source.keyspace.clone());
         let request = ClientRequest { statement: parse(&text).ok()?, text, keyspace };
-        let newest_state = tip.last.max(Some(proposed.state)).map(TimeUuid::micros);
-        let at = self.next_timestamp(newest_state.max(tip.schema.newest()));
+        let at = self.timestamp_after(tip).max(Micros(proposed.state.micros().0 + 1));
         let state = mark.state_at(at);
         let rows = self.prepare(&tip.schema, &request, at, Some(state)).ok()??.rows;
         let previous = Some(PreviousState(tip.last));
         let command = Command { rows, previous, state, ..proposed.clone() };
-        let encoded = Bytes::from(command.encode());
-        (encoded.len() <= MAX_COMMAND_BYTES).then_some(Proposal { command, encoded, source: None })
+        Some(Proposal::new(command, None))
+            .filter(|rebased| rebased.bytes.len() <= MAX_COMMAND_BYTES)
+    }
+
+    /// The write timestamp of a change that follows `tip`.
+    pub(super) fn timestamp_after(&self, tip: &Tip) -> Micros {
+        self.next_timestamp(tip.last.map(TimeUuid::micros).max(tip.schema.newest()))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ids::Micros;
 
     #[test]
     fn a_mark_is_new_only_if_all_later_commands_are_known() {

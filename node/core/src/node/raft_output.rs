@@ -2,7 +2,7 @@
 
 use super::{Node, Timer, ordering::Ordering};
 use crate::{
-    group0::{Command, HistoryRow, Mark},
+    group0::{Command, HistoryRow, Mark, Proposal},
     ids::{GroupId, HostId},
     io::{Destination, Message, Send},
     raft::{Configuration, Output, RaftMessage},
@@ -42,8 +42,9 @@ impl Node {
                 self.pull_snapshot(id, message);
             }
             _ if group.is_proposal_to_leader(&message) => {
-                for entry in message.entries {
-                    self.propose(entry.data);
+                let entries = message.entries.into_iter();
+                for proposal in entries.filter_map(|entry| Proposal::read(entry.data)) {
+                    self.propose(proposal);
                 }
             }
             _ => {
@@ -99,8 +100,8 @@ impl Node {
             self.install_snapshot();
         }
         self.group0.snapshots.pulled = None;
-        for (index, _, command) in committed {
-            self.apply_command(index, &command);
+        if !committed.is_empty() {
+            self.apply_commands(&committed);
         }
         if let Some(configuration) = configuration {
             self.configuration_changed(&configuration, &gone);
@@ -146,12 +147,23 @@ impl Node {
 
     fn compact_log(&mut self) {
         let Some((_, group)) = &mut self.group0.raft else { return };
-        let (applied, length) = (group.status().applied, group.status().log_length);
-        if length > LOG_LENGTH_MAX || group.log_bytes() > LOG_BYTES_MAX {
-            group.compact(
-                applied.saturating_sub(LOG_KEPT.min(group.entries_within(LOG_BYTES_MAX / 2))),
-            );
+        if group.log_length() > LOG_LENGTH_MAX || group.log_bytes() > LOG_BYTES_MAX {
+            let kept = LOG_KEPT.min(group.entries_within(LOG_BYTES_MAX / 2));
+            group.compact(group.applied().saturating_sub(kept));
         }
+    }
+
+    fn apply_commands(&mut self, committed: &[(u64, u64, Bytes)]) {
+        if let Some(commands) = self.adopt_batch(committed.iter().map(|(_, _, data)| data)) {
+            for ((index, ..), command) in committed.iter().zip(commands) {
+                self.record_command(*index, command);
+            }
+        } else {
+            for (index, _, data) in committed {
+                self.apply_command(*index, data);
+            }
+        }
+        self.group0.ordering.awaits_wake = self.group0.is_leader() && self.has_proposals();
     }
 
     fn apply_command(&mut self, index: u64, bytes: &Bytes) {
@@ -163,7 +175,16 @@ impl Node {
         };
         if self.history.admits(&command) {
             self.merge_rows(&command.rows);
-            self.cluster.creators.insert(command.creator);
+        }
+        self.record_command(index, command);
+    }
+
+    /// Completes a command. If it takes effect, its rows must be in the schema already.
+    fn record_command(&mut self, index: u64, command: Command) {
+        if self.history.admits(&command) {
+            if self.awaits_our_version(command.creator) {
+                self.cluster.creators.insert(command.creator);
+            }
             let row = HistoryRow { state: command.state, description: command.description };
             self.history.append(&mut self.effects.persist, row);
             self.effects.persist.points.push(Point::Command);

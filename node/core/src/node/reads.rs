@@ -2,13 +2,15 @@
 //!
 //! The leader answers a schema change as soon as the live members have it in their logs (see
 //! [`super::agreement`]). Without this delay, a client could then read the former schema from one
-//! of them. A read of `system.peers` also waits for the peers to report the change, because a driver
+//! of them. A read of `system.peers` also waits until the peers show the change, because a driver
 //! that sees different schema versions there sleeps for 200 ms.
 
-use super::{Node, Timer, agreement::AGREEMENT_LIMIT};
+use super::{
+    Node, Timer,
+    agreement::{AGREEMENT_LIMIT, Applied},
+};
 use crate::{
     cql::ast::Statement,
-    ids::TimeUuid,
     io::{ClientRequest, RequestId},
     upgrade::UpgradeState,
 };
@@ -37,8 +39,8 @@ struct Waiting {
 enum Awaited {
     /// This node applies its log up to this index.
     Applied(u64),
-    /// The live peers report this state id, or a later one.
-    Reported(TimeUuid),
+    /// The live peers show this change, or a later one.
+    Shown(Applied),
 }
 
 impl Node {
@@ -81,15 +83,15 @@ impl Node {
     }
 
     fn still_awaited(&self, read: &Waiting) -> Option<Awaited> {
-        let state = match read.awaited {
+        let change = match read.awaited {
             Awaited::Applied(index) if self.group0.applied() < index => return Some(read.awaited),
             Awaited::Applied(_) if system_table(&read.request) == Some("peers") => {
-                self.history.last()?
+                self.last_applied()?
             }
             Awaited::Applied(_) => return None,
-            Awaited::Reported(state) => state,
+            Awaited::Shown(change) => change,
         };
-        self.peers_without(state).next().map(|_| Awaited::Reported(state))
+        if self.do_peers_show(change) { None } else { Some(Awaited::Shown(change)) }
     }
 }
 

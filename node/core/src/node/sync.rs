@@ -43,6 +43,22 @@ pub struct Sync {
     held: Vec<(Rows, RequestId)>,
 }
 
+/// What a merge means for the store and for clients.
+pub struct SchemaEffects {
+    writes: Vec<Write>,
+    events: Vec<SchemaEvent>,
+}
+
+impl SchemaEffects {
+    /// `schema` is the result of the merge. Returns `None` if nothing has changed.
+    pub fn of(schema: &Schema, merged: &Merged) -> Option<Self> {
+        if merged.is_empty() {
+            return None;
+        }
+        Some(Self { writes: schema.writes(merged), events: schema_events(schema, merged) })
+    }
+}
+
 impl Node {
     /// Merges rows, makes them durable and notifies clients. Returns whether anything has changed.
     pub(super) fn merge_rows(&mut self, rows: &Rows) -> bool {
@@ -63,15 +79,16 @@ impl Node {
     }
 
     fn schema_changed(&mut self, merged: &Merged) -> bool {
-        if merged.is_empty() {
-            return false;
-        }
-        self.effects.persist.writes.extend(self.schema.writes(merged));
-        self.effects
-            .apply
-            .extend(schema_events(&self.schema, merged).into_iter().map(Apply::SchemaChanged));
-        self.watchers.touch();
+        let Some(effects) = SchemaEffects::of(&self.schema, merged) else { return false };
+        self.publish_schema(effects);
         true
+    }
+
+    /// Stores a change of the schema, and notifies clients.
+    pub(super) fn publish_schema(&mut self, effects: SchemaEffects) {
+        self.effects.persist.writes.extend(effects.writes);
+        self.effects.apply.extend(effects.events.into_iter().map(Apply::SchemaChanged));
+        self.watchers.touch();
     }
 
     /// Deletes all schema rows of a new node before it installs its first snapshot of group 0. The

@@ -196,7 +196,7 @@ impl Node {
     fn peer_rows(&self) -> Vec<Named> {
         let row = |stored: &Endpoint| {
             let endpoint = self.cluster.endpoints().get(&stored.host).unwrap_or(stored);
-            let mut row = endpoint_row(endpoint, &endpoint.schema_version);
+            let mut row = endpoint_row(endpoint, &self.version_shown_by(endpoint));
             row.extend([("peer", ip(endpoint.address)), ("preferred_ip", ip(endpoint.address))]);
             row
         };

@@ -332,6 +332,11 @@ impl Group {
         }
     }
 
+    /// The number of entries in the log.
+    pub fn log_length(&self) -> u64 {
+        self.last_index().saturating_sub(self.node.store().start().index)
+    }
+
     /// The size of the log entries in bytes.
     pub fn log_bytes(&self) -> usize {
         self.node.store().bytes()
@@ -390,7 +395,6 @@ impl Group {
     /// The state of the group, as far as this member knows it.
     pub fn status(&self) -> RaftStatus<'_> {
         let (raft, role) = (&self.node.raft, self.role());
-        let start = self.node.store().start().index;
         let members = raft
             .prs()
             .iter()
@@ -404,13 +408,14 @@ impl Group {
             applied: self.node.store().applied(),
             last_index: raft.raft_log.last_index(),
             last_term: raft.raft_log.last_term(),
-            log_length: raft.raft_log.last_index().saturating_sub(start),
+            log_length: self.log_length(),
             configuration: self.configuration(),
             members: members.filter(|_| role.is_leader).collect(),
         }
     }
 
-    pub(super) fn role(&self) -> Role {
+    /// The term and the leader, as far as this member knows them.
+    pub fn role(&self) -> Role {
         let raft = &self.node.raft;
         Role {
             term: raft.term,

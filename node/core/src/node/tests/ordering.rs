@@ -72,3 +72,25 @@ fn a_late_copy_of_a_proposal_has_no_effect() {
         assert!(!has_table(&world, to, "t"));
     }
 }
+
+#[test]
+fn a_batch_that_the_leader_has_lost_takes_effect_once_and_in_order() {
+    let mut world = upgraded(3);
+    let leader = world.leader().unwrap();
+    let followers = [(leader + 1) % 3, (leader + 2) % 3];
+
+    // The last two statements wait for the first, and then form one batch.
+    let statements = [CREATE, "ALTER TABLE ks.t ADD v int", "ALTER TABLE ks.t DROP v"];
+    let ids = statements.map(|text| world.client(leader, text));
+    world.until(LIMIT, |world| has_table(world, leader, "t"));
+    world.cut(leader, &followers);
+    world.until(LIMIT, |world| followers.iter().any(|host| world.node(*host).group0.is_leader()));
+    world.execute(followers[0], "ALTER TABLE ks.t ADD w int");
+
+    world.cuts.clear();
+    assert_eq!(world.outcome(ids[1], LIMIT), Ok(()));
+    assert_eq!(world.outcome(ids[2], LIMIT), Ok(()));
+    agree(&mut world);
+    let table = world.node(leader).schema.table("ks", "t").unwrap();
+    assert!(table.column("w").is_some() && table.column("v").is_none());
+}

@@ -117,3 +117,38 @@ fn followers_do_not_tell_each_other_every_version_of_a_burst() {
     let reported = world.node(other).cluster.endpoints()[&world.node(one).host].schema_version;
     assert_eq!(reported, world.node(leader).schema_version());
 }
+
+#[test]
+fn the_leader_shows_the_versions_of_a_burst_without_gossip() {
+    let mut world = upgraded(3);
+    let [leader, ..] = roles(&world);
+    world.execute(leader, CREATE);
+    world.overheard = Some(vec![]);
+
+    for number in 0..100 {
+        world.execute(leader, &format!("ALTER TABLE ks.t ADD c{number} int"));
+        let read = world.client(leader, "SELECT schema_version FROM system.peers");
+        assert!(world.acknowledges(read));
+        let version = Value::Uuid(world.node(leader).schema_version());
+        assert_eq!(values(&mut world, read), vec![version; 2]);
+    }
+
+    let heard = world.overheard.take().unwrap();
+    let gossip =
+        heard.iter().filter(|it| matches!(it, (_, to, Message::Gossip(_)) if *to == leader));
+    assert!(gossip.count() <= 60);
+}
+
+#[test]
+fn the_leader_shows_no_version_that_a_follower_lacks() {
+    let mut world = upgraded(3);
+    let [leader, follower, _] = roles(&world);
+    world.cut(leader, &[follower]);
+    world.execute(leader, CREATE);
+
+    let read = world.client(leader, "SELECT schema_version FROM system.peers");
+    let versions = values(&mut world, read);
+    assert!(versions.contains(&Value::Uuid(world.node(follower).schema_version())));
+    assert!(versions.contains(&Value::Uuid(world.node(leader).schema_version())));
+    assert_ne!(versions[0], versions[1]);
+}
