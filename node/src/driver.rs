@@ -348,6 +348,8 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
         self.wake_at = wake_at;
         if self.written.take_if(|written| written.elapsed() >= IDLE_AFTER).is_some() {
             self.with_store(S::tidy)?;
+            // The allocator returns free memory by itself only while the process keeps allocating.
+            mimalloc::collect(true);
         }
         Ok(())
     }
