@@ -52,7 +52,7 @@ demo-recovery: build ## lose a node, then a majority, and recover
 	$(BUILT)/examples/demo-recovery $(if $(VERBOSE),--verbose)
 
 .PHONY: demo-kind
-demo-kind: ## play the story of the README in kind; KEEP=1 keeps the cluster
+demo-kind: ## run the example of the README in kind; KEEP=1 keeps the cluster
 	@examples/demo-kind check
 	@$(MAKE) --no-print-directory images PROFILE=$(PROFILE) NODE=yes
 	@KEEP='$(filter-out no 0 false,$(KEEP))' examples/demo-kind $(BUILT)/group0-operator $(IMAGES)
@@ -169,11 +169,15 @@ reverts: build
 	tests/support/cluster/tools kube helm flux argocd
 	GROUP0_OWN_NETWORK=1 unshare --map-root-user --net sh -c 'ip link set lo up && exec "$$@"' - $(GITOPS) -n 3 -m on_request -k '$(or $(TESTS),test_revert_through)'
 
-.PHONY: qualify
-# Each test that the real servers in the folder SERVERS permit. TESTS chooses among them as pytest's -k does, and AGAIN=1 repeats those that have failed.
-qualify: build
-	PATH="$(or $(GROUP0_CACHE),$(HOME)/.cache/group0)/python/bin:$$PATH" PYTHONPATH=tests python3 -B -m scylla.qualify --bin $(BUILT) -k '$(TESTS)' \
+QUALIFY = PATH="$(or $(GROUP0_CACHE),$(HOME)/.cache/group0)/python/bin:$$PATH" PYTHONPATH=tests python3 -B -m scylla.qualify --bin $(BUILT) \
 	$(if $(AGAIN),--again) $(if $(AT_ONCE),--at-once $(AT_ONCE)) "$(or $(SERVERS),$(error name the folder of the servers in SERVERS))"
+.PHONY: release-check qualify
+# The scenarios that a release must pass, on the real servers in the folder SERVERS. AGAIN=1 repeats those that have failed.
+release-check: build
+	$(QUALIFY) --release-check
+# Each test that these servers permit. TESTS chooses among them as pytest's -k does.
+qualify: build
+	$(QUALIFY) -k '$(TESTS)'
 
 .PHONY: crash
 # Kill a node at each persisted step, before and after, those of the upgrade ROUNDS times each.

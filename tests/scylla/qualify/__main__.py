@@ -1,4 +1,4 @@
-"""Runs each test on real servers that a folder of servers permits, also in kind, and records its outcome in results.tsv.
+"""Runs the release check, or each test that a folder of real servers permits, and records the outcomes in results.tsv.
 
 A test that has a result for this code is left out, so the same command continues after an interruption.
 The exit code is 0 once all chosen tests have passed.
@@ -6,12 +6,10 @@ The exit code is 0 once all chosen tests have passed.
 import argparse
 import asyncio
 import fcntl
-import hashlib
 import os
 import re
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
 import time
@@ -21,13 +19,10 @@ from xml.etree import ElementTree
 
 from pytest import ExitCode
 
-from scylla.qualify import launch, results, servers, table
-from scylla.qualify.catalogue import Entry, Run, collect, runs
+from scylla.qualify import launch, product, release_check, results, servers, table
+from scylla.qualify.catalogue import Run, collect, runs
 from scylla.qualify.results import FAILED, PASSED, Result
-from support.paths import ROOT
 
-# What the program is built from.
-PRODUCT = ["src", "node", "Cargo.toml", "Cargo.lock", "charts", "crds"]
 # A cluster of five nodes needs this much, and less than one core on average.
 TEST_BYTES = 5 << 30
 # With less free space than this, a failure may be that of the disk.
@@ -38,21 +33,16 @@ class Stop(Exception):
     """No further test can have a result. The text says why."""
 
 
-def git(*arguments: str) -> str:
-    return subprocess.check_output(["git", "-C", str(ROOT), *arguments], text=True).strip()
-
-
 def committed_code() -> str:
-    if changed := git("status", "--porcelain", "--", *PRODUCT):
-        raise Stop(f"A result needs a commit, but the product has other changes. Commit them first:\n{changed}")
-    return hashlib.sha256(git("ls-tree", "HEAD", "--", *PRODUCT).encode()).hexdigest()[:8]
+    if code := product.code():
+        return code
+    raise Stop(f"A result needs a commit, but the product has other changes. Commit them first:\n{product.uncommitted()}")
 
 
 @dataclass(frozen=True)
 class Qualification:
-    entries: list[Entry]
     servers: servers.Servers
-    # The folder for the logs, the founded clusters, and a copy of the program.
+    # The folder for the logs, the saved clusters, and a copy of the program.
     work: Path
     commit: str
     code: str
@@ -82,7 +72,7 @@ class Qualification:
         outcome, tries = FAILED if exit_code else PASSED, former.tries + 1 if former else 1
         result = Result(run.entry.test, run.chain, self.commit, self.code, outcome, tries, round(time.monotonic() - began))
         results.store(results.FILE, result)
-        table.PAGE.write_text(table.page_with(self.entries, results.load(results.FILE)))
+        table.PAGE.write_text(table.page_with(results.load(results.FILE), self.code))
         print(f"{result.test} on {result.releases}: {outcome} after {result.seconds} s", flush=True)
 
     async def record_all(self, due: list[Run], at_once: int) -> None:
@@ -141,7 +131,9 @@ def lock_results() -> None:
 def main() -> int:
     parser = argparse.ArgumentParser("make qualify", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("servers", type=Path, metavar="FOLDER", help="has a folder for each release, with its program scylla, or a file image")
-    parser.add_argument("-k", dest="expression", default="", help="chooses tests as pytest does, such as 'test_drawn_fault or e2e'; the default is all")
+    choice = parser.add_mutually_exclusive_group()
+    choice.add_argument("--release-check", action="store_true", help="run the scenarios of the release check, and no other test")
+    choice.add_argument("-k", dest="expression", default="", help="chooses tests as pytest does, such as 'test_drawn_fault or e2e'; the default is all")
     parser.add_argument("--bin", type=Path, required=True, help="the folder with group0-operator of this commit; `make qualify` builds it")
     parser.add_argument("--again", action="store_true", help="repeat the tests that have failed")
     parser.add_argument("--at-once", type=int, default=usual_at_once(), metavar="COUNT", help="of the tests on servers; here %(default)s by default")
@@ -154,14 +146,17 @@ def main() -> int:
         parser.error("--at-once must be 1 or more")
 
     found = servers.read(options.servers)
-    catalogue = collect(options.expression)
-    chosen = runs(catalogue.chosen, list(found.programs), list(found.images), found.managing is not None)
+    permitted = runs(collect(options.expression), list(found.programs), list(found.images), found.managing is not None)
+    chosen, lacking = release_check.choose(permitted) if options.release_check else (permitted, [])
+    for scenario in lacking:
+        needed = "an image" if scenario.place == "kind" else "the program scylla"
+        print(f"{scenario.test} will not run. It needs {needed} of {scenario.releases.replace(' ', ' and of ')} in {options.servers}.")
     if not chosen:
         parser.error("these servers permit no such test; the marker `qualifies` of each test says what it needs")
 
     lock_results()
     work = program.parents[1] / "qualify"
-    qualification = Qualification(catalogue.entries, found, work, git("rev-parse", "--short=8", "HEAD"), committed_code())
+    qualification = Qualification(found, work, product.git("rev-parse", "--short=8", "HEAD"), committed_code())
     work.mkdir(exist_ok=True)
     # A build may replace the program during the run.
     shutil.copy(program, work)
@@ -173,7 +168,11 @@ def main() -> int:
     due = list(filter(is_due, chosen))
     print(f"{len(due)} of {len(chosen)} runs are due for commit {qualification.commit}. The logs are in {work}.", flush=True)
     asyncio.run(qualification.qualify(due, options.at_once))
-    return 0 if qualification.summarize(chosen) else 1
+
+    has_passed = qualification.summarize(chosen)
+    if lacking:
+        print(f"The release check is incomplete: {len(lacking)} of its scenarios lack their servers.")
+    return 0 if has_passed and not lacking else 1
 
 
 if __name__ == "__main__":

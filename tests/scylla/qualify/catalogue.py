@@ -3,7 +3,7 @@ import contextlib
 import io
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
-from enum import Enum
+from enum import Enum, auto
 from itertools import pairwise
 
 import pytest
@@ -18,13 +18,13 @@ SUITES = [TESTS / "scylla/real", TESTS / "kubernetes/e2e/scylla"]
 
 
 class Job(Enum):
-    """A column of the manual's table."""
+    """The subject of a test. KIND needs images, and the others need programs."""
 
-    HEALTH = "`check`, `health`"
-    MOVE = "move to Raft"
-    ROLL = "roll, jump to the next"
-    RECOVERY = "recovery"
-    KIND = "pods in kind"
+    HEALTH = auto()
+    MOVE = auto()
+    ROLL = auto()
+    RECOVERY = auto()
+    KIND = auto()
 
 
 class Next(Enum):
@@ -75,13 +75,9 @@ def entries_of(item: pytest.Item) -> Iterator[Entry]:
 
 @dataclass(eq=False)
 class Catalogue:
-    """A plugin of pytest, which calls the two methods."""
+    """A plugin of pytest, which calls its method."""
 
-    entries: list[Entry] = field(default_factory=list)
     chosen: list[Entry] = field(default_factory=list)
-
-    def pytest_itemcollected(self, item: pytest.Item) -> None:
-        self.entries += entries_of(item)
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         # An interrupted qualification should have covered each job.
@@ -89,7 +85,7 @@ class Catalogue:
         self.chosen = list(dict.fromkeys(entry for item in items for entry in entries_of(item)))
 
 
-def collect(expression: str = "") -> Catalogue:
+def collect(expression: str = "") -> list[Entry]:
     """`expression` chooses among the tests, as pytest's -k does."""
     catalogue = Catalogue()
     with contextlib.redirect_stdout(io.StringIO()) as report:
@@ -97,7 +93,7 @@ def collect(expression: str = "") -> Catalogue:
 
     if code not in (pytest.ExitCode.OK, pytest.ExitCode.NO_TESTS_COLLECTED):
         raise SystemExit(f"{report.getvalue()}pytest cannot list the tests.")
-    return catalogue
+    return catalogue.chosen
 
 
 @dataclass(frozen=True, order=True)

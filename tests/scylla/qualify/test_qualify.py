@@ -1,20 +1,20 @@
 """Tests the choice of runs, the file of results, and that the manual shows that file."""
-import re
+import os
 from dataclasses import replace
 
 import pytest
 
-from scylla.qualify import launch, results, servers, table
+from scylla.qualify import launch, product, release_check, results, servers, table
 from scylla.qualify.catalogue import Release, collect, runs
 from scylla.qualify.results import FAILED, PASSED, Result
 
 THREE_NODES = Result("tests/scylla/real/health/test_ok_to_stop.py::test_three_nodes", "2026.1.11", "aaaaaaaa", "11111111", PASSED, 1, 60)
-OVER_SSH = "tests/scylla/real/upgrade/test_raft_topology.py::test_over_ssh[direct]"
+RELEASES = [Release.parse(it) for it in ("5.4.9", "6.0.4", "2025.1.14", "2026.1.11", "2026.2.5")]
 
 
 @pytest.fixture(scope="module")
 def entries():
-    return collect().chosen
+    return collect()
 
 
 @pytest.fixture
@@ -53,7 +53,7 @@ def test_a_marker_narrows_the_seeds(chains):
 
 
 def test_one_chosen_test_of_a_class_brings_the_whole_class():
-    assert [entry.test for entry in collect("test_stable_addresses").chosen] == ["tests/kubernetes/e2e/scylla/test_statefulset.py::TestEntryPoint"]
+    assert [entry.test for entry in collect("test_stable_addresses")] == ["tests/kubernetes/e2e/scylla/test_statefulset.py::TestEntryPoint"]
 
 
 def test_a_folder_with_images_alone_permits_only_the_tests_in_kind(entries, tmp_path):
@@ -82,15 +82,48 @@ def test_a_result_replaces_only_that_of_the_same_run(tmp_path):
     assert results.load(tmp_path / "results.tsv") == [other, again]
 
 
-def test_a_result_of_other_code_does_not_count(entries):
-    newer = replace(THREE_NODES, test=OVER_SSH, commit="bbbbbbbb", code="22222222", outcome=FAILED)
-    text = table.table(entries, [replace(THREE_NODES, releases="6.0.4"), THREE_NODES, newer])
+def test_five_releases_permit_the_whole_release_check(entries):
+    chosen, lacking = release_check.choose(runs(entries, RELEASES, RELEASES, has_scylla_operator=False))
 
-    assert "`bbbbbbbb`" in text
-    assert "1 passed" not in text
-    assert re.search(r"6.0.4 \| 1 earlier\b", text)
-    assert re.search(r"2026.1.11 \| 1 earlier, \d+ not run \| \*\*1 failed\*\*, \d+ not run \|", text)
+    assert lacking == []
+    assert len(set(chosen)) == len(release_check.SCENARIOS)
+    assert [run.entry.is_in_kind for run in chosen] == [it.place == "kind" for it in release_check.SCENARIOS]
 
 
-def test_the_manual_shows_the_file(entries):
-    assert table.PAGE.read_text() == table.page_with(entries, results.load(results.FILE))
+def test_the_release_check_names_the_scenarios_without_servers(entries):
+    _, lacking = release_check.choose(runs(entries, RELEASES[1:], RELEASES, has_scylla_operator=False))
+
+    assert [(it.place, it.releases) for it in lacking] == [("servers", "5.4 6.0")]
+
+
+@pytest.mark.parametrize("place", ["servers", "kind"])
+def test_the_release_check_has_each_job_and_each_release(place):
+    scenarios = [it for it in release_check.SCENARIOS if it.place == place]
+
+    assert {job for it in scenarios for job in it.job.split(", ")} == {"upgrade", "health", "recovery"}
+    assert {Release.parse(release).series for it in scenarios for release in it.releases.split()} == {it.series for it in RELEASES}
+
+
+def test_the_estimates_of_the_release_check_fit_its_time():
+    assert sum(it.seconds for it in release_check.SCENARIOS) <= release_check.SECONDS_MAX
+
+
+def test_the_table_counts_only_the_release_check_on_this_code():
+    passed = replace(THREE_NODES, releases="6.0.4")
+    failed = replace(THREE_NODES, releases="2025.1.14", outcome=FAILED)
+    earlier = replace(THREE_NODES, releases="2026.2.5", code="22222222")
+
+    def outcomes(code):
+        rows = [line.strip("| ").split(" | ") for line in table.table([passed, failed, earlier, THREE_NODES], code).splitlines()[2:]]
+        return {row[2]: row[4] for row in rows if row[4] != "not run"}
+
+    assert outcomes(THREE_NODES.code) == {"6.0": "passed", "2025.1": "**failed**"}
+    assert outcomes(None) == {}
+
+
+def test_the_manual_shows_the_results_for_this_code():
+    page = table.page_with(results.load(results.FILE), product.code())
+    if os.environ.get("UPDATE"):
+        table.PAGE.write_text(page)
+
+    assert table.PAGE.read_text() == page, "the table is out of date: run `UPDATE=1 tests/pytest tests/scylla/qualify`"

@@ -37,9 +37,10 @@ def run(user, *more, on_event=lambda _: False):
     return process.returncode, events
 
 
-def to_new(user, program=None):
-    """A shorter pause than the guide's two minutes is harder on the application."""
-    return "--to", release(user), "--install", installing(program or user.programs.new), "--pause", "2s"
+def to_new(user, program=None, pause="2s"):
+    """A shorter pause than the guide's two minutes is harder on the application. None leaves that default."""
+    pacing = ("--pause", pause) if pause else ()
+    return "--to", release(user), "--install", installing(program or user.programs.new), *pacing
 
 
 def starts(user):

@@ -38,7 +38,7 @@ def verify(user, application):
 @qualifies(Job.ROLL, "2026.1", further=Next.SERIES)
 @needs_new
 def test_from_gossip(user):
-    """Six nodes in three racks begin with their topology on gossip."""
+    """Six nodes in three racks begin with their topology on gossip. The upgrade has the default values."""
     application = found(user)
     assert run(user, "--to", "2027.1", "--dry-run")[0] == 1
     user.ssh = []
@@ -46,7 +46,7 @@ def test_from_gossip(user):
     user.say(refused.stdout + plan.stdout)
     assert (refused.returncode, plan.returncode) == (1, 0) and "system_auth" in refused.stdout
     user.ssh = user.cluster.ssh
-    assert run(user, *to_new(user))[0] == 0
+    assert run(user, *to_new(user, pause=None))[0] == 0
     assert starts(user) == [3] * 6, starts(user)
     verify(user, application)
     assert run(user, *to_new(user))[0] == 0 and starts(user) == [3] * 6
