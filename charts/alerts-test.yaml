@@ -194,5 +194,5 @@ tests:
           - exp_labels: {severity: warning, namespace: shop, name: db, value: db-1}
             exp_annotations:
               runbook_url: https://docs.example.org/scylladb/drains.html#if-a-drain-waits-for-long
-              summary: "A drain has waited for minutes to evict the ScyllaDB pod shop/db-1"
+              summary: "A drain has waited for minutes to evict the database pod shop/db-1"
               description: "See why: kubectl events -n shop --for g0u/db. To overrule it: kubectl annotate -n shop pod/db-1 group0.dev/allow-eviction=true"

@@ -65,13 +65,13 @@ spec:
     schema:
       openAPIV3Schema:
         description: >-
-          Moves one cluster from gossip to Raft (group 0), monitors that group, recovers
-          it, and rolls out releases and settings. The dialect Group0 moves the schema. The
-          dialect ScyllaDB moves schema and topology.
+          Upgrades one cluster from gossip to Raft (group 0), monitors that group,
+          recovers it, and rolls out releases and settings. The dialect Group0 upgrades the
+          schema. The dialect ScyllaDB upgrades schema and topology.
         properties:
           spec:
             description: |-
-              Moves one cluster from gossip to Raft (group 0), monitors that group, and recovers it. It
+              Upgrades one cluster from gossip to Raft (group 0), monitors that group, and recovers it. It
               also rolls out releases and settings. A field applies to both dialects, unless its
               description names one.
 
@@ -173,7 +173,7 @@ spec:
                       credentialsSecretRef:
                         description: |-
                           A Secret with the username and password of a CQL role that may read the `system` keyspace.
-                          A recovery needs a superuser. Leave it out if the nodes need no login.
+                          A recovery needs a superuser. Leave it out if the nodes need no authentication.
                         maxLength: 253
                         minLength: 1
                         nullable: true
@@ -298,10 +298,10 @@ spec:
                 type: string
               overrides:
                 description: |-
-                  For the dialect Group0 only: safety checks (guards) to override, each with a reason and an expiry time. Each override
+                  For the dialect Group0 only: preflight checks to override, each with a reason and an expiry time. Each override
                   that is used is recorded in status.history.
                 items:
-                  description: The override of one safety check (guard).
+                  description: The override of one preflight check.
                   properties:
                     expiresAt:
                       description: When the override ends.
@@ -474,7 +474,7 @@ spec:
                   toRelease:
                     description: |-
                       For ScyllaDB clusters only: the release with which the survivors rejoin, such as 2026.1. The pod
-                      template must have its image. ScyllaDB does not document this way, and this field is your consent.
+                      template must have its image. ScyllaDB does not document this procedure, and this field is your consent.
                     maxLength: 14
                     nullable: true
                     pattern: ^[0-9]{1,4}\.[0-9]{1,4}(\.[0-9]{1,4})?$
@@ -482,8 +482,8 @@ spec:
                 type: object
               roll:
                 description: |-
-                  For ScyllaDB clusters only: lets the operator restart the pods with the setting that a move needs.
-                  The schema's move needs consistent_cluster_management: true. The topology's move needs a file
+                  For ScyllaDB clusters only: lets the operator restart the pods with the setting that an upgrade to Raft needs.
+                  The upgrade of the schema needs consistent_cluster_management: true. That of the topology needs a file
                   without force_gossip_topology_changes.
                   It is a special case of rollout, which includes it. roll.enabled alone declines all other rollouts.
                 nullable: true
@@ -492,8 +492,8 @@ spec:
                     default: false
                     description: |-
                       After the approval, change the key in the ConfigMap, and evict each pod that needs it, one at a
-                      time. If the nodes demand a login, first give system_auth enough replicas, and repair it.
-                      No eviction takes the majority of group 0, QUORUM, LOCAL_QUORUM or the logins away.
+                      time. If the nodes require authentication, first give system_auth enough replicas, and repair it.
+                      No eviction takes the majority of group 0, QUORUM, LOCAL_QUORUM or authentication away.
                     type: boolean
                   ignoreKeyspaces:
                     description: >-
@@ -527,7 +527,7 @@ spec:
                       Restart each outdated pod, one at a time, and halt at the first that fails. The StatefulSets
                       need the updateStrategy OnDelete. Under scylla-operator, hold its rollout by the readiness
                       gate group0.dev/rollout. This includes roll.enabled. If absent, a new object does so as soon as
-                      it finds OnDelete or that gate, and an object from before this default does not.
+                      it finds OnDelete or that readiness gate, and an object from before this default does not.
                     nullable: true
                     type: boolean
                   requireClients:
@@ -724,12 +724,12 @@ spec:
                 nullable: true
                 type: string
               completedRelease:
-                description: "With spec.rollout: the release of all nodes, while no rollout and no move is left."
+                description: "With spec.rollout: the release of all nodes, while no rollout and no upgrade to Raft is left."
                 maxLength: 80
                 nullable: true
                 type: string
               completedRevision:
-                description: "With spec.rollout: the annotation group0.dev/revision of all pods, while no rollout and no move is left."
+                description: "With spec.rollout: the annotation group0.dev/revision of all pods, while no rollout and no upgrade to Raft is left."
                 maxLength: 253
                 nullable: true
                 type: string
@@ -797,7 +797,7 @@ spec:
                 type: string
               declaredLost:
                 description: |-
-                  The hosts of spec.recovery.confirmDead whose declaration is in force: they are silent, and have
+                  The hosts of spec.recovery.confirmDead whose declaration is in force: they are unresponsive, and have
                   not answered since they were declared lost.
                 items:
                   maxLength: 36
@@ -846,8 +846,8 @@ spec:
                 type: array
               formerMembers:
                 description: >-
-                  The hosts that have left the cluster, as long as a claim is bound to one of
-                  their volumes.
+                  The hosts that have left the cluster, as long as a PVC is bound to one of their
+                  volumes.
                 items:
                   description: A member of the cluster, and the place in which it last answered.
                   properties:
@@ -1026,8 +1026,8 @@ spec:
                       type: string
                     result:
                       description: >-
-                        Complete or Cancelled for a move, RolledOut or RolledBack for a rollout,
-                        Recovered, Incomplete or Withdrawn for a recovery.
+                        Complete or Cancelled for an upgrade to Raft, RolledOut or RolledBack for a
+                        rollout, Recovered, Incomplete or Withdrawn for a recovery.
                       maxLength: 64
                       type: string
                     runID:
@@ -1379,14 +1379,14 @@ spec:
                       type: string
                     topologyState:
                       description: |-
-                        How far the topology of a ScyllaDB node has moved to Raft: not_upgraded, done, or the
+                        How far the topology of a ScyllaDB node is upgraded to Raft: not_upgraded, done, or the
                         server's name for a state between both.
                       maxLength: 64
                       nullable: true
                       type: string
                     upgradeState:
                       description: |-
-                        How far the schema has moved to Raft: recovery, use_pre_raft_procedures, synchronize or
+                        How far the schema is upgraded to Raft: recovery, use_pre_raft_procedures, synchronize or
                         use_post_raft_procedures.
                       maxLength: 64
                       nullable: true
@@ -1505,9 +1505,9 @@ spec:
                 nullable: true
                 type: string
               protection:
-                description: "With spec.rollout: what is guarded, and each gap with its fix."
+                description: "With spec.rollout: what is protected, and each gap with its fix."
                 items:
-                  description: One thing that spec.rollout guards, or one gap in that.
+                  description: One thing that spec.rollout protects, or one gap in that.
                   properties:
                     cure:
                       description: How to close the gap.
@@ -1518,7 +1518,7 @@ spec:
                       description: False for a gap. A subject can have several.
                       type: boolean
                     message:
-                      description: What is guarded, or what is not.
+                      description: What is protected, or what is not.
                       maxLength: 1024
                       type: string
                     subject:
@@ -1670,7 +1670,7 @@ spec:
                         format: date-time
                         type: string
                       replaced:
-                        description: Pods whose volume claims were deleted, so that a new member starts there.
+                        description: Pods whose PVCs were deleted, so that a new member starts there.
                         items:
                           maxLength: 253
                           type: string
@@ -1839,15 +1839,13 @@ spec:
                   properties:
                     givenUp:
                       default: false
-                      description: >-
-                        Whether the volume claims and the pod were deleted, so that another host starts
-                        there.
+                      description: Whether the PVCs and the pod were deleted, so that another host starts there.
                       type: boolean
                     gone:
                       default: ""
                       description: |-
-                        The proof that the host will not come back: Machine (its Kubernetes node is out of service),
-                        Volume (its volume is deleted), or NodeDeleted (its local volume went with its Kubernetes node). Empty if there is no proof.
+                        The proof that the host will not come back: `Machine` (its Kubernetes node is out of service),
+                        `Volume` (its volume is deleted), or `NodeDeleted` (its local volume went with its Kubernetes node). Empty if there is no proof.
                       maxLength: 16
                       type: string
                     goneAt:

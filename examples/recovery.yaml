@@ -1,5 +1,5 @@
 # Upgrades the cluster `db` to group 0, and recovers it when nodes are permanently lost.
-# `make demo-recovery` runs it on this machine.
+# `make demo-recovery` runs it on this computer.
 apiVersion: group0.dev/v1alpha1
 kind: Group0Upgrade
 metadata:

@@ -1,4 +1,4 @@
-# Upgrades the cluster `db` to group 0. To try it on processes of this machine:
+# Upgrades the cluster `db` to group 0. To try it on processes of this computer:
 #   group0-operator local -f examples/upgrade.yaml --dir demo --nodes 3
 apiVersion: group0.dev/v1alpha1
 kind: Group0Upgrade

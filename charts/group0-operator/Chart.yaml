@@ -1,6 +1,6 @@
 apiVersion: v2
 name: group0-operator
-description: Moves live clusters of group0 nodes to group 0, and guards it
+description: Upgrades live ScyllaDB and group0-node clusters from gossip to Raft (group 0), and recovers them
 type: application
 version: 0.6.0
 # The release of group0-operator. Also the default tag of its image.

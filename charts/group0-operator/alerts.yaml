@@ -30,7 +30,7 @@
   labels: {severity: warning}
   annotations:
     runbook_url: scylladb/drains#if-a-drain-waits-for-long
-    summary: "A drain has waited for minutes to evict the ScyllaDB pod {{ $labels.namespace }}/{{ $labels.value }}"
+    summary: "A drain has waited for minutes to evict the database pod {{ $labels.namespace }}/{{ $labels.value }}"
     description: "See why: kubectl events -n {{ $labels.namespace }} --for g0u/{{ $labels.name }}. To overrule it: kubectl annotate -n {{ $labels.namespace }} pod/{{ $labels.value }} group0.dev/allow-eviction=true"
 - alert: Group0OperatorLeaderless
   expr: group by (namespace, job) (last_over_time(group0_operator_leader[1h])) unless max by (namespace, job) (group0_operator_leader) == 1 or absent(group0_operator_leader)

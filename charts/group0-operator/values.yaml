@@ -17,9 +17,9 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Whether the API server demands that the author of a Group0Upgrade has the rights that it uses
+# Whether the API server demands that the author of a Group0Upgrade has the permissions that it uses
 # (docs/operator/install.md, "Who may upgrade"). Without it, every author of a Group0Upgrade acts with
-# the operator's rights in that namespace.
+# the operator's permissions in that namespace.
 admissionPolicy:
   enabled: true
 

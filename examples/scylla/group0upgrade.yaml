@@ -1,4 +1,4 @@
-# Guards a ScyllaDB cluster: moves it to Raft, and rolls each new image or setting out.
+# Protects a ScyllaDB cluster: upgrades it to Raft, and rolls each new image or setting out.
 apiVersion: group0.dev/v1alpha1
 kind: Group0Upgrade
 metadata: {name: db, namespace: scylla}
@@ -6,4 +6,4 @@ spec:
   clusterRef:
     dialect: ScyllaDB
     statefulSets: [db]                        # one for each rack
-    scylla: {credentialsSecretRef: db-ops}    # leave it out if there is no login
+    scylla: {credentialsSecretRef: db-ops}    # leave it out without authentication

@@ -55,7 +55,7 @@ resolve() {
   done | sort -u >>"$work/packages"
   get -s >"$work/simulated" || fail "apt cannot install $exact: $(grep -E 'Depends|Breaks|Conflicts' "$work/simulated" | tr -s ' \n' ' ')"
   sed -En 's/^Inst ([^ ]+) [^(]*\(([^ ]+).*/gets \1 \2/p; s/^Remv ([^ ]+).*/drops \1/p' "$work/simulated" >"$work/changes"
-  ! other=$(grep '^drops' "$work/changes" | grep -v -m 1 ' scylla') || fail "the install would remove ${other#* }, which is no part of ScyllaDB"
+  ! other=$(grep '^drops' "$work/changes" | grep -v -m 1 ' scylla') || fail "the install would remove ${other#* }, which is not a part of ScyllaDB"
 }
 
 # Prints the packages that a rollback needs, each with its file if the machine has that, or else with - if apt has it.

@@ -49,7 +49,7 @@ resolve() {
   awk '/^[A-Z]/ { gets = /^(Installing|Upgrading|Downgrading)/; next }
     $1 == "replacing" { sub(/\.[^.]*$/, "", $2); print "drops", $2; next }
     gets && NF > 3 { print "gets", $1, $3 }' "$work/simulated" >>"$work/changes"
-  ! other=$(grep '^drops' "$work/changes" | grep -v -m 1 ' scylla') || fail "the install would remove ${other#* }, which is no part of ScyllaDB"
+  ! other=$(grep '^drops' "$work/changes" | grep -v -m 1 ' scylla') || fail "the install would remove ${other#* }, which is not a part of ScyllaDB"
 }
 
 # Prints the packages that a rollback needs, each with its file if the machine has that, or else with - if dnf has it.

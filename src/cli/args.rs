@@ -18,7 +18,7 @@ use std::path::PathBuf;
 /// The headings of `--help`, each with its commands.
 const GROUPS: [(&str, &[&str]); 5] = [
     ("See the health of group 0", &["health", "ok-to-stop", "ok-to-remove", "explain"]),
-    ("Move to Raft, and to the next release", &["upgrade", "check", "roll"]),
+    ("Upgrade to Raft, and to the next release", &["upgrade", "check", "roll"]),
     ("Recover a lost majority", &["recover", "recovery-plan", "snapshot"]),
     ("In Kubernetes", &["kubectl", "run", "crd"]),
     ("With group0-node", &["local"]),
@@ -43,7 +43,7 @@ fn overview() -> String {
     text + "\nOptions:\n{options}\n\nExit codes: group0-operator explain operator/exit-codes\n"
 }
 
-/// Moves a live ScyllaDB cluster from gossip to Raft ("group 0"). Says whether group 0 is healthy, and
+/// Upgrades a live ScyllaDB cluster from gossip to Raft ("group 0"). Says whether group 0 is healthy, and
 /// which node may stop. Recovers a cluster that has permanently lost its majority.
 #[derive(Parser, Debug)]
 #[command(name = "group0-operator", version = env!("FULL_VERSION"), help_template = overview(), max_term_width = WIDTH)]
@@ -71,23 +71,23 @@ pub enum Command {
     Health(HealthArguments),
     /// Follow and steer the Group0Upgrades of a Kubernetes cluster. The same as `kubectl group0`.
     Kubectl(Plugin),
-    /// Perform a Group0Upgrade on node processes of this machine.
+    /// Perform a Group0Upgrade on node processes of this computer.
     Local(LocalCommand),
     /// Say whether a host may be removed from its cluster now. Changes nothing.
     OkToRemove(RemoveArguments),
     /// Say whether nodes may be stopped now. Changes nothing.
     OkToStop(StopArguments),
-    /// Recover a ScyllaDB cluster on machines that has permanently lost a node, or its majority.
+    /// Recover a ScyllaDB cluster on servers that has permanently lost a node, or its majority.
     Recover(RecoverArguments),
     /// Print the commands of a recovery by hand, for a cluster that `recover` cannot reach. Changes nothing.
     RecoveryPlan(RecoveryPlanArguments),
-    /// Restart the nodes of a ScyllaDB cluster on machines, and keep every quorum.
+    /// Restart the nodes of a ScyllaDB cluster on servers, and keep every quorum.
     Roll(RollArguments),
     /// Perform the Group0Upgrades of a Kubernetes cluster, from a pod or with KUBECONFIG.
     Run(RunArguments),
     /// Save the rows of a ScyllaDB cluster in a folder, or load a snapshot and verify it.
     Snapshot(SnapshotArguments),
-    /// Take a ScyllaDB cluster on machines from gossip to Raft, and on to its next release.
+    /// Upgrade a ScyllaDB cluster on servers from gossip to Raft, and to its next release.
     Upgrade(UpgradeArguments),
     /// Write the man pages and the completions, for `make install`.
     #[command(hide = true)]

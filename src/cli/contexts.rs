@@ -64,8 +64,8 @@ fn choose(text: &str, file: &Path, name: Option<&str>) -> Result<Option<Context>
     let options = serde_saphyr::options! { strict_booleans: true, leading_zero_numbers_as_strings: true, allow_numeric_underscores: false };
     let Untyped(top) = serde_saphyr::from_str_with_options(text, options).map_err(|why| {
         format!(
-            "is no valid YAML at line {}. Look for a tab, a no-break space, a missing colon, or a \
-             key that stands twice",
+            "is not valid YAML at line {}. Look for a tab, a no-break space, a missing colon, or a \
+             key that appears twice",
             why.location().map_or(1, |it| it.line())
         )
     })?;

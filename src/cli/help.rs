@@ -13,7 +13,7 @@ const OPERATOR: [Entry; 14] = [
     ("ok-to-remove", "tasks/check-health", &["10.0.0.3 --hosts 10.0.0.1 --ssh"]),
     ("explain", "README", &["QuorumLost", "upgrade", "scylladb/rollback"]),
     ("upgrade", "scylladb/upgrade", &["--hosts 10.0.0.1 --ssh --dry-run", "--context prod --to 2026.2 --install apt", "--context prod --rollback"]),
-    ("check", "scylladb/upgrade", &["--hosts 10.0.0.1 --ssh", "--namespace scylla --credentials-secret login"]),
+    ("check", "scylladb/upgrade", &["--hosts 10.0.0.1 --ssh", "--namespace scylla --credentials-secret db-ops"]),
     ("roll", "scylladb/roll", &["--hosts 10.0.0.1 --ssh", "--context prod --set compaction_static_shares=100", "--context prod --rollback"]),
     ("recover", "scylladb/recover", &["--hosts 10.0.0.1 --ssh", "--context prod --lost HOST_ID,HOST_ID --dry-run"]),
     ("recovery-plan", "scylladb/recover-reference", &["--hosts 10.0.0.1 --ssh --lost HOST_ID"]),
@@ -33,7 +33,7 @@ const PLUGIN: [Entry; 20] = [
     ("resume", "operator/steer", &["db"]),
     ("cancel", "operator/steer", &["db --dry-run"]),
     ("retry", "operator/steer", &["db"]),
-    ("recover", "tasks/recover-lost-majority", &["-n scylla --credentials-secret login"]),
+    ("recover", "tasks/recover-lost-majority", &["-n scylla --credentials-secret db-ops"]),
     ("decommission", "tasks/add-or-remove-node", &["db-3"]),
     ("snapshot", "scylladb/snapshots", &["save rows -n scylla", "load rows -n scylla-new"]),
     ("confirm-dead", "operator/members", &["db-2 --reason 'its disk is broken'"]),
@@ -51,12 +51,12 @@ const PLUGIN: [Entry; 20] = [
 /// Each heading with the long names of its options. All others stand first, under "Options".
 #[rustfmt::skip]
 const HEADINGS: [(&str, &[&str]); 9] = [
-    ("Pace", &["stop-after", "stop-before-last", "parallel", "pause", "return-within", "wait"]),
+    ("Pacing", &["stop-after", "stop-before-last", "parallel", "pause", "return-within", "wait"]),
     ("Safety checks", &["check", "accept", "watch", "allow", "consistency", "ignore-keyspace", "assume-down"]),
     ("Lost nodes", &["lost", "shrink", "replace", "replace-host", "remove-host", "retry"]),
     ("Connection", &["context", "hosts", "ssh", "ssh-user", "ssh-config", "cql-port", "api-port", "metrics-port", "timeout", "gap"]),
     ("Kubernetes", &["namespace", "kubeconfig", "as", "as-group", "credentials-secret"]),
-    ("Login", &["cqlshrc", "user", "password-file"]),
+    ("Credentials", &["cqlshrc", "user", "password-file"]),
     ("TLS", &["ca", "cert", "key", "key-password-file", "skip-name-check", "server-name"]),
     ("Saved facts", &["save", "from"]),
     ("Output", &["output", "verbose", "show-commands", "details"]),

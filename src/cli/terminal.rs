@@ -45,13 +45,13 @@ pub(crate) fn diagnostics<'a>(
     lines.map(|line| wrapped(&line.to_string(), &first, &rest, width)).collect()
 }
 
-/// Lists what a rollout guards. The fix of a gap follows it on a line of its own.
+/// Lists what a rollout protects. The fix of a gap follows it on a line of its own.
 pub(crate) fn protection(entries: &[Protection], width: usize) -> String {
     const MARGIN: &str = "           ";
 
     let mut text = String::new();
     for Protection { subject, guarded, message, fix } in entries {
-        let verdict = if *guarded { "guarded" } else { "NOT GUARDED" };
+        let verdict = if *guarded { "protected" } else { "NOT PROTECTED" };
         let label = format!("{:1$}", printable(subject), MARGIN.len());
 
         text += &wrapped(&format!("{verdict}: {message}."), &label, MARGIN, width);

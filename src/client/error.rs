@@ -27,7 +27,7 @@ pub(crate) enum Error {
     /// The server has refused the request. `message` is its own text.
     #[error("{path}: status {status}")]
     Status { path: String, status: u16, message: Option<String> },
-    #[error("{path}: the answer is no JSON")]
+    #[error("{path}: the answer is not JSON")]
     NoJson { path: String },
 }
 

@@ -11,7 +11,7 @@ const VALUE_BYTES_MAX: usize = 64 << 10;
 pub(crate) enum Malformed {
     #[error("a value has more than {VALUE_BYTES_MAX} bytes")]
     LargeValue,
-    #[error("the answer is no list")]
+    #[error("the answer is not a list")]
     NoList,
     #[error("the list has no end")]
     NoEnd,

@@ -3,7 +3,7 @@
 use kube::KubeSchema;
 use serde::{Deserialize, Serialize};
 
-/// One thing that spec.rollout guards, or one gap in that.
+/// One thing that spec.rollout protects, or one gap in that.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
 pub struct Protection {
     /// images, settings, clients, drains, recovery, or everything.
@@ -11,7 +11,7 @@ pub struct Protection {
     pub subject: String,
     /// False for a gap. A subject can have several.
     pub guarded: bool,
-    /// What is guarded, or what is not.
+    /// What is protected, or what is not.
     #[schemars(length(max = 1024))]
     pub message: String,
     /// How to close the gap.
@@ -27,7 +27,7 @@ impl Protection {
 
     /// Returns its verdict for a list.
     pub(crate) fn line(&self) -> String {
-        let verdict = if self.guarded { "guarded" } else { "not guarded" };
+        let verdict = if self.guarded { "protected" } else { "not protected" };
         format!("{verdict}: {}: {}", self.subject, self.message)
     }
 }

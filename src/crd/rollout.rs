@@ -13,7 +13,7 @@ pub struct RolloutSpec {
     /// Restart each outdated pod, one at a time, and halt at the first that fails. The StatefulSets
     /// need the updateStrategy OnDelete. Under scylla-operator, hold its rollout by the readiness
     /// gate group0.dev/rollout. This includes roll.enabled. If absent, a new object does so as soon as
-    /// it finds OnDelete or that gate, and an object from before this default does not.
+    /// it finds OnDelete or that readiness gate, and an object from before this default does not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub enabled: Option<bool>,
     /// The first changed pod must work for this time before a second one stops. ScyllaDB is also

@@ -23,7 +23,7 @@ const FITS_DIALECT: &str = "has(self.status) || self.spec.clusterRef.dialect == 
                             !(has(self.spec.clusterRef.scylla) || \
                             (has(self.spec.roll) && self.spec.roll.enabled))";
 
-/// Moves one cluster from gossip to Raft (group 0), monitors that group, and recovers it. It
+/// Upgrades one cluster from gossip to Raft (group 0), monitors that group, and recovers it. It
 /// also rolls out releases and settings. A field applies to both dialects, unless its
 /// description names one.
 ///
@@ -42,9 +42,9 @@ const FITS_DIALECT: &str = "has(self.status) || self.spec.clusterRef.dialect == 
     derive = "PartialEq",
     validation = Rule::new(RACKS_STAY).message("spec.clusterRef.statefulSets cannot be changed during a recovery, or during the upgrade of group0-node: let it end, or cancel it"),
     validation = Rule::new(FITS_DIALECT).message("clusterRef.scylla and roll are for ScyllaDB: set spec.clusterRef.dialect to ScyllaDB, or remove them for group0-node"),
-    doc = "Moves one cluster from gossip to Raft (group 0), monitors that group, recovers it, and \
-           rolls out releases and settings. The dialect Group0 moves the schema. The dialect \
-           ScyllaDB moves schema and topology.",
+    doc = "Upgrades one cluster from gossip to Raft (group 0), monitors that group, recovers it, \
+           and rolls out releases and settings. The dialect Group0 upgrades the schema. The \
+           dialect ScyllaDB upgrades schema and topology.",
     printcolumn(name = "PHASE", type_ = "string", json_path = ".status.phase"),
     printcolumn(name = "PROGRESS", type_ = "string", json_path = ".status.progress"),
     printcolumn(
@@ -117,7 +117,7 @@ pub struct Group0UpgradeSpec {
     /// call to a node.
     #[serde(default)]
     pub deadlines: Deadlines,
-    /// For the dialect Group0 only: safety checks (guards) to override, each with a reason and an expiry time. Each override
+    /// For the dialect Group0 only: preflight checks to override, each with a reason and an expiry time. Each override
     /// that is used is recorded in status.history.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32))]
@@ -129,8 +129,8 @@ pub struct Group0UpgradeSpec {
     /// left in recovery mode.
     #[serde(default)]
     pub recovery: Recovery,
-    /// For ScyllaDB clusters only: lets the operator restart the pods with the setting that a move needs.
-    /// The schema's move needs consistent_cluster_management: true. The topology's move needs a file
+    /// For ScyllaDB clusters only: lets the operator restart the pods with the setting that an upgrade to Raft needs.
+    /// The upgrade of the schema needs consistent_cluster_management: true. That of the topology needs a file
     /// without force_gossip_topology_changes.
     /// It is a special case of rollout, which includes it. roll.enabled alone declines all other rollouts.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -73,14 +73,14 @@ impl ClusterRef {
     }
 }
 
-/// The software that the nodes run. It decides how the cluster moves to Raft.
+/// The software that the nodes run. It decides how the cluster is upgraded to Raft.
 #[derive(JsonSchema, Serialize, Deserialize, Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Dialect {
     /// Nodes that offer the gRPC Admin service, such as group0-node. The operator restarts them
-    /// with the setting consistent_cluster_management, and their schema moves to Raft.
+    /// with the setting consistent_cluster_management, and their schema is upgraded to Raft.
     #[default]
     Group0,
-    /// ScyllaDB. Its schema moves to Raft on 5.2 and 5.4, and its topology from 6.0 on.
+    /// ScyllaDB. Its schema is upgraded to Raft on 5.2 and 5.4, and its topology from 6.0 on.
     #[serde(rename = "ScyllaDB")]
     ScyllaDb,
 }
@@ -111,7 +111,7 @@ pub struct ScyllaAccess {
     #[schemars(range(min = 1, max = 65535))]
     pub api_port: u16,
     /// A Secret with the username and password of a CQL role that may read the `system` keyspace.
-    /// A recovery needs a superuser. Leave it out if the nodes need no login.
+    /// A recovery needs a superuser. Leave it out if the nodes need no authentication.
     #[schemars(length(min = 1, max = 253))]
     pub credentials_secret_ref: Option<String>,
     /// A ConfigMap with the certificate authority of the nodes, in the key ca-bundle.crt or ca.crt.
@@ -160,13 +160,13 @@ pub enum Mode {
     Supervised,
 }
 
-/// The rolling restart that prepares ScyllaDB nodes for a move to Raft.
+/// The rolling restart that prepares ScyllaDB nodes for an upgrade to Raft.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct RollSpec {
     /// After the approval, change the key in the ConfigMap, and evict each pod that needs it, one at a
-    /// time. If the nodes demand a login, first give system_auth enough replicas, and repair it.
-    /// No eviction takes the majority of group 0, QUORUM, LOCAL_QUORUM or the logins away.
+    /// time. If the nodes require authentication, first give system_auth enough replicas, and repair it.
+    /// No eviction takes the majority of group 0, QUORUM, LOCAL_QUORUM or authentication away.
     #[serde(default)]
     pub enabled: bool,
     /// Keyspaces that may become unavailable meanwhile, such as one with a single replica.
@@ -277,7 +277,7 @@ const OVERRIDABLE: &str = "self in ['OnDelete', 'OrderedReady', 'TemplateChanged
                            'OneBudget', 'LeftoverRun', 'ClockOff', 'OneRelease', 'DiskFull', \
                            'ForeignMembers', 'DonorBehindKnownCommit']";
 
-/// The override of one safety check (guard).
+/// The override of one preflight check.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct GuardOverride {
@@ -365,7 +365,7 @@ pub struct Recovery {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub allow_newer_release: bool,
     /// For ScyllaDB clusters only: the release with which the survivors rejoin, such as 2026.1. The pod
-    /// template must have its image. ScyllaDB does not document this way, and this field is your consent.
+    /// template must have its image. ScyllaDB does not document this procedure, and this field is your consent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = RELEASE), length(max = 14))]
     pub to_release: Option<String>,

@@ -183,7 +183,7 @@ pub struct Group0UpgradeStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 200))]
     pub silent: Vec<UnresponsiveHostStatus>,
-    /// The hosts of spec.recovery.confirmDead whose declaration is in force: they are silent, and have
+    /// The hosts of spec.recovery.confirmDead whose declaration is in force: they are unresponsive, and have
     /// not answered since they were declared lost.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(max = 36)))]
@@ -206,10 +206,10 @@ pub struct Group0UpgradeStatus {
     /// The release of the nodes, or their oldest and their newest.
     #[schemars(length(max = 80))]
     pub release: Option<String>,
-    /// With spec.rollout: the release of all nodes, while no rollout and no move is left.
+    /// With spec.rollout: the release of all nodes, while no rollout and no upgrade to Raft is left.
     #[schemars(length(max = 80))]
     pub completed_release: Option<String>,
-    /// With spec.rollout: the annotation group0.dev/revision of all pods, while no rollout and no move is left.
+    /// With spec.rollout: the annotation group0.dev/revision of all pods, while no rollout and no upgrade to Raft is left.
     #[schemars(length(max = 253))]
     pub completed_revision: Option<String>,
     /// With spec.rollout: what the present run changes in the pods.
@@ -218,7 +218,7 @@ pub struct Group0UpgradeStatus {
     /// With spec.rollout: why no client tests the present change, once a pod has passed with it.
     #[schemars(length(max = 1024))]
     pub unwatched: Option<String>,
-    /// With spec.rollout: what is guarded, and each gap with its fix.
+    /// With spec.rollout: what is protected, and each gap with its fix.
     #[schemars(length(max = 32))]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub protection: Vec<super::Protection>,
@@ -227,7 +227,7 @@ pub struct Group0UpgradeStatus {
     #[schemars(length(max = 200))]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub members: Vec<super::MemberStatus>,
-    /// The hosts that have left the cluster, as long as a claim is bound to one of their volumes.
+    /// The hosts that have left the cluster, as long as a PVC is bound to one of their volumes.
     #[schemars(length(max = 200))]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_members: Vec<super::MemberStatus>,

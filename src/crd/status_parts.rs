@@ -69,11 +69,11 @@ pub struct NodeStatus {
     #[serde(rename = "bootID")]
     #[schemars(length(max = 64))]
     pub boot_id: Option<String>,
-    /// How far the schema has moved to Raft: recovery, use_pre_raft_procedures, synchronize or
+    /// How far the schema is upgraded to Raft: recovery, use_pre_raft_procedures, synchronize or
     /// use_post_raft_procedures.
     #[schemars(length(max = 64))]
     pub upgrade_state: Option<String>,
-    /// How far the topology of a ScyllaDB node has moved to Raft: not_upgraded, done, or the
+    /// How far the topology of a ScyllaDB node is upgraded to Raft: not_upgraded, done, or the
     /// server's name for a state between both.
     #[schemars(length(max = 64))]
     pub topology_state: Option<String>,
@@ -293,7 +293,10 @@ impl DueCommand {
         let pod = &self.pod;
         match self.kind {
             DueKind::DeleteNode => {
-                format!("switch the machine of {pod} off permanently, and then delete its Node")
+                format!(
+                    "switch the Kubernetes node of {pod} off permanently, and then delete its Node \
+                     object"
+                )
             }
             DueKind::IsolatePod => {
                 format!("isolate {pod}, and check that your network plugin enforces the policy")
@@ -382,7 +385,7 @@ pub struct FrozenStatus {
     /// When the operator saw that the new group was complete.
     #[schemars(with = "Option<TimeSchema>")]
     pub verified_at: Option<Time>,
-    /// Pods whose volume claims were deleted, so that a new member starts there.
+    /// Pods whose PVCs were deleted, so that a new member starts there.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(max = 253)))]
     pub replaced: Vec<String>,
@@ -436,8 +439,8 @@ pub struct UnresponsiveHostStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<TimeSchema>")]
     pub since: Option<Time>,
-    /// The proof that the host will not come back: Machine (its Kubernetes node is out of service),
-    /// Volume (its volume is deleted), or NodeDeleted (its local volume went with its Kubernetes node). Empty if there is no proof.
+    /// The proof that the host will not come back: `Machine` (its Kubernetes node is out of service),
+    /// `Volume` (its volume is deleted), or `NodeDeleted` (its local volume went with its Kubernetes node). Empty if there is no proof.
     #[serde(default)]
     #[schemars(length(max = 16))]
     pub gone: String,
@@ -449,7 +452,7 @@ pub struct UnresponsiveHostStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<TimeSchema>")]
     pub gone_at: Option<Time>,
-    /// Whether the volume claims and the pod were deleted, so that another host starts there.
+    /// Whether the PVCs and the pod were deleted, so that another host starts there.
     #[serde(default)]
     pub given_up: bool,
 }
@@ -468,7 +471,7 @@ pub struct Run {
     /// When the run or the recovery ended.
     #[schemars(with = "TimeSchema")]
     pub ended_at: Time,
-    /// Complete or Cancelled for a move, RolledOut or RolledBack for a rollout, Recovered, Incomplete or Withdrawn for a recovery.
+    /// Complete or Cancelled for an upgrade to Raft, RolledOut or RolledBack for a rollout, Recovered, Incomplete or Withdrawn for a recovery.
     #[schemars(length(max = 64))]
     pub result: String,
     /// Why no client has tested the change of a rollout. Absent if clients have, and for a rollback.

@@ -147,8 +147,8 @@ pub(super) fn down(input: &PlanInput<'_>, waiting: &[Blocker]) -> Option<(StallC
     if let Some(host) =
         host.filter(|host| input.cluster.removed.contains(host) && (is_its_pod || is_lost(&why)))
     {
-        let what_to_do = "was permanently removed from the cluster: delete its volume claim and \
-                          the pod, so that a new node starts there";
+        let what_to_do = "was permanently removed from the cluster: delete its PVC and the pod, so \
+                          that a new node starts there";
         return Some((
             StallClass::NodeDownRestartable,
             format!("{why}; the former host of this pod, {host}, {what_to_do}"),
@@ -209,12 +209,12 @@ fn meaning_of_loss(input: &PlanInput<'_>, why: &Blocker) -> &'static str {
              spec.recovery.deadAfter"
         }
         Some(_) => {
-            ". The former host of this pod is no longer a member of the cluster: delete its volume \
-             claim and the pod, so that a new node starts there"
+            ". The former host of this pod is no longer a member of the cluster: delete its PVC \
+             and the pod, so that a new node starts there"
         }
         None if input.all_members_answer() => {
             ". Every member of the cluster answers, so the former host of this pod is not needed: \
-             delete its volume claim and the pod, so that a new node starts there"
+             delete its PVC and the pod, so that a new node starts there"
         }
         None => {
             "; it is not known which host ran in this pod: if that host can never come back, add \

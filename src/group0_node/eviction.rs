@@ -63,8 +63,8 @@ impl Eviction<'_> {
         }
 
         Err(format!(
-            "Only {left} of {} voters of group 0 would be up, which is no majority. Wait for the \
-             others, or remove those that are lost: `kubectl group0 status` names them.",
+            "Only {left} of {} voters of group 0 would be up, which is not a majority. Wait for \
+             the others, or remove those that are lost: `kubectl group0 status` names them.",
             voters.hosts.len()
         ))
     }

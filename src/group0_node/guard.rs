@@ -89,8 +89,8 @@ guards! {
     OnDelete: EachRestart, true => not_on_delete,
     /// pods start in parallel
     OrderedReady: StartAndNoReturn, true => not_parallel,
-    /// the pod template has not changed since this run first passed all guards (`TemplateChanged`,
-    /// `TemplateUnsettled`); if this guard is overridden, the rolling restart also applies the
+    /// the pod template has not changed since this run first passed all checks (`TemplateChanged`,
+    /// `TemplateUnsettled`); if this check is overridden, the rolling restart also applies the
     /// changed template
     TemplateChanged: EachRestart, true => template,
     /// each StatefulSet has as many pods as it should have

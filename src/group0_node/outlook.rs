@@ -56,7 +56,7 @@ fn upgrade_steps(input: &PlanInput<'_>) -> Vec<String> {
     if input.spec.backup.enabled && input.journal.nodes.values().any(|node| !node.backed_up) {
         lines.push("back up the schema of every node".into());
     }
-    lines.push("pass the point of no return: let every node move its schema to Raft".into());
+    lines.push("pass the point of no return: let every node upgrade its schema to Raft".into());
     lines.push(WAIT_FOR_UPGRADE.into());
     lines
 }

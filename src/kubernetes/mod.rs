@@ -47,7 +47,7 @@ pub struct RunArguments {
     /// The address that serves /live, /ready and /metrics.
     #[arg(long, default_value = "0.0.0.0:8080", value_name = "ADDRESS")]
     pub http_address: SocketAddr,
-    /// Judge the evictions of database pods. The operator keeps the webhook evictions.group0.dev in the
+    /// Check each eviction of a database pod. The operator keeps the webhook evictions.group0.dev in the
     /// ValidatingWebhookConfiguration with this name up to date.
     #[arg(long, value_name = "NAME")]
     pub webhook: Option<String>,

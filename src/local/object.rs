@@ -149,7 +149,7 @@ pub fn read(path: &Path) -> Result<Group0Upgrade, Error> {
         [_] => Ok(object),
         _ => Err(mistake(
             "spec.clusterRef.statefulSets: must name exactly one StatefulSet when the nodes run on \
-             this machine"
+             this computer"
                 .into(),
         )),
     }

@@ -193,7 +193,7 @@ impl Process {
         }
         Err(Error::failure(format!(
             "{name}: process {} does not end, even after SIGKILL; check the disk, or restart the \
-             machine",
+             computer",
             self.identity.pid
         )))
     }

@@ -63,29 +63,29 @@ impl fmt::Display for Approval {
         match self {
             Self::Topology { run_id } => write!(
                 f,
-                "every node is ready to move the topology to Raft. From your approval until the \
+                "every node is ready to upgrade the topology to Raft. From your approval until the \
                  phase is Complete, do not change the schema, add or remove nodes, or run a \
                  repair. First suspend ScyllaDB Manager with sctool suspend, and set \
                  automaticOrphanedNodeCleanup: false in scylla-operator. Then, to approve the \
-                 move, set spec.approvedRunID to {run_id}"
+                 upgrade, set spec.approvedRunID to {run_id}"
             ),
             Self::Schema { run_id } => write!(
                 f,
-                "the pods can restart with consistent_cluster_management: true, one at a time. \
-                 The last restart is the point of no return: the schema then moves to Raft. From \
+                "the pods can restart with consistent_cluster_management: true, one at a time. The \
+                 last restart is the point of no return: the schema is then upgraded to Raft. From \
                  your approval until the phase is Complete, do not change the schema, add or \
-                 remove nodes, or run a repair. First suspend ScyllaDB Manager, and set the key \
-                 in any source from which the ConfigMap is applied. Then, to approve, set \
+                 remove nodes, or run a repair. First suspend ScyllaDB Manager, and set the key in \
+                 any source from which the ConfigMap is applied. Then, to approve, set \
                  spec.approvedRunID to {run_id}"
             ),
             Self::Roll { run_id } => write!(
                 f,
                 "the pods can restart without force_gossip_topology_changes, one at a time, and \
-                 the topology can then move to Raft. From your approval until the phase is \
+                 the topology can then be upgraded to Raft. From your approval until the phase is \
                  Complete, do not change the schema, add or remove nodes, or run a repair. First \
                  suspend ScyllaDB Manager, and take the key out of any source from which the \
-                 ConfigMap is applied. Then, to approve restarts and move, set spec.approvedRunID \
-                 to {run_id}"
+                 ConfigMap is applied. Then, to approve the restarts and the upgrade, set \
+                 spec.approvedRunID to {run_id}"
             ),
             Self::Release { run_id, release } => write!(
                 f,

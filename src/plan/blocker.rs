@@ -122,7 +122,7 @@ blockers! {
     /// `spec.paused` is set. Ends when it is unset.
     Paused: ByDecision => row("spec.paused is set, so the operator begins no action: unset it to \
                                continue"),
-    /// `spec.dryRun` is set: `status.plan` shows the steps and the result of each guard, and
+    /// `spec.dryRun` is set: `status.plan` shows the steps and the result of each preflight check, and
     /// nothing is changed. Ends when `spec.dryRun` is unset.
     DryRun: AsSpecified => row("spec.dryRun is set, so the operator only shows its plan and \
                                 changes nothing: unset it to begin"),
@@ -165,7 +165,7 @@ blockers! {
     /// The run is cancelled. Ends when `spec.cancel` is unset: a new run begins.
     Cancelled: ByDecision => row("the upgrade was cancelled: unset spec.cancel to begin it again"),
 
-    /// A problem prevents the topology of this ScyllaDB cluster from moving to Raft;
+    /// A problem prevents the topology of this ScyllaDB cluster from being upgraded to Raft;
     /// `group0-operator check` reports the same problem. Ends when the problem is fixed.
     ClusterNotReady { finding: FindingSummary }: ByItself => row(if finding.nodes.is_empty() {
         finding.message.clone()
@@ -180,7 +180,7 @@ blockers! {
     )),
     /// A ScyllaDB pod that the operator has evicted is not back yet. Ends when it serves, all nodes see it
     /// up, and it has caught up in group 0.
-    RollWaits { why: String }: ByItself => row(format!("the roll waits for {why}")),
+    RollWaits { why: String }: ByItself => row(format!("the rolling restart waits for {why}")),
     /// Another writer has reverted the same change of `scylla.yaml` or of a pod template again and again, so the
     /// operator no longer repeats it. Ends when the object has the change, or when that writer is
     /// [suspended](gitops.md#if-a-change-is-reverted).
@@ -192,9 +192,9 @@ blockers! {
     ConfigurationUnread { node: NodeName, why: String }: ByItself => row(format!(
         "the next step needs scylla.yaml of {node}, which cannot be read: {why}"
     )).of(node),
-    /// The next ScyllaDB pod of a roll must not stop. Ends when the cause in the message does.
+    /// The next ScyllaDB pod of a rolling restart must not stop. Ends when the cause in the message does.
     StopRefused { why: String }: ByItself => row(format!("the next pod must not stop now: {why}")),
-    /// No ScyllaDB pod of a roll may stop, although all nodes are up. Ends when a person has made the change
+    /// No ScyllaDB pod of a rolling restart may stop, although all nodes are up. Ends when a person has made the change
     /// in the message.
     StopNeedsChange { why: String }: ByRepair => row(format!("the next pod must not stop: {why}")),
     /// A ScyllaDB pod that the operator has evicted is not back after 30 minutes, or still forces gossip. Ends
@@ -211,7 +211,7 @@ blockers! {
     RolloutRefused { why: String }: ByRepair => row(format!("no further pod gets the change: {why}")),
     /// `spec.rollout` is on, but the StatefulSet lacks `OnDelete`, the `ScyllaCluster` lacks the readiness gate, or the
     /// server's container is not found. Ends with the change that the message names.
-    RolloutUnguarded { why: String }: ByRepair => row(format!("spec.rollout guards nothing yet: {why}")),
+    RolloutUnguarded { why: String }: ByRepair => row(format!("spec.rollout protects nothing yet: {why}")),
     /// A pod has failed with the new image or `scylla.yaml`. Ends when the change is reverted or corrected.
     RolloutHalted { pod: String, why: String, way: String }: ByRepair => row(format!(
         "the rollout has halted at {pod}: {why}. {way}"
@@ -226,30 +226,30 @@ blockers! {
         "{node} reports that {what}: wait until this is finished"
     )).of(node),
     /// Too few nodes have received recent heartbeats from the members listed in the message. Before
-    /// the topology moves to Raft, heartbeats must prove that every member is alive. Ends by itself
+    /// the topology is upgraded to Raft, heartbeats must prove that every member is alive. Ends by itself
     /// if the listed members are alive.
     NoProofOfLife { hosts: Vec<HostId> }: ByItself => row(format!(
         "waiting for heartbeats to prove that these hosts are alive: {}. If one of them is down, \
          start it",
         hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
     )),
-    /// The operator has asked a node to move the topology to Raft, but no node reports the move
-    /// yet. Ends by itself, when a node reports the move. If no node does so by the time in the
+    /// The operator has asked a node to upgrade the topology to Raft, but no node reports the upgrade
+    /// yet. Ends by itself, when a node reports the upgrade. If no node does so by the time in the
     /// message, the operator repeats the request.
     TopologyRequested { until: Timestamp }: ByItself => row(format!(
-        "the operator has asked a node to move the topology to Raft; if no node reports the move \
-         by {until}, the operator asks again"
+        "the operator has asked a node to upgrade the topology to Raft; if no node reports the \
+         upgrade by {until}, the operator asks again"
     )),
-    /// A node does not answer while the topology moves to Raft, and the upgrade needs every node.
+    /// A node does not answer while the topology is upgraded to Raft, and the upgrade needs every node.
     /// Ends when the node is up again.
     NodeNeeded { name: String }: ByItself => row(format!(
         "{name} does not answer, and the upgrade needs every node. Start this node again. Do not \
-         replace it, and do not delete its volume claim"
+         replace it, and do not delete its PVC"
     )),
-    /// The topology has moved to Raft, but nodes must not be added, removed or replaced yet. Ends a
-    /// minute after the last node has completed the move.
+    /// The topology is on Raft, but nodes must not be added, removed or replaced yet. Ends a
+    /// minute after the last node has completed the upgrade.
     TopologySettling { until: Timestamp }: AsSpecified => row(format!(
-        "every node has moved its topology to Raft: do not add, remove or replace nodes until \
+        "every node has upgraded its topology to Raft: do not add, remove or replace nodes until \
          {until}"
     )),
 
@@ -623,7 +623,7 @@ blockers! {
     /// host as a survivor. Ends when the next plan is approved.
     Returned { text: String }: ByItself => row(text).page("Approve"),
     /// The longest remaining Raft log lacks entries that are known to be committed. Ends when a
-    /// lost host that has these entries is back, or when the guard is overridden.
+    /// lost host that has these entries is back, or when this check is overridden.
     DonorBehindKnownCommit { donor: NodeName, index: u64, commit: u64 }: ByRepair => row(format!(
         "some committed schema changes exist only on lost hosts: index {commit} is known to be \
          committed, but the longest remaining Raft log (on {donor}) ends at index {index}. Bring a \
@@ -662,7 +662,7 @@ blockers! {
     /// pod of this host are deleted.
     ExcludedAlive { node: NodeName, host: HostId }: ByRepair => row(format!(
         "{node} runs host {host}, which was permanently removed from the cluster, so the other \
-         nodes ignore it. To start a new node in its place, delete its volume claim and its pod"
+         nodes ignore it. To start a new node in its place, delete its PVC and its pod"
     )).of(node).page("Replace"),
 }
 

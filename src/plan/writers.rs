@@ -89,7 +89,7 @@ pub(crate) fn reverted(action: Action, object: Option<&Shared>, namespace: &str)
     let suspension = object.and_then(Shared::suspension);
     let how = suspension.map_or_default(|command| format!(" with `{command}`"));
     let then = match object.map(|shared| &shared.writer) {
-        Some(Writer::Flux { .. }) => ". The operator then goes on by itself".into(),
+        Some(Writer::Flux { .. }) => ". The operator then continues by itself".into(),
         _ => format!(", and run `kubectl group0 retry -n {}`", shell_word(namespace)),
     };
 

@@ -82,7 +82,7 @@ fn health_events(plan: &Plan, before: &Group0UpgradeStatus) -> Vec<Event> {
     let ended = has_ended.then(|| Event {
         reason: "ProblemsEnded",
         pod: None,
-        message: "the cluster has no problem any more".into(),
+        message: "the cluster is healthy again".into(),
         is_warning: false,
     });
     new.filter_map(warning).chain(ended).collect()

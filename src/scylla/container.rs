@@ -37,7 +37,7 @@ pub(crate) fn server<'a>(
     }
 
     let choices: Vec<_> = candidates.iter().map(|container| &container.name).collect();
-    Err(format!("nothing shows which of the containers {} runs ScyllaDB", listed(&choices)))
+    Err(format!("it is unknown which of the containers {} runs ScyllaDB", listed(&choices)))
 }
 
 /// Whether a pod that nobody has named seems to run a server.

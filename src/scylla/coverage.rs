@@ -88,8 +88,8 @@ const REPORTED: Coverage =
     Coverage::Needless("the run ends there, and ReadyForNextRelease stays false");
 
 checks! {
-    MachineAccess, "the access to each machine": [
-        With(Capability::Restart, "The machines were not checked. Add --ssh."),
+    MachineAccess, "the access to each server": [
+        With(Capability::Restart, "The servers were not checked. Add --ssh."),
         NO_HOST, NO_HOST, NO_HOST,
     ],
     Reverts, "a revert of scylla.yaml": [
@@ -135,14 +135,14 @@ checks! {
     SecondRun, "a second run": [
         With(
             Capability::Lock,
-            "A second run with another journal. The lock, and the record on the machines, need \
+            "A second run with another journal. The lock, and the state file on the servers, need \
              --ssh.",
         ),
         Yes, Yes, Yes,
     ],
     Quorums, "votes and replicas before each stop": [Yes, Yes, Yes, FOREIGN_STOP],
     Repairs, "running repairs": [
-        Yes, Yes, Needless("the preconditions of the move name them"), FOREIGN_STOP,
+        Yes, Yes, Needless("the preconditions of the upgrade to Raft name them"), FOREIGN_STOP,
     ],
     Logins, "the replicas of system_auth": [Yes, Yes, Yes, FOREIGN_STOP],
     Settings, "risky settings": [Yes, Yes, NEEDS_ROLLOUT, FOREIGN_FILE],
@@ -169,7 +169,7 @@ checks! {
         Needless("use a readiness gate"),
     ],
     Clients, "the errors of clients": [Yes, Yes, NEEDS_ROLLOUT, FOREIGN_STOP],
-    Metadata, "a halt at roles that the move has changed": [Yes, Yes, REPORTED, Yes],
+    Metadata, "a halt at roles that the upgrade to Raft has changed": [Yes, Yes, REPORTED, Yes],
     Views, "built views after a new release": [Yes, Yes, SAME_RELEASE, Yes],
 }
 

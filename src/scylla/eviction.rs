@@ -116,8 +116,8 @@ impl Eviction<'_> {
         {
             return Ok(());
         }
-        Err("Its successor would get a new release, template or scylla.yaml before its turn. Let \
-             the rollout finish, or revert the change: `kubectl group0 status` shows it."
+        Err("Its replacement pod would get a new release, template or scylla.yaml before its turn. \
+             Let the rollout finish, or revert the change: `kubectl group0 status` shows it."
             .into())
     }
 
@@ -137,7 +137,7 @@ impl Eviction<'_> {
             return Some(
                 is_lost
                     .then_some(())
-                    .ok_or_else(|| "A recovery of group 0 runs, and needs this pod.".into()),
+                    .ok_or_else(|| "A recovery of group 0 is running, and needs this pod.".into()),
             );
         } else if !is_running {
             return Some(Ok(()));
@@ -146,7 +146,7 @@ impl Eviction<'_> {
         let moves = self.moves_topology(journal, now);
         let repairs = journal.logins.as_ref().is_some_and(|it| it.owes_repair);
         let work = moves
-            .then_some("moves the topology to Raft")
+            .then_some("upgrades the topology to Raft")
             .or(repairs.then_some("repairs system_auth"))?;
         let fix =
             if self.object.spec.paused { " It is paused: run kubectl group0 resume." } else { "" };
@@ -172,8 +172,8 @@ impl Eviction<'_> {
     pub fn judge(&self, view: &View<'_>, stops: &Stops<'_>) -> Result<Option<Grant>, String> {
         let member = view.members.iter().find(|it| it.node == self.pod);
         if self.may_join(view, member) {
-            return Err("A node joins the cluster or replaces another, and may run in this pod. \
-                        A stop would destroy that work."
+            return Err("A node is joining the cluster or replacing another, and may run in this \
+                        pod. A stop would destroy that work."
                 .into());
         }
         let Some(member) = member else {

@@ -110,9 +110,10 @@ fn shown(mut finding: Finding) -> Option<Finding> {
         finding.nodes.clear();
     }
     if finding.code == Code::TopologyNotOnRaft {
-        finding.message = "The topology is on gossip, which works up to release 2026.1. \
-                           `group0-operator upgrade` or a Group0Upgrade moves it to Raft."
-            .into();
+        finding.message =
+            "The topology is on gossip, which works up to release 2026.1. Upgrade it \
+                           with `group0-operator upgrade` or a Group0Upgrade."
+                .into();
     }
 
     Some(finding)

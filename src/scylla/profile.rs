@@ -10,13 +10,13 @@ pub(crate) const PROFILE: Profile = Profile {
     },
     not_local: Some(
         "ScyllaDB clusters are upgraded by `group0-operator run` in Kubernetes, and by `upgrade` \
-         on machines. To see what the cluster needs, run `group0-operator check`",
+         on servers. To see what the cluster needs, run `group0-operator check`",
     ),
     has_guards: false,
     done_means: ["report that they are on Raft"; 2],
-    after_approval: "The operator asks one node to move the topology to Raft. This cannot be \
-                     undone. During the move, do not add or remove nodes, do not run repairs, and \
-                     do not let applications change the schema. First suspend ScyllaDB Manager \
+    after_approval: "The operator asks one node to upgrade the topology to Raft. This cannot be \
+                     undone. During the upgrade, do not add or remove nodes, do not run repairs, \
+                     and do not let applications change the schema. First suspend ScyllaDB Manager \
                      (sctool suspend), and remove force_gossip_topology_changes from every source \
                      of scylla.yaml: afterwards no pod starts with it.",
     after_cancel: |_| {

@@ -78,7 +78,7 @@ pub(crate) fn of(
         (IMAGES, image_gaps(&pods), images(&pods)),
         (SETTINGS, setting_gaps(&pods), settings(&pods)),
         (CLIENTS, Vec::from_iter(client_gap(&pods, &setup.clients)), clients(&setup.clients)),
-        (DRAINS, drain_gaps(&pods, &setup.webhook), "the webhook judges each eviction".into()),
+        (DRAINS, drain_gaps(&pods, &setup.webhook), "the webhook checks each eviction".into()),
         (
             RECOVERY,
             recovery_gaps(cluster_facts, &pods, findings, setup),
@@ -155,7 +155,7 @@ fn updater_gap(pod: &Pod<'_>) -> Option<Protection> {
         }
         Updater::ScyllaOperator => Some(unguarded(
             IMAGES,
-            "nothing holds a rollout of scylla-operator",
+            "group0 cannot pause a rollout of scylla-operator",
             "Add readinessGates: [{conditionType: group0.dev/rollout}] to the ScyllaCluster, once \
              the Group0Upgrade exists.",
         )),
@@ -173,7 +173,7 @@ fn release_gap(pod: &Pod<'_>) -> Option<Protection> {
             format!("the template names {target}, but a node runs {running}")
         }
         (Ok(Ok(target)), _) if target.patch.is_none() => {
-            format!("the tag {target} names no patch level")
+            format!("the tag {target} names no patch release")
         }
         (Ok(_), _) => return None,
     };
@@ -184,7 +184,7 @@ fn release_gap(pod: &Pod<'_>) -> Option<Protection> {
             "{cause}. A restart can give one pod a new release without a snapshot. The next pod \
              then waits for your approval"
         ),
-        "Give the image the tag of its whole release. Beside a digest or a tag of your own, keep \
+        "Give the image the tag of its full release. Beside a digest or a tag of your own, keep \
          the annotation group0.dev/release of the pod template up to date.",
     ))
 }
@@ -247,7 +247,7 @@ fn source_gap(pod: &Pod<'_>) -> Option<Protection> {
 
     let file = match &pod.layout.file {
         FileSource::Elsewhere(volume) => {
-            format!("scylla.yaml comes from {volume}, which is no ConfigMap. ")
+            format!("scylla.yaml comes from {volume}, which is not a ConfigMap. ")
         }
         _ => String::new(),
     };
@@ -320,7 +320,7 @@ fn drain_gaps(pods: &[Pod<'_>], webhook: &Webhook) -> Vec<Protection> {
         }
         Webhook::Off => {
             let cause =
-                "no webhook judges evictions, so a drain can stop any pod, and give it any change";
+                "no webhook checks evictions, so a drain can stop any pod, and give it any change";
             vec![unguarded(DRAINS, cause, ENABLE)]
         }
         Webhook::Unknown(reason) => {
@@ -378,7 +378,7 @@ fn recovery_gaps(
     if !findings.iter().any(prevents_recovery)
         && let Some(lack) = &setup.unprepared
     {
-        let fix = "Give clusterRef.scylla.credentialsSecretRef the login of a superuser.";
+        let fix = "Give clusterRef.scylla.credentialsSecretRef the credentials of a superuser.";
         gaps.push(unguarded(RECOVERY, lack, fix));
     }
 

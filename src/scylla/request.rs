@@ -193,7 +193,8 @@ impl Request {
             && (intent.changes.prepare.is_some() || intent.changes.install.is_some())
         {
             return Err(
-                "with your own restart, --prepare and --install run on this computer, so they are not taken from a record; give the whole command in place of --resume",
+                "with your own restart, --prepare and --install run on this computer, so they are \
+                 not taken from the state file; give the whole command in place of --resume",
             );
         } else if intent.has_check && self.check.is_none() {
             return Err("the unfinished run had a --check; give it again, or give --check true");

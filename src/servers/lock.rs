@@ -144,10 +144,10 @@ impl Lock {
 
         self.has_warned = true;
         self.events.say(if self.was_held {
-            "waiting: ssh has broken, and with it the lock on the cluster. Nothing is changed until \
-             a machine gives it again."
+            "waiting: ssh has broken, and with it the lock on the cluster. Nothing is changed \
+             until a server grants it again."
         } else {
-            "Not covered: no machine gives the lock on the cluster, which needs a shell with flock \
+            "Not covered: no server grants the lock on the cluster, which needs a shell with flock \
              and timeout. Make sure that no other run changes this cluster."
         });
     }

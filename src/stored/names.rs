@@ -44,7 +44,7 @@ impl TryFrom<String> for NodeName {
             let (rack, name) = text.split_once('/')?;
             Some(Self { rack: rack.parse().ok()?, ..Self::of_server(name) })
         };
-        parse().ok_or_else(|| format!("'{text}' is no pod: RACK/NAME is expected"))
+        parse().ok_or_else(|| format!("'{text}' is not a pod: RACK/NAME is expected"))
     }
 }
 

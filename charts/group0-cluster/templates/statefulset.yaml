@@ -88,7 +88,7 @@ spec:
               value: {{ $.Values.config.api_address | default "0.0.0.0" | quote }}
             - name: GROUP0_CLUSTER_NAME
               value: {{ $.Values.clusterName | default (include "cluster.instance" $) | quote }}
-            # The first seed founds the cluster. The second name resolves to the current addresses
+            # The first seed bootstraps the cluster. The second name resolves to the current addresses
             # of all pods. Neither depends on the number of replicas, so scaling does not change
             # this template.
             - name: GROUP0_SEEDS

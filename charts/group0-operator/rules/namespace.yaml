@@ -26,7 +26,7 @@
 - apiGroups: [""]
   resources: [pods/eviction]
   verbs: [create]
-# To detect lost volumes, and to delete the claims of lost nodes after a recovery.
+# To detect lost volumes, and to delete the PVCs of lost nodes after a recovery.
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [list, watch, delete]
@@ -38,7 +38,7 @@
   resources: [secrets]
   verbs: [get]
 # To store copies of the schema before the point of no return, and to set keys of scylla.yaml in a
-# recovery or a roll.
+# recovery or a rolling restart.
 - apiGroups: [""]
   resources: [configmaps]
   verbs: [create, patch]

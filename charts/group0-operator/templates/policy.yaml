@@ -1,6 +1,6 @@
 {{- /*
-The operator acts with its own rights on whatever a Group0Upgrade names. This policy demands the same
-rights of the author. tests/kubernetes/operator/authors.rs tests it on a real API server, for each field in
+The operator acts with its own permissions on whatever a Group0Upgrade names. This policy demands the same
+permissions of the author. tests/kubernetes/operator/authors.rs tests it on a real API server, for each field in
 spec-fields.yaml beside it.
 
 A check of the authorizer costs 350,000 units. An expression may cost 1,000,000 and the policy
@@ -65,8 +65,8 @@ spec:
       expression: >-
         variables.rollsOut && !variables.spec.?rollout.?enabled.hasValue()
         ? '. That is the default: to decline, set spec.rollout.enabled to false' : ''
-    # An earlier approval of the run covers the roll, too. Each object for group0-node restarts its
-    # pods, so the right to patch its StatefulSets covers a rollout.
+    # An earlier approval of the run covers the rolling restart, too. Each object for group0-node restarts its
+    # pods, so the permission to patch its StatefulSets covers a rollout.
     - name: rolls
       expression: >-
         variables.isScylla && (variables.rollsOut && !variables.rolledOut ||
@@ -134,19 +134,19 @@ spec:
         authorizer.group('apps').resource('statefulsets').namespace(request.namespace)
         .name(variables.sets[{{ $index }}]).check('patch').allowed()
       messageExpression: >-
-        variables.who + 'needs the right to patch the StatefulSet "' +
+        variables.who + 'needs the permission to patch the StatefulSet "' +
         variables.spec.clusterRef.statefulSets[{{ $index }}] + '"' + variables.where + ', because spec.clusterRef.statefulSets names it'
       reason: Forbidden
     {{- end }}
     - expression: size(variables.sets) <= 16
-      message: the policy can check the rights for 16 StatefulSets at most
+      message: the policy can check the permissions for 16 StatefulSets at most
     {{- range $field, $kind := dict "tlsSecretRef" "Secret" "scylla.credentialsSecretRef" "Secret" "scylla.caConfigMapRef" "ConfigMap" }}
     - expression: >-
         !variables.access.?{{ replace "." ".?" $field }}.hasValue() ||
         authorizer.group('').resource('{{ lower $kind }}s').namespace(request.namespace)
         .name(variables.access.{{ $field }}).check('get').allowed()
       messageExpression: >-
-        variables.who + 'needs the right to get the {{ $kind }} "' + variables.access.{{ $field }} + '"' +
+        variables.who + 'needs the permission to get the {{ $kind }} "' + variables.access.{{ $field }} + '"' +
         variables.where + ', because spec.clusterRef.{{ $field }} names it'
       reason: Forbidden
     {{- end }}
@@ -155,21 +155,21 @@ spec:
         variables.spec.?backup.?configMapName == variables.old.?backup.?configMapName ||
         authorizer.group('').resource('configmaps').namespace(request.namespace).check('patch').allowed()
       messageExpression: >-
-        variables.who + 'needs the right to patch ConfigMaps' + variables.where +
+        variables.who + 'needs the permission to patch ConfigMaps' + variables.where +
         ', because spec.backup.configMapName chooses which of them the operator writes'
       reason: Forbidden
     - expression: >-
         !variables.rolls ||
         authorizer.group('').resource('configmaps').namespace(request.namespace).check('patch').allowed()
       messageExpression: >-
-        variables.who + 'needs the right to patch ConfigMaps' + variables.where +
+        variables.who + 'needs the permission to patch ConfigMaps' + variables.where +
         ', because spec.' + variables.rollField + ' changes scylla.yaml' + variables.decline
       reason: Forbidden
     - expression: >-
         !variables.rolls ||
         authorizer.group('').resource('pods').subresource('eviction').namespace(request.namespace).check('create').allowed()
       messageExpression: >-
-        variables.who + 'needs the right to evict pods' + variables.where +
+        variables.who + 'needs the permission to evict pods' + variables.where +
         ', because spec.' + variables.rollField + ' restarts them' + variables.decline
       reason: Forbidden
     - expression: size(variables.approvals) == 0 || variables.mayApprove
@@ -185,7 +185,7 @@ spec:
         variables.mayApprove && object.{{ $annotation }}.value() ==
         variables.spec.?{{ replace "." ".?" $field }}.orValue('') + ' by ' + request.userInfo.username
       messageExpression: >-
-        variables.who + 'may set the annotation group0.dev/{{ $what }}-approval only to an own approval: remove the annotation'
+        variables.who + 'may set the annotation group0.dev/{{ $what }}-approval only to an approval of that user: remove the annotation'
       reason: Forbidden
     {{- end }}
 ---
@@ -204,7 +204,7 @@ spec:
   {{- end }}
 ---
 {{- end }}
-# Kubernetes adds these rights to its role `admin`, which the administrators of a namespace have.
+# Kubernetes adds these permissions to its role `admin`, which the administrators of a namespace have.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,4 +1,4 @@
-# Kubernetes adds these rights to its roles `view` and `edit`.
+# Kubernetes adds these permissions to its roles `view` and `edit`.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -30,11 +30,11 @@ struct TypedRecoveryPlan {
     #[command(flatten)]
     cluster: CheckArguments,
     /// The host ids of the permanently lost nodes, separated by commas, or `none`. Can be given
-    /// several times. A node is permanently lost if its disk or its machine is gone. Without this
+    /// several times. A node is permanently lost if its disk or its server is gone. Without this
     /// option, the command lists the members that do not answer.
     #[arg(long, visible_alias = "confirm-dead", value_name = "HOST_ID")]
     lost: Vec<Lost>,
-    /// If no survivor's view can be read: you vouch that `nodetool status` on every survivor shows the
+    /// If no survivor's view can be read: you confirm that `nodetool status` on every survivor shows the
     /// lost nodes down. If one of them lives, the plan splits the cluster.
     #[arg(long)]
     assume_down: bool,

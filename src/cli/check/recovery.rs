@@ -94,10 +94,11 @@ fn planned(
     });
 
     // The user saves this text as the evidence of the loss, so it leaves nothing out.
-    let Folded { mut sections, lists } = folded(sections, "The end of this plan lists all.");
+    let Folded { mut sections, lists } =
+        folded(sections, "The end of this plan has the full list.");
     if !lists.is_empty() {
         sections.insert(0, text::summary(plan));
-        sections.push(Section::text("The whole lists follow."));
+        sections.push(Section::text("The full lists follow."));
         sections.extend(lists);
     }
 

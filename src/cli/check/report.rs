@@ -153,7 +153,7 @@ impl CheckReport {
         }
         // The summary names a single jump.
         if self.route.len() > 1 {
-            let _ = writeln!(text, "\nThe route to {USUAL_END}:");
+            let _ = writeln!(text, "\nThe upgrade path to {USUAL_END}:");
             text.extend(
                 self.route
                     .iter()
@@ -163,7 +163,7 @@ impl CheckReport {
             text.extend(
                 self.route_command
                     .iter()
-                    .map(|it| format!("The plan of the first jump:\n  {it}\n")),
+                    .map(|it| format!("The plan of the first version upgrade:\n  {it}\n")),
             );
         }
         if let Some(command) = &self.command {
@@ -186,7 +186,7 @@ impl CheckReport {
             );
             text += &paragraph(
                 "Afterwards, run this check again. Do not add, replace or remove nodes until one \
-                 minute after the last node has moved its topology to Raft.",
+                 minute after the last node has upgraded its topology to Raft.",
             );
         }
         text

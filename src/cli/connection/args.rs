@@ -32,7 +32,7 @@ pub struct CheckArguments {
     /// a password has no TLS. Your ~/.ssh/config, agent, jump hosts and known hosts apply.
     #[arg(long, conflicts_with_all = ["namespace", "from"])]
     pub ssh: bool,
-    /// The user on the machines, as for ssh -l.
+    /// The user on the servers, as for ssh -l.
     #[arg(long, value_name = "USER", requires = "ssh")]
     pub ssh_user: Option<String>,
     /// The settings of ssh in place of ~/.ssh/config, as for ssh -F.
@@ -51,7 +51,7 @@ pub struct CheckArguments {
     /// A Kubernetes group to act as. Can be given several times.
     #[arg(long = "as-group", value_name = "GROUP", requires = "as_user")]
     pub as_groups: Vec<String>,
-    /// The settings of cqlsh, for the login, the certificates and the port. Other options win.
+    /// The settings of cqlsh, for the credentials, the certificates and the port. Other options win.
     /// ~/.cassandra/cqlshrc is tried if no node can be read without it, and its hostname is in --hosts.
     #[arg(long, value_name = "FILE")]
     pub cqlshrc: Option<PathBuf>,
@@ -102,7 +102,7 @@ pub struct CheckArguments {
     /// user data.
     #[arg(long, value_name = "FILE")]
     pub save: Option<PathBuf>,
-    /// Judge the facts in a file of --save, instead of a cluster.
+    /// Read the facts from a file that --save has written, instead of from a cluster.
     #[arg(long, value_name = "FILE", conflicts_with = "save")]
     pub from: Option<PathBuf>,
     /// The format of the output.

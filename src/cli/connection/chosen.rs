@@ -70,7 +70,7 @@ pub(crate) fn in_place(
         0 => {
             let racks = Vec::from_iter(members.iter().map(path).collect::<BTreeSet<_>>());
             Err(format!(
-                "no node is in that place; the data centres and racks are {}",
+                "no node is in that rack or data centre; the data centres and racks are {}",
                 listed(&racks)
             ))
         }

@@ -75,7 +75,9 @@ fn parse(path: &Path) -> Result<Ini, Error> {
     file.set_inline_comment_symbols(Some(&[]));
     // The parser's own message would show the line, which may have a password.
     let parsed = file.read(read_text(path)?);
-    parsed.map_err(|_| unreadable(path, "it is no file of [sections] with key = value lines"))?;
+    parsed.map_err(|_| {
+        unreadable(path, "it is not an INI file with [sections] and key = value lines")
+    })?;
     Ok(file)
 }
 

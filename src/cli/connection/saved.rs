@@ -147,7 +147,10 @@ pub(super) fn read(path: &Path) -> Result<Vec<ClusterReading>, Error> {
     let bytes = bytes.map_err(|error| unreadable(path, &format!("cannot be read: {error}")))?;
     let wrong = |why: &dyn std::fmt::Display| {
         let why = crate::text::shortened(&crate::text::printable(&why.to_string()), 200);
-        unreadable(path, &format!("is no complete file of --save ({why}); save the facts again"))
+        unreadable(
+            path,
+            &format!("is not a complete file from --save ({why}); save the facts again"),
+        )
     };
     let (text, _) = decode(&bytes).map_err(|why| wrong(&why))?;
     let head: File<serde::de::IgnoredAny> = serde_json::from_str(&text).map_err(|it| wrong(&it))?;

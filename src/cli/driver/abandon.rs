@@ -31,8 +31,8 @@ pub(in crate::cli) async fn abandon(
         return Ok(Outcome::OtherRun.with_code(STOPPED.exit_code));
     }
 
-    let effect =
-        "Every node stays as it is. No later run knows of its halt, or of the work that it owes.";
+    let effect = "Every node stays as it is. Later runs will not know of its halt, or of its \
+         unfinished work.";
     let entries =
         [run.progress].into_iter().chain(run.halt).chain([effect.into()]).map(Entry::Item);
     console.show_plan(vec![Section::new(format!("Abandon {}.", run.what), entries)]);
@@ -46,7 +46,7 @@ pub(in crate::cli) async fn abandon(
 
     journal_store.write(&journal).await.map_err(|failure| Error::mistake(failure.reason()))?;
     journal_store.confirm().await.map_err(|_| {
-        Error::mistake("the machines have not taken the record; see `health --ssh`")
+        Error::mistake("the servers have not stored the state file; see `health --ssh`")
     })?;
 
     console.events.say("The run is abandoned.");

@@ -76,7 +76,7 @@ impl Console {
 
     pub fn refuse(&self, has_begun: bool, reasons: Vec<Entry>) {
         let title = if has_begun {
-            "The run has stopped. Resolve this, and the same command goes on:"
+            "The run has stopped. Resolve this, and run the same command again:"
         } else {
             "This forbids the plan, so it was not begun:"
         };
@@ -84,7 +84,7 @@ impl Console {
     }
 
     pub fn yield_to(&self, other_run: String) {
-        self.end_with("This run ends because of another:", vec![Entry::Item(other_run)]);
+        self.end_with("This run ends because of another run:", vec![Entry::Item(other_run)]);
     }
 
     fn end_with(&self, title: &str, reasons: Vec<Entry>) {
@@ -143,7 +143,7 @@ fn as_text(event: &Event) -> String {
         Event::Plan { lines, .. } => terminal::plan(lines, "", text_width()),
         Event::Refused { text, .. } => text.clone(),
         Event::Result(_) => String::new(),
-        Event::Question { text } => format!("\n{text} Type yes to go on: "),
+        Event::Question { text } => format!("\n{text} Type yes to continue: "),
         Event::Node { node, state, done, total, .. } => {
             timed(&format!("{node}: {} ({done} of {total} done)", state.name()), &[])
         }
@@ -160,7 +160,7 @@ fn pace(last_advance: Timestamp, expected_end: Option<Timestamp>, now: Timestamp
 
     let advances = now.duration_since(last_advance) < STANDS_STILL_AFTER;
     let Some(end) = expected_end.filter(|end| advances && *end > now) else {
-        return format!("last advance {} ago", span(last_advance, now));
+        return format!("last progress {} ago", span(last_advance, now));
     };
 
     match end.duration_since(now).as_secs() {
@@ -183,9 +183,9 @@ fn only_a_step_that_advances_says_how_long_it_will_take() {
     let at = |second| Timestamp::from_second(second).unwrap();
 
     for (last_advance, end, text) in [
-        (95, None, "last advance 5 s ago"),
-        (95, Some(99), "last advance 5 s ago"),
-        (30, Some(400), "last advance 1 min 10 s ago"),
+        (95, None, "last progress 5 s ago"),
+        (95, Some(99), "last progress 5 s ago"),
+        (30, Some(400), "last progress 1 min 10 s ago"),
         (95, Some(130), "less than a minute left"),
         (95, Some(390), "about 5 min left"),
         (95, Some(3690), "about 1 h 0 min left"),

@@ -45,15 +45,16 @@ pub(in crate::cli) async fn confirm(
     if place == Place::Computer || stored.had_hooks() {
         let reason = format!(
             "With --restart or --stop, commands run on the user's computer. So this run does not \
-             take {options} from the stored one, which a machine can change. {remedy}"
+             take {options} from the stored one, which root on a server can change. {remedy}"
         );
         console.refuse(false, vec![Entry::Item(reason)]);
         return Err(FORBIDDEN);
     }
     if console.is_confirmed && !request.is_dry_run {
         let reason = format!(
-            "This run would take {options} from the stored one, which a machine can change, and \
-             --yes does not confirm that. {remedy} Or leave --yes out, and read the stored text."
+            "This run would take {options} from the stored one, which root on a server can change, \
+             and --yes does not confirm that. {remedy} Or leave --yes out, and read the stored \
+             text."
         );
         console.refuse(false, vec![Entry::Item(reason)]);
         return Err(NOT_CONFIRMED);
@@ -63,7 +64,7 @@ pub(in crate::cli) async fn confirm(
     if request.is_dry_run {
         return Ok(());
     }
-    if !console.asks("May this run as root on each machine?").await {
+    if !console.asks("May this run as root on each server?").await {
         console.events.show(vec![Section::new(format!("Not confirmed. {remedy}"), [])]);
         return Err(NOT_CONFIRMED);
     }
@@ -74,7 +75,7 @@ pub(in crate::cli) async fn confirm(
 
 fn listing(command: &Command) -> Section {
     let title = format!(
-        "The stored run has this {}. Root on any machine can have written it, so read it all:",
+        "The stored run has this {}. Root on any server can have written it, so read it all:",
         command.option
     );
     let text = command.script.as_ref().unwrap_or(&command.line);

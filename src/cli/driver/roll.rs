@@ -85,7 +85,7 @@ fn show_turn(events: &Events, roll: &Roll, turn: &Turn, former: TurnStage) {
     let was_restarted = matches!(former, TurnStage::Done | TurnStage::Restarting);
     let is_due = matches!(turn.stage, TurnStage::Waiting | TurnStage::Prepared);
     if was_restarted && is_due && !turn.is_retried {
-        events.say(format!("{} no longer has the change, so it needs another turn.", turn.node));
+        events.say(format!("{} no longer has the change, so it must restart again.", turn.node));
     }
 
     if turn.stage == TurnStage::Done
@@ -110,10 +110,10 @@ const fn interruption(run: &Maintenance) -> &'static str {
         "Interrupted before system_auth was repaired, so logins may fail. Run the same command \
          again now."
     } else if run.moving_at.is_some() {
-        "Interrupted. The move to Raft goes on by itself, and has no rollback. Restart, add and \
-         remove no node until the same command has finished."
+        "Interrupted. The upgrade to Raft continues by itself, and has no rollback. Restart, add \
+         and remove no node until the same command has finished."
     } else {
-        "Interrupted. No further node stops. To go on, run the same command again."
+        "Interrupted. No further node stops. To continue, run the same command again."
     }
 }
 
@@ -145,7 +145,7 @@ impl Procedure for Rolling {
         console: &mut Console,
     ) -> Result<Option<End>, Error> {
         let Some(run) = plan.journal.maintenance.as_deref() else {
-            return Err(Error::failure("the journal has no roll"));
+            return Err(Error::failure("the journal has no rolling restart"));
         };
         let now = platform.now();
 
@@ -293,7 +293,7 @@ impl Rolling {
     ) -> Result<Option<End>, Error> {
         console.events.say(consequence);
         if !console.asks("Upgrade the last node?").await {
-            let text = "The last node keeps its release. To go on, run the same command again.";
+            let text = "The last node keeps its release. To continue, run the same command again.";
             self.summarize(&console.events, journal, text);
             return Ok(Some(NOT_CONFIRMED));
         }
@@ -360,7 +360,10 @@ impl Rolling {
             && let Some(minutes @ 2..) = roll.time_left(now).map(|left| left.as_mins())
         {
             let hours = if minutes < 60 { String::new() } else { format!("{} h ", minutes / 60) };
-            events.say(format!("About {hours}{} min are left of this roll.", minutes % 60));
+            events.say(format!(
+                "About {hours}{} min are left of this rolling restart.",
+                minutes % 60
+            ));
         }
 
         self.shown = Some(present);
@@ -426,7 +429,8 @@ impl Rolling {
         let usual = match blockers.first()? {
             Blocker::TopologySettling { .. } => {
                 self.held_since = None;
-                let text = "The move to Raft has ended. The cluster now rests for a minute.";
+                let text = "The upgrade to Raft has ended. The run now waits a minute for the \
+                            cluster to settle.";
                 self.waits.say_once(&console.events, text.into());
                 return None;
             }

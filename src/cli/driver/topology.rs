@@ -39,7 +39,7 @@ impl Procedure for TopologyUpgrade {
             plan.report.blockers.first()
         {
             console.show_plan(vec![Section::new(profile(Dialect::ScyllaDb).after_approval, [])]);
-            if !console.confirms("Move the topology now?").await {
+            if !console.confirms("Upgrade the topology to Raft now?").await {
                 return Ok(Some(NOT_CONFIRMED));
             }
 
@@ -50,7 +50,7 @@ impl Procedure for TopologyUpgrade {
         let waited = self.waits.show(&console.events, plan, platform.now());
         if waited >= GIVE_UP_AFTER && plan.journal.point_of_no_return_at.is_none() {
             let text =
-                "Nothing was changed. `group0-operator check` lists all that the move needs.";
+                "Nothing was changed. `group0-operator check` lists all that the upgrade needs.";
             console.events.say(text);
             return Ok(Some(FORBIDDEN));
         }

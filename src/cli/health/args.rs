@@ -21,9 +21,10 @@ use std::time::Duration;
 pub(crate) const HEALTH_EXIT_CODES: &str =
     "Exit code: 0 if there is no problem, 1 if there is one, 2 if the command cannot tell.";
 
-pub(crate) const STOP_CHECK_EXIT_CODES: &str = "Exit code: 0 for yes, 1 for no, 2 for wrong arguments. \
-                                          Unknown is no.\n\nA yes is no lock: another node can \
-                                          fail, or somebody else can stop one, a moment later.";
+pub(crate) const STOP_CHECK_EXIT_CODES: &str = "Exit code: 0 for yes, 1 for no, 2 for wrong \
+                                          arguments. Unknown is no.\n\nA yes locks nothing: \
+                                          another node can fail, or somebody else can stop one, a \
+                                          moment later.";
 
 /// Arguments of `health`.
 #[derive(Args, Debug)]
@@ -82,7 +83,7 @@ pub(crate) struct Stop {
     /// All nodes of this data centre.
     #[arg(long, value_name = "NAME")]
     pub data_center: Option<String>,
-    /// The code of a finding of these nodes whose remedy is this very restart. Voters and replicas still count.
+    /// The code of a finding of these nodes that this restart fixes. Voters and replicas still count.
     #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code)]
     pub allow: Vec<Code>,
     #[command(flatten)]

@@ -101,8 +101,8 @@ impl<'a> Judged<'a> {
                 "First try to start the nodes that are down. If they are permanently lost, this \
                  shows the recovery and its loss, and changes nothing:"
             } else {
-                "If you give up the nodes that are down, this shows the recovery and its loss, and \
-                 changes nothing:"
+                "If you declare the nodes that are down lost, this shows the recovery and its \
+                 loss, and changes nothing:"
             };
             return Some((text, commands::recovery(&survivors, &dead, false) + " --dry-run"));
         }
@@ -110,7 +110,7 @@ impl<'a> Judged<'a> {
             && self.status() == Status::Healthy
             && self.counted().any(|it| it.code.is_ended_by_upgrade());
         is_due.then(|| {
-            ("This shows the plan of the move to Raft, and asks first:", commands::upgrade())
+            ("This shows the plan of the upgrade to Raft, and asks first:", commands::upgrade())
         })
     }
 

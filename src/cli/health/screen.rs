@@ -175,7 +175,7 @@ fn voters(voters: &VoterCount) -> String {
     let mut text = format!("{} of {} take part", voters.up, voters.total);
     let _ = match voters.may_fail {
         _ if voters.unknown > 0 && !voters.is_lost => write!(text, "; unknown: {}", voters.unknown),
-        None => write!(text, ", which is no majority"),
+        None => write!(text, ", which is not a majority"),
         Some(0) => write!(text, "; one more failure ends the majority"),
         Some(count) => write!(text, "; the majority survives the loss of {count}"),
     };

@@ -45,7 +45,7 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
             Request::Retry,
             "retry",
             if status.blocked_by == "ChangeReverted" {
-                "stop the other writer, then go on"
+                "stop the other writer, then continue"
             } else {
                 "begin again"
             },
@@ -79,7 +79,7 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
     let guard = change::refusing(reason).filter(|guard| change::guards().contains(guard));
     advice.extend(guard.map(|guard| {
         let arguments = command(object, &format!("override {guard}"));
-        let text = "fix the cause, or override the guard for a limited time";
+        let text = "fix the cause, or override the preflight check for a limited time";
         offer(text, format!("{arguments} --for 1h --reason \"…\""))
     }));
     let is_behind = status.observed_generation < object.metadata.generation.unwrap_or_default();
@@ -88,7 +88,7 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
             let text = "wait until the operator has reconciled the last change of spec";
             Advice { text: text.into(), command: None }
         } else if reason == "DryRun" && requires_action(&status) {
-            offer("the cluster needs a person", command(object, "health"))
+            offer("the cluster needs manual intervention", command(object, "health"))
         } else {
             instead_of_waiting(object, &status, ends, now).unwrap_or_else(|| wait(ends, reason))
         });
@@ -195,9 +195,7 @@ fn instead_of_waiting(
 
 fn wait(ends: Ends, reason: &str) -> Advice {
     let text = match ends {
-        Ends::ByDecision | Ends::ByRepair => {
-            "a person has to act: follow the instructions in the reason for the wait"
-        }
+        Ends::ByDecision | Ends::ByRepair => "follow the instructions in the reason for the wait",
         Ends::AsSpecified if reason == "RecoveryAwaitsAuditWrites" => {
             "wait until the time that the reason states, or restart the nodes at the cost that it names"
         }
@@ -243,7 +241,7 @@ fn losses(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
                  declare that node lost"
             )
         } else if object.status.iter().flat_map(unsafe_to_start).any(|id| *id == host.host_id) {
-            format!("a start of {name} can bring deleted rows back, so declare it lost")
+            format!("starting {name} can bring deleted rows back, so declare it lost")
         } else {
             format!("start {name} again, or declare it lost if it can never return")
         };

@@ -29,7 +29,7 @@ const EXIT_CODES: &str = "Exit code:
   0  done, or nothing had to be changed
   1  something failed, such as a request to the API server
   2  the arguments are wrong
-  3  the command makes no sense now, or was not confirmed; nothing was changed";
+  3  the command does not apply now, or was not confirmed; nothing was changed";
 
 /// Follow and steer the upgrades of group0 in a Kubernetes cluster.
 #[derive(Parser, Debug)]
@@ -73,7 +73,7 @@ pub enum PluginCommand {
     Plan(Target),
     /// Approve the run before its point of no return, or the plan of a recovery.
     Approve(ApproveArguments),
-    /// Stop before the next action. The operator goes on watching.
+    /// Stop before the next action. The operator keeps watching.
     Pause(ChangeArguments),
     /// Continue a paused upgrade.
     Resume(ChangeArguments),
@@ -91,7 +91,7 @@ pub enum PluginCommand {
     ConfirmDead(ConfirmDeadArguments),
     /// Withdraw the declaration that a host is permanently lost.
     ConfirmAlive(ConfirmAliveArguments),
-    /// Let a run continue for some time although a guard refuses.
+    /// Let a run continue for some time although a preflight check fails.
     Override(OverrideArguments),
     /// Check whether a cluster is ready: for its upgrade, or for ScyllaDB its next release.
     Check(CheckTarget),
@@ -101,7 +101,7 @@ pub enum PluginCommand {
     OkToStop(StopTarget),
     /// Say whether a host may be removed from its cluster now.
     OkToRemove(RemoveTarget),
-    /// Explain a reason, a guard or a class of stalls with the pages of the manual.
+    /// Explain a reason, a preflight check or a class of stalls with the pages of the manual.
     Explain(ExplainArguments),
     /// Write an archive for a bug report: the cluster's objects and logs, filtered.
     Report(ReportArguments),
@@ -157,7 +157,7 @@ pub struct ChangeArguments {
 #[derive(Args, Debug)]
 #[command(after_help = "Exit code:
   0  the cluster is recovered, or has its majority
-  1  a request or a step has failed, or the cluster is not whole at the end
+  1  a request or a step has failed, or the cluster is not fully restored at the end
   2  the arguments are wrong
   3  the recovery is refused, was not confirmed, or waits for a command of yours")]
 #[command(mut_arg("yes", |yes| yes.requires("lost")), mut_arg("confirm", |name| name.requires("lost")))]
@@ -179,11 +179,11 @@ pub struct RecoverArguments {
     /// Only show the plan, or what forbids it. This stores nothing, and needs no operator.
     #[arg(long)]
     pub(super) dry_run: bool,
-    /// Go on in spite of a risk that a refusal has named.
+    /// Continue despite a risk that a refusal has named.
     #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = risks())]
     pub(super) accept: Vec<String>,
     /// Let the survivors rejoin with this release, whose image you have committed. ScyllaDB does not
-    /// document this way, so it needs --accept undocumented.
+    /// document this procedure, so it needs --accept undocumented.
     #[arg(long, value_name = "RELEASE")]
     pub(super) to: Option<crate::stored::request::Target>,
     /// A Secret with the keys username and password of a superuser.
@@ -212,7 +212,7 @@ Exit code:
 pub struct DecommissionArguments {
     /// The pod. It must be the last one of its StatefulSet that has a member.
     pub(super) pod: String,
-    /// The Group0Upgrade with the login and the certificates, if the namespace has several.
+    /// The Group0Upgrade with the credentials and the certificates, if the namespace has several.
     #[arg(long, value_name = "NAME")]
     pub(super) upgrade: Option<String>,
     /// Only check whether the node may leave.
@@ -262,7 +262,7 @@ pub struct ConfirmAliveArguments {
 /// Arguments of `override`.
 #[derive(Args, Debug)]
 pub struct OverrideArguments {
-    /// The guard.
+    /// The preflight check.
     pub guard: String,
     /// The upgrade, and whether to change it.
     #[command(flatten)]
@@ -270,7 +270,7 @@ pub struct OverrideArguments {
     /// How long the override is valid, such as 30m or 2h.
     #[arg(long = "for", value_name = "DURATION", value_parser = duration)]
     pub valid_for: Duration,
-    /// Why the upgrade may continue although the guard refuses.
+    /// Why the upgrade may continue although the preflight check fails.
     #[arg(long, value_name = "TEXT", value_parser = reason)]
     pub reason: String,
 }
@@ -296,7 +296,7 @@ pub struct HealthTarget {
     /// Also write the facts to this file. It has no password, no key and no user data.
     #[arg(long, value_name = "FILE")]
     pub(super) save: Option<PathBuf>,
-    /// Judge the facts in a file of --save, instead of a cluster.
+    /// Read the facts from a file that --save has written, instead of from a cluster.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["save", "name"])]
     pub(super) from: Option<PathBuf>,
     /// The format of the output.
@@ -327,7 +327,7 @@ pub struct RemoveTarget {
 /// The cluster of a question, and the format of its answer.
 #[derive(Args, Debug)]
 pub(super) struct StopCheckTarget {
-    /// The Group0Upgrade with the login and the certificates, if the namespace has several.
+    /// The Group0Upgrade with the credentials and the certificates, if the namespace has several.
     #[arg(long, value_name = "NAME")]
     pub upgrade: Option<String>,
     /// The format of the output.
@@ -338,7 +338,7 @@ pub(super) struct StopCheckTarget {
 /// Arguments of `explain`.
 #[derive(Args, Debug)]
 pub struct ExplainArguments {
-    /// A command, a finding, a reason, a guard, a stall class, a recovery step or a page of the manual. If omitted, all
+    /// A command, a finding, a reason, a preflight check, a stall class, a recovery step or a page of the manual. If omitted, all
     /// topics are listed.
     pub topic: Option<String>,
     /// The software of the nodes, for a topic that means different things for each.

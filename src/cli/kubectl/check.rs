@@ -108,15 +108,15 @@ pub fn of_guards(object: &Group0Upgrade, now: Timestamp, width: usize) -> (u8, S
             (2, "no operator has reconciled this upgrade yet, so readiness is unknown")
         }
         _ if change::lacks_quorum(&status) => (1, "group 0 has no quorum, so schema changes fail"),
-        Phase::Complete => (0, "the upgrade is complete, so no guard is checked any more"),
-        _ if is_refused => (1, "a guard refuses"),
-        Phase::Preflight => (1, "not every guard has passed yet"),
+        Phase::Complete => (0, "the upgrade is complete, so no preflight check runs any more"),
+        _ if is_refused => (1, "a preflight check fails"),
+        Phase::Preflight => (1, "not every preflight check has passed yet"),
         Phase::Pending | Phase::Paused | Phase::Cancelling | Phase::Cancelled | Phase::Failed
             if !has_passed =>
         {
-            (2, "the guards are not checked in this phase, so readiness is unknown")
+            (2, "the preflight checks do not run in this phase, so readiness is unknown")
         }
-        _ => (0, "every guard that was checked has passed"),
+        _ => (0, "every preflight check that ran has passed"),
     };
     let mut text = format!("{}: {verdict} (phase {})\n", object.name_any(), status.phase);
     if !status.blocked_by.is_empty() {

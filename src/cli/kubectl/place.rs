@@ -145,8 +145,8 @@ impl Cluster {
         let object = status.details.as_ref().map(|details| details.name.as_str());
         match (status.code, object.filter(|name| !name.is_empty())) {
             (401, _) => Error::outage(format!(
-                "the API server {} does not accept your login: log in again, or choose another \
-                 context with --context",
+                "the API server {} does not accept your credentials: log in again, or choose \
+                 another context with --context",
                 self.server
             )),
             (403, _) => Error::failure(format!(

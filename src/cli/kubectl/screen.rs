@@ -71,7 +71,7 @@ pub fn text(view: &View, now: Timestamp, layout: Layout) -> String {
         let evidence = if is_repeated { String::new() } else { format!(": {evidence}") };
         text += &field("stalled", &format!("{class}{evidence}"), layout);
     } else if let Some(at) = view.stalls_at {
-        text += &field("stalls", &format!("in {}, if nothing moves", span(now, at)), layout);
+        text += &field("stalls", &format!("in {}, if there is no progress", span(now, at)), layout);
     }
     if let Some(result) = &view.result {
         text += &field("result", result, layout);

@@ -41,7 +41,7 @@ fn a_rolling_restart_shows_its_progress_and_an_estimate() {
         progress   [########----------------] 1 of 3 nodes have the Raft flag, all in about 1 min 10 s
 
         waits for  PodNotReady (db-1): db-1 is not ready: its container has not started
-        stalls     in 1 min 48 s, if nothing moves
+        stalls     in 1 min 48 s, if there is no progress
         to do      nothing, unless the reason asks for it: the wait usually ends by itself
                    see the manual: kubectl group0 explain PodNotReady
 
@@ -60,7 +60,7 @@ fn a_wait_for_approval_shows_the_command() {
     let status = json!({
         "observedGeneration": 1, "phase": "Preflight", "progress": "0/3", "runID": "r",
         "step": "waiting: AwaitingApproval", "blockedBy": "AwaitingApproval",
-        "message": "every node is ready to move the topology to Raft",
+        "message": "every node is ready to upgrade the topology to Raft",
         "lastProgressAt": "2026-07-01T11:00:00Z", "conditions": [condition],
     });
     shows(
@@ -71,7 +71,7 @@ fn a_wait_for_approval_shows_the_command() {
             cluster    ScyllaDB, StatefulSets a, b
             progress   [------------------------] 0 of 3 nodes report that they are on Raft
 
-            waits for  AwaitingApproval: every node is ready to move the topology to Raft
+            waits for  AwaitingApproval: every node is ready to upgrade the topology to Raft
             to do      review and approve the plan: kubectl group0 approve -n default demo
                        see the manual: kubectl group0 explain AwaitingApproval --dialect scylladb
         "]],

@@ -48,7 +48,7 @@ pub fn set(arguments: &SetArguments) -> Result<(), Error> {
 fn edit(text: &str, field: &str, value: &str) -> Result<String, &'static str> {
     let document = validate::without_end_marker(text);
     let edited = settings::edited(document, &format!("spec.{field}"), Some(value))
-        .map_err(|_| "the value is no plain YAML, or the file has a form that needs an editor")?;
+        .map_err(|_| "the value is not plain YAML, or the file has a form that needs an editor")?;
 
     Ok(edited + &text[document.len()..])
 }

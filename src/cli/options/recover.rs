@@ -19,9 +19,10 @@ pub(in crate::cli) const UNDOCUMENTED: &str = "undocumented";
 /// Arguments of `recover`.
 #[derive(Args, Debug)]
 #[command(override_usage = "group0-operator recover [OPTIONS] --hosts <HOST>")]
-#[command(about = None, long_about = None, mut_args = on_servers, after_help = "After a kill, run the same command again.\n\n\
-    Exit code: 0 if the cluster is recovered, or with --dry-run has a plan, 1 if no recovery is needed, 2 if a safety check refuses \
-    it, a step has failed or the cluster is not whole at the end, 3 if the plan was not confirmed.")]
+#[command(about = None, long_about = None, mut_args = on_servers, after_help = "After a kill, run \
+    the same command again.\n\nExit code: 0 if the cluster is recovered, or with --dry-run has a \
+    plan, 1 if no recovery is needed, 2 if a safety check refuses it, a step has failed or the \
+    cluster is not fully restored at the end, 3 if the plan was not confirmed.")]
 pub struct RecoverArguments {
     /// The host ids of the permanently lost nodes, separated by commas. Without this option, the
     /// command lists the members that do not answer.
@@ -42,7 +43,7 @@ pub struct RecoverArguments {
     /// Do not ask. With this you confirm that every lost node is off, and stays off.
     #[arg(short, long)]
     pub(crate) yes: bool,
-    /// If no survivor's view can be read: you vouch that `nodetool status` on every survivor shows the
+    /// If no survivor's view can be read: you confirm that `nodetool status` on every survivor shows the
     /// lost nodes down. If one of them lives, the recovery splits the cluster. --yes does not imply this.
     #[arg(long)]
     pub(crate) assume_down: bool,
@@ -62,11 +63,11 @@ pub struct RecoverArguments {
     /// Begin a failed replacement again. Its message gives the number, which works once.
     #[arg(long, value_name = "NUMBER", overrides_with = "retry")]
     pub(crate) retry: Option<u32>,
-    /// Go on in spite of a risk that a refusal has named.
+    /// Continue despite a risk that a refusal has named.
     #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = risks())]
     pub(crate) accept: Vec<String>,
     /// Let the survivors rejoin with this release, such as 2026.1. That recovers 2025.1 with tablets.
-    /// ScyllaDB does not document this way, so it needs --accept undocumented.
+    /// ScyllaDB does not document this procedure, so it needs --accept undocumented.
     #[arg(long, value_name = "RELEASE")]
     pub(crate) to: Option<Target>,
     /// Installs $RELEASE, as in `upgrade`: apt, dnf, a command, or a local script as @FILE. It may run
@@ -127,7 +128,7 @@ impl FromStr for Lost {
             return Ok(Self::default());
         }
         let ids = text.split(',').map(str::trim).filter(|id| !id.is_empty());
-        let ids = ids.map(|id| id.parse().map_err(|_| format!("'{id}' is no host id")));
+        let ids = ids.map(|id| id.parse().map_err(|_| format!("'{id}' is not a host id")));
         ids.collect::<Result<_, _>>().map(Self)
     }
 }

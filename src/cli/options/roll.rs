@@ -45,7 +45,7 @@ pub struct RollArguments {
     /// Removes a key from scylla.yaml. Can be given several times.
     #[arg(long, value_name = "KEY", value_parser = key, conflicts_with_all = OF_THE_JOURNAL)]
     pub(crate) unset: Vec<String>,
-    /// The code of a finding of these nodes whose remedy is this very restart. Voters and replicas still count.
+    /// The code of a finding of these nodes that this restart fixes. Voters and replicas still count.
     #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code)]
     pub(crate) allow: Vec<Code>,
     #[command(flatten)]
@@ -64,7 +64,7 @@ pub(in crate::cli) struct Options {
     /// Do not ask.
     #[arg(short, long)]
     pub yes: bool,
-    /// Undo an unfinished upgrade, or the settings of the last roll. A failed node goes first, also if it is down.
+    /// Undo an unfinished upgrade, or the settings of the last rolling restart. A failed node goes first, also if it is down.
     #[arg(long, group = "direction", conflicts_with_all = ["stop_after", "stop_before_last", "check", "from"])]
     pub rollback: bool,
     /// Continue the unfinished run, even if another person began it.
@@ -73,7 +73,7 @@ pub(in crate::cli) struct Options {
     /// End the unfinished run, and leave every node as it is.
     #[arg(long, conflicts_with_all = ["rollback", "resume", "prepare", "from"])]
     pub abandon: bool,
-    /// Runs as root on each machine, while its node still serves. It must not stop the node, needs no drain, and may run
+    /// Runs as root on each server, while its node still serves. It must not stop the node, needs no drain, and may run
     /// again after a kill. With --restart or --stop, it runs here, and gets $NODE. @FILE sends a local script.
     #[arg(long, value_name = "COMMAND", value_parser = command)]
     pub prepare: Option<String>,
@@ -83,7 +83,7 @@ pub(in crate::cli) struct Options {
     /// Stop no further node after this time, such as 2027-03-01T05:30+01:00, or 4h from now.
     #[arg(long, value_name = "TIME", value_parser = moment)]
     until: Option<Timestamp>,
-    /// End after so many restarts, counted from the run's first command. A later command goes on, or rolls back.
+    /// End after so many restarts, counted from the run's first command. A later command continues, or rolls back.
     #[arg(long, value_name = "COUNT")]
     stop_after: Option<NonZeroUsize>,
     /// End the run before the last node gets the change.
@@ -98,7 +98,7 @@ pub(in crate::cli) struct Options {
     /// Runs here with $NODE: once before the first change, and after each node's return. A failure halts the run.
     #[arg(long, value_name = "COMMAND", value_parser = command)]
     check: Option<String>,
-    /// Go on in spite of a risk that a refusal or a halt has named. Can be given several times.
+    /// Continue despite a risk that a refusal or a halt has named. Can be given several times.
     /// `urgent` drops --pause and --watch, and keeps the quorums.
     #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = risks())]
     accept: Vec<Risk>,
@@ -109,10 +109,10 @@ pub(in crate::cli) struct Options {
     /// A node must be back for this time before the next one stops. The default is 0, and 2m for a new release.
     #[arg(long, value_name = "DURATION", value_parser = time)]
     pause: Option<Duration>,
-    /// A node whose install or start has not advanced for this time has failed.
+    /// A node whose install or start has made no progress for this time has failed.
     #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = seconds)]
     return_within: Duration,
-    /// The file that keeps the progress of `roll` and `upgrade`. With --ssh, the machines keep it, too.
+    /// The file that keeps the progress of `roll` and `upgrade`. With --ssh, the servers keep it, too.
     #[arg(long, value_name = "FILE", default_value = "group0-roll.json")]
     pub journal: PathBuf,
     #[command(flatten)]

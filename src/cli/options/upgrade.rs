@@ -17,17 +17,17 @@ use clap::{Arg, Args, Command};
 #[command(override_usage = "group0-operator upgrade [OPTIONS] --hosts <HOST> --ssh")]
 #[command(about = None, long_about = None, mut_args = beside_only_topology, after_help = AFTER_HELP)]
 pub struct UpgradeArguments {
-    /// Go on to this release, such as 2026.2 or 2026.2.5.
+    /// Upgrade to this release, such as 2026.2 or 2026.2.5.
     #[arg(long, value_name = "RELEASE", group = "direction", conflicts_with_all = OF_THE_JOURNAL)]
     pub(crate) to: Option<Target>,
-    /// Installs $RELEASE: apt, dnf, a command, or a local script as @FILE. It runs as root on each machine, while
+    /// Installs $RELEASE: apt, dnf, a command, or a local script as @FILE. It runs as root on each server, while
     /// its node is stopped. With --stop, it runs here, and gets $NODE.
     #[arg(long, value_name = "COMMAND", requires = "direction", value_parser = command)]
     pub(crate) install: Option<String>,
     /// Only install the release, and leave the topology on gossip. 2026.1 is the last release that allows this.
     #[arg(long, requires = "to", conflicts_with_all = OF_THE_JOURNAL)]
     postpone_move: bool,
-    /// Only move the topology to Raft. That restarts no node, and needs no sudo. The default of --journal is then
+    /// Only upgrade the topology to Raft. That restarts no node, and needs no sudo. The default of --journal is then
     /// group0-move.json.
     #[arg(long)]
     pub(crate) only_topology: bool,
@@ -51,7 +51,7 @@ impl UpgradeArguments {
             return Err(Error::mistake("--prepare runs before an install, so it needs --to"));
         } else if let Some(to) = self.to.filter(|it| self.postpone_move && !it.starts_on_gossip()) {
             return Err(Error::mistake(format!(
-                "a node of {to} starts only after the move to Raft; leave --postpone-move out"
+                "a node of {to} starts only after the upgrade to Raft; leave --postpone-move out"
             )));
         }
         let changes = Changes { install: self.install.clone(), ..Changes::default() };

@@ -52,7 +52,7 @@ pub(in crate::cli) fn risks() -> impl TypedValueParser<Value = Risk> {
 pub(in crate::cli) fn script(path: &str) -> Result<String, Error> {
     let wrong = |why: &str| Error::mistake(printable(&format!("the script {path} {why}")));
     let bytes = file::read(Path::new(path), SCRIPT_MAX).map_err(|why| match why.kind() {
-        ErrorKind::FileTooLarge => wrong("has more than 64 KiB; put it on the machines"),
+        ErrorKind::FileTooLarge => wrong("has more than 64 KiB; put it on the servers"),
         _ => wrong(&format!("cannot be read: {why}")),
     })?;
     let text = str::from_utf8(&bytes)

@@ -1,7 +1,7 @@
 //! The question before a recovery, and its conclusion. `recover` and `kubectl group0 recover` share both.
 
 pub(in crate::cli) const NO_CONSENT: &str =
-    "ScyllaDB does not document this way. To go on all the same, add --accept undocumented";
+    "ScyllaDB does not document this procedure. To continue anyway, add --accept undocumented";
 
 /// A person who can read a plan, and approve it.
 pub(in crate::cli) trait Dialogue {

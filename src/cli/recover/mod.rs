@@ -199,9 +199,10 @@ async fn may_continue(
         && state.completion.as_ref().is_some_and(Completion::adds_nodes);
     if state.led.is_none() && adds_nodes && arguments.replaces_none() {
         console.events.say(
-            "The approved plan ends with new nodes. With --shrink it gives the lost nodes up.",
+            "The approved plan ends with new nodes. With --shrink it removes the lost nodes \
+             without replacing them.",
         );
-        return arguments.dry_run || console.confirms("Give them up?").await;
+        return arguments.dry_run || console.confirms("Remove them without replacements?").await;
     }
 
     true

@@ -257,7 +257,7 @@ fn failed_safeguard(plan: &Plan, begun: &RecoveryState) -> Option<String> {
     if let Action::RecoverDatabase { task: DatabaseTask::Load { .. }, .. } = &failed.action {
         return Some(format!(
             "Could not {}: {}. The repair waits for the load. Remove the cause, and run this \
-                 command again. With --accept no-snapshot, it gives these rows up.",
+                 command again. With --accept no-snapshot, it continues without these rows.",
             failed.action, failed.error
         ));
     }

@@ -39,8 +39,8 @@ use uuid::Uuid;
 
 const WITHOUT_JOURNAL: &str = "The survivors have left the group 0 of the lost hosts, and this run has no journal of that. So the loss is not known here, nor whether the data was repaired. Give the journal of that recovery with --journal. Otherwise repair all data at the end, and restore from a backup the tables whose replicas were all lost.";
 
-const OR_SHRINK: &str = "Each host that is replaced needs an empty machine. For a plan with as few new \
-                         nodes as possible, or to give up a lost data centre, add --shrink.";
+const OR_SHRINK: &str = "Each host that is replaced needs an empty server. For a plan with as few \
+                         new nodes as possible, or to remove a lost data centre, add --shrink.";
 
 /// One run of the command, after its first reading of the cluster.
 pub(super) struct Review<'a> {
@@ -243,7 +243,8 @@ impl Review<'_> {
                     "The last recovery is complete. It left this to do:"
                 }
                 _ => {
-                    "The last recovery has ended before the cluster was whole. It left this to do:"
+                    "The last recovery has ended before the cluster was fully restored. It left \
+                     this to do:"
                 }
             });
 

@@ -45,7 +45,7 @@ pub(crate) async fn of_removals(
     let Verdict { reasons, covers, warnings } = verdict;
     if !accepts_little_space && let Some(reason) = reasons.first() {
         let title = "The removal of the lost nodes may fill a disk. This run has changed nothing.";
-        let next_step = "This is an estimate. To go on all the same, add --accept little-space.";
+        let next_step = "This is an estimate. To continue anyway, add --accept little-space.";
         return Err(Section::new(title, [Entry::item(&reason.message), Entry::item(next_step)]));
     }
 

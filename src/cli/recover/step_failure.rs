@@ -107,7 +107,7 @@ impl Watch {
         }
 
         events.instruct(
-            format!("{step_failure}{log} The recovery has stopped. This command goes on:"),
+            format!("{step_failure}{log} The recovery has stopped. To continue it, run:"),
             vec![again(&option)],
         );
         true
@@ -137,9 +137,9 @@ impl Watch {
             && self.told.replace(last.at) != Some(last.at)
         {
             let text = format!(
-                "No new node has asked to replace host {host} yet. If its machine is still \
-                 being set up, wait. Otherwise read its log, and check its seeds. To begin \
-                 again, end this command, and run:"
+                "No new node has asked to replace host {host} yet. If its server is still being \
+                 set up, wait. Otherwise read its log, and check its seeds. To begin again, end \
+                 this command, and run:"
             );
             events.instruct(text, vec![again(&retry(begun))]);
         }

@@ -104,8 +104,8 @@ pub(super) async fn start(
     }
     if request.undoes.is_some() && store.has_later(RollJournal::KIND) {
         events.say(
-            "The machines know of another run than this journal has. To undo that one, give \
-             --journal an unused name.",
+            "The state file on the servers is for another run than this journal. To undo that one, \
+             give --journal an unused name.",
         );
     }
 
@@ -180,7 +180,9 @@ async fn chosen(
     let chosen = chosen.map_err(|why| Error::mistake(printable(&why)))?;
 
     if let Some(host) = chosen.iter().find(|host| view.member(**host).is_none()) {
-        return Err(Error::mistake(format!("host {host} is no member; `health` says what to do")));
+        return Err(Error::mistake(format!(
+            "host {host} is not a member; `health` says what to do"
+        )));
     }
     Ok(chosen)
 }
@@ -228,8 +230,7 @@ async fn check_keys(
         if known.iter().all(|name| name != key) {
             let hint = printable(&meant(key, known.iter().cloned()));
             return Err(Error::mistake(format!(
-                "--set: system.config has no key {key}.{hint} To write it all the same, use \
-                 --prepare"
+                "--set: system.config has no key {key}.{hint} To write it anyway, use --prepare"
             )));
         }
     }

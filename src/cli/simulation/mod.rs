@@ -152,7 +152,7 @@ async fn roll(
     if abandons {
         if let Some(ended) = stored.abandoned(&request) {
             store.write(&ended).await.map_err(wrong)?;
-            store.confirm().await.map_err(|_| wrong("the record is not confirmed"))?;
+            store.confirm().await.map_err(|_| wrong("the state file is not confirmed"))?;
         }
         return Ok(COMPLETE);
     }

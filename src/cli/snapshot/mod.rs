@@ -162,7 +162,7 @@ async fn save(
     let silent: Vec<_> = silent.map(|node| &node.name).collect();
     if !silent.is_empty() {
         text.extend([
-            " It lacks the rows that only these silent nodes have: ",
+            " It lacks the rows that only these unresponsive nodes have: ",
             &listed(&silent),
             ".",
         ]);

@@ -85,12 +85,13 @@ fn missing_rest(cluster: &ClusterReading, has_ssh: bool) -> Option<String> {
     }
 
     let fix = if has_ssh {
-        "Make --ssh work for these machines, and check --api-port"
+        "Make --ssh work for these servers, and check --api-port"
     } else {
         "ScyllaDB offers it only on 127.0.0.1 by default. Add --ssh"
     };
     Some(format!(
-        "Nothing was changed. The move needs the REST API of {}, which cannot be reached. {fix}.",
+        "Nothing was changed. The upgrade to Raft topology needs the REST API of {}, which cannot \
+         be reached. {fix}.",
         listed(&without_rest)
     ))
 }

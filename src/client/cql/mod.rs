@@ -159,9 +159,9 @@ impl Connection {
     async fn log_in(mut self, login: Option<&Login>) -> Result<Self, CqlFailure> {
         let Login { user, password, .. } = login.ok_or_else(|| {
             CqlFailure::Login(
-                "the server asks for a login: give --user and --password-file to group0-operator, \
-                 or --credentials-secret for pods. The operator and kubectl group0 take spec.clusterRef.scylla.credentialsSecretRef \
-                 of the Group0Upgrade"
+                "the server requires authentication: give --user and --password-file to \
+                 group0-operator, or --credentials-secret for pods. The operator and kubectl \
+                 group0 take spec.clusterRef.scylla.credentialsSecretRef of the Group0Upgrade"
                     .into(),
             )
         })?;

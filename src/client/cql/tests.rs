@@ -85,7 +85,7 @@ async fn a_login_that_is_missing_or_wrong_is_named() {
         Connection::open(stream, login, LIMIT)
     };
     let why = |opened: Result<Connection, CqlFailure>| opened.err().unwrap().to_string();
-    assert!(why(open(None).await).starts_with("the server asks for a login: give --user"));
+    assert!(why(open(None).await).starts_with("the server requires authentication: give --user"));
     let [wrong, right] = ["other", "secret"].map(|it| Login {
         user: "ops".into(),
         password: it.into(),

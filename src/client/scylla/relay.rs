@@ -41,8 +41,8 @@ impl Access {
         let late = |_| Err("the API server does not answer".into());
         // The server runs, so this is no outage.
         Some(relayed.unwrap_or_else(late).map_err(|why| CqlFailure::Login(format!(
-            "CQL listens only on {bound}, which no port-forward reaches. The way there needs bash \
-             in the container, and the permission for pods/exec: {why}"
+            "CQL listens only on {bound}, which no port-forward reaches. A relay needs bash in the \
+             container, and the permission for pods/exec: {why}"
         ))))
     }
 }

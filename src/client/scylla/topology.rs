@@ -22,9 +22,9 @@ pub(super) const ACTIVE_REPAIRS: &str = "/storage_service/active_repair/";
 /// The lists that must be empty before the move. Each has a text for people that describes its
 /// entries.
 const CHANGES: [(&str, &str); 3] = [
-    (JOINING, "a node joins the cluster"),
-    (LEAVING, "a node leaves the cluster"),
-    ("/storage_service/nodes/moving", "a node moves its tokens"),
+    (JOINING, "a node is joining the cluster"),
+    (LEAVING, "a node is leaving the cluster"),
+    ("/storage_service/nodes/moving", "a node is moving its tokens"),
 ];
 const REPAIRS: (&str, &str) = (ACTIVE_REPAIRS, "a repair runs");
 
@@ -38,7 +38,7 @@ impl Session {
         let changes = |it| !matches!(it, Standing::Normal | Standing::Untold | Standing::Shutdown);
         let mut found = Vec::new();
         if !is_on_gossip && facts.members.iter().any(|member| changes(member.standing())) {
-            found.push("a node joins or leaves the cluster".to_owned());
+            found.push("a node is joining or leaving the cluster".to_owned());
         }
         for (path, words) in CHANGES.into_iter().filter(|_| is_on_gossip).chain([REPAIRS]) {
             if !self.rest()?.list(path, |_: IgnoredAny| ()).await?.is_empty() {
@@ -84,7 +84,7 @@ impl Access {
         let state = rest.read(UPGRADE).await.map_err(refused)?;
         if state != "not_upgraded" {
             return Err(Failure::Refused(format!(
-                "the move of the topology to Raft has already begun and is in the state {state}"
+                "the upgrade of the topology to Raft has already begun and is in the state {state}"
             )));
         }
         Ok(rest)

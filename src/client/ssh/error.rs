@@ -85,11 +85,11 @@ impl fmt::Display for SshError {
         let ssh = &self.command;
         match &self.cause {
             Cause::Client(why) => write!(f, "ssh does not run here ({why}). Install OpenSSH's client, or correct its settings"),
-            Cause::Unreachable(why) => write!(f, "ssh does not reach the machine ({why}). Try `{ssh} true`"),
-            Cause::Dropped => write!(f, "the machine or its jump host drops the ssh connection. Try `{ssh} true`"),
+            Cause::Unreachable(why) => write!(f, "ssh does not reach the server ({why}). Try `{ssh} true`"),
+            Cause::Dropped => write!(f, "the server or its jump host drops the ssh connection. Try `{ssh} true`"),
             Cause::UnknownHostKey => write!(f,
-                "ssh does not know the host key. Run `{ssh} true` once, and compare the fingerprint. \
-                 If ssh knows the machine by a name, add that name to --hosts"),
+                "ssh does not know the host key. Run `{ssh} true` once, and compare the \
+                 fingerprint. If ssh knows the server by a name, add that name to --hosts"),
             Cause::ChangedHostKey => write!(f,
                 "ssh refuses the host key, because it has changed. Find out why before you trust it: \
                  `{ssh} true` shows the key"),
@@ -104,7 +104,7 @@ impl fmt::Display for SshError {
                 "sudo wants a password for `sh`. This program needs a root shell, so NOPASSWD for \
                  systemctl alone is not enough. Allow /bin/sh in sudoers, name another user with \
                  --ssh-user, or give your own commands with --restart and --configure"),
-            Cause::NotRun(why) => write!(f, "the machine does not run the command ({why}). Try `{ssh} sudo -n sh -c true`"),
+            Cause::NotRun(why) => write!(f, "the server does not run the command ({why}). Try `{ssh} sudo -n sh -c true`"),
             Cause::Broken(why) => write!(f, "the ssh connection has broken ({why})"),
         }
     }

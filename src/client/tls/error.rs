@@ -28,7 +28,7 @@ pub(crate) enum PemError {
     Damaged(#[from] pem::Error),
     #[error("the text contains no PEM certificate")]
     NoCertificate,
-    #[error("it is no X.509 certificate")]
+    #[error("it is not an X.509 certificate")]
     NoX509,
     #[error(transparent)]
     NoAnchor(TlsError),

@@ -147,7 +147,7 @@ fn check_dates(own: &X509Certificate<'_>, now: UnixTime) -> Result<(), Error> {
         let now = ASN1Time::from_timestamp(seconds).map_or_default(|it| it.to_string());
         let from = validity.not_before;
         return Err(flaw(format!(
-            "is valid only from {from}, but this machine's clock says {now}"
+            "is valid only from {from}, but this computer's clock says {now}"
         )));
     }
     Ok(())

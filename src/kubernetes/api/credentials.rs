@@ -34,16 +34,16 @@ pub fn login(data: &Data) -> Result<Login, String> {
     let part = |key: &str| {
         let bytes = data.get(key).ok_or_else(|| {
             format!(
-                "the login Secret lacks the key {key}. Add the key to the Secret that is named in \
-                 spec.clusterRef.scylla.credentialsSecretRef or --credentials-secret"
+                "the credentials Secret lacks the key {key}. Add the key to the Secret that is \
+                 named in spec.clusterRef.scylla.credentialsSecretRef or --credentials-secret"
             )
         })?;
         // A Secret that is made from a file has the line end that the editor added.
         decode(bytes).map(|(text, _)| text.trim_end_matches(['\r', '\n']).to_owned()).map_err(
             |_| {
                 format!(
-                    "the value of {key} in the login Secret is not UTF-8 text. Correct it in the \
-                 Secret that is named in spec.clusterRef.scylla.credentialsSecretRef or \
+                    "the value of {key} in the credentials Secret is not UTF-8 text. Correct it in \
+                 the Secret that is named in spec.clusterRef.scylla.credentialsSecretRef or \
                  --credentials-secret"
                 )
             },

@@ -54,8 +54,8 @@ impl Choice {
             Some(file) => self.of_file(file).await?,
             None if self.context.is_some() => return Err("there is no kubeconfig".into()),
             None => Config::incluster().map_err(|_| {
-                "there is no kubeconfig with a current context, and this is no pod with a service \
-                 account"
+                "there is no kubeconfig with a current context, and this is not a pod with a \
+                 service account"
             })?,
         };
         if self.user.is_some() {
@@ -82,7 +82,7 @@ impl Choice {
         let variable = |name: &str| env::var(name).ok().filter(|value| !value.is_empty());
         let proxy =
             named.filter(|it| !it.is_empty()).or_else(|| proxy(&config.cluster_url, variable));
-        let proxy = proxy.map(|it| it.parse().map_err(|_| "the address of the proxy is no URL"));
+        let proxy = proxy.map(|it| it.parse().map_err(|_| "the address of the proxy is not a URL"));
         config.proxy_url = proxy.transpose()?;
 
         // kube 5 would send the line break of this file. After the answer 401, it is read again.

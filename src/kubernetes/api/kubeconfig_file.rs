@@ -23,8 +23,8 @@ pub(super) fn read(path: &Path) -> Result<Kubeconfig, String> {
     let options = serde_saphyr::options! { strict_booleans: true };
     let documents: Vec<Untyped> = serde_saphyr::from_multiple_with_options(&text, options)
         .map_err(|error| match error.location() {
-            Some(place) => format!("is no valid YAML at line {}", place.line()),
-            None => "is no valid YAML".into(),
+            Some(place) => format!("is not valid YAML at line {}", place.line()),
+            None => "is not valid YAML".into(),
         })?;
 
     let mut all = Kubeconfig::default();

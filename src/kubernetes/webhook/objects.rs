@@ -38,8 +38,8 @@ pub(super) async fn check_rollout(
     let Some(set) = find(sets, name).await? else {
         // A StatefulSet that is recreated around its pods can return with any template.
         return Err(format!(
-            "Its StatefulSet {name} does not exist, so the template of its successor is unknown. \
-             Create the StatefulSet again."
+            "Its StatefulSet {name} does not exist, so the template of its replacement pod is \
+             unknown. Create the StatefulSet again."
         ));
     };
     if scylla_operator::manages(&set) {

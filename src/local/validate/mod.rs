@@ -97,7 +97,7 @@ fn not_yaml(error: &serde_saphyr::Error) -> InvalidInput {
 fn is_an_upgrade(tree: &TreeWithLocation) -> Result<(), InvalidInput> {
     let not_an_upgrade = |why: String| {
         let remedy = format!("it must begin with 'apiVersion: {API_VERSION}' and 'kind: {KIND}'");
-        Err(InvalidInput::at(tree.referenced, format!("this is no {KIND}: {why}; {remedy}")))
+        Err(InvalidInput::at(tree.referenced, format!("this is not a {KIND}: {why}; {remedy}")))
     };
     for (key, expected) in [("apiVersion", API_VERSION), ("kind", KIND)] {
         match tree.value.get(key).map(|at| &at.value) {

@@ -95,19 +95,19 @@ fn a_file_that_is_no_upgrade_is_refused() {
     refused(
         "apiVersion: v1\nkind: Pod\n",
         &expect![[
-            r"line 1, column 1: this is no Group0Upgrade: its apiVersion is 'v1'; it must begin with 'apiVersion: group0.dev/v1alpha1' and 'kind: Group0Upgrade'"
+            r"line 1, column 1: this is not a Group0Upgrade: its apiVersion is 'v1'; it must begin with 'apiVersion: group0.dev/v1alpha1' and 'kind: Group0Upgrade'"
         ]],
     );
     refused(
         "just text",
         &expect![[
-            r"line 1, column 1: this is no Group0Upgrade: it has no 'apiVersion'; it must begin with 'apiVersion: group0.dev/v1alpha1' and 'kind: Group0Upgrade'"
+            r"line 1, column 1: this is not a Group0Upgrade: it has no 'apiVersion'; it must begin with 'apiVersion: group0.dev/v1alpha1' and 'kind: Group0Upgrade'"
         ]],
     );
     refused(
         "",
         &expect![
-            "line 1, column 1: this is no Group0Upgrade: it has no 'apiVersion'; it must begin \
+            "line 1, column 1: this is not a Group0Upgrade: it has no 'apiVersion'; it must begin \
              with 'apiVersion: group0.dev/v1alpha1' and 'kind: Group0Upgrade'"
         ],
     );

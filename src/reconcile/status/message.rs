@@ -103,7 +103,8 @@ fn without_wait(plan: &Plan) -> String {
     match plan.report.phase {
         Phase::Cancelled => "no node has the setting consistent_cluster_management any more".into(),
         Phase::Complete if plan.journal.rollout.is_some() && plan.report.health.is_some() => {
-            let text = "no rollout and no move is left: the operator waits for the next change";
+            let text =
+                "no rollout and no upgrade to Raft is left: the operator waits for the next change";
             match rollout(plan).and_then(|run| run.unwatched) {
                 Some(why) => bounded(&format!("{text}. No client has tested the last one: {why}")),
                 None => text.into(),

@@ -94,8 +94,8 @@ pub(in crate::scylla) fn audit(
     let forbidden = plan.actions.iter().find(|action| !is_allowed(action));
     let forbidden = forbidden.map(|action| {
         format!(
-            "to {action}, although in a ScyllaDB cluster the operator may only move the topology \
-             to Raft, or carry out an approved roll or recovery"
+            "to {action}, although in a ScyllaDB cluster the operator may only upgrade the \
+             topology to Raft, or carry out an approved rolling restart or recovery"
         )
     });
     let rash = if requests == 0 { None } else { rash(request, inventory, before, requests) };
@@ -131,11 +131,11 @@ fn rash(
     if recovered.is_none() && (request.is_cancelled || (request.command.is_none() && !is_approved))
     {
         return Some(
-            "to move the topology to Raft without approval, or after spec.cancel was set".into(),
+            "to upgrade the topology to Raft without approval, or after spec.cancel was set".into(),
         );
     }
     if requests > 1 {
-        return Some("to ask more than one node to move the topology to Raft".into());
+        return Some("to ask more than one node to upgrade the topology to Raft".into());
     }
 
     let is_waiting = |it: &ScyllaNode| {
@@ -146,7 +146,7 @@ fn rash(
         !inventory.node(name).is_some_and(is_waiting) || !starts_without_gossip(inventory, name)
     });
     if let Some(name) = unready {
-        return Some(format!("to move the topology to Raft while {name} is not ready for it"));
+        return Some(format!("to upgrade the topology to Raft while {name} is not ready for it"));
     }
     let read = inventory.all_answers().filter(|it| is_ready(&it.facts));
     let read: BTreeSet<_> = read.map(|it| it.facts.host_id).collect();
@@ -155,7 +155,7 @@ fn rash(
         .flat_map(|it| it.facts.in_group().copied().chain(it.facts.member_ids()));
     if let Some(host) = listed.find(|host| !read.contains(host)) {
         return Some(format!(
-            "to move the topology to Raft while host {host} is not known to be ready"
+            "to upgrade the topology to Raft while host {host} is not known to be ready"
         ));
     }
     let recent: Vec<_> =
@@ -168,6 +168,8 @@ fn rash(
             .any(|it| it.heartbeats.as_ref().is_some_and(|pair| pair.is_alive(HostId(*host))))
     });
     unresponsive.map(|host| {
-        format!("to move the topology to Raft although host {host} has sent no recent heartbeats")
+        format!(
+            "to upgrade the topology to Raft although host {host} has sent no recent heartbeats"
+        )
     })
 }

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 /// be two bursts.
 const SIGHTINGS: u32 = 3;
 
-pub(super) const WITHOUT_CLIENTS: &str = "To go on without this wait, accept the risk `urgent`";
+pub(super) const WITHOUT_CLIENTS: &str = "To continue without this wait, accept the risk `urgent`";
 
 /// The longest wait for one verdict.
 const WAIT_MAX: SignedDuration = SignedDuration::from_hours(4);

@@ -145,7 +145,9 @@ impl View<'_> {
     /// Says what to do about a host that does not answer. Only its peers can show that it may be lost.
     pub fn advice_for_silent(&self, host: Uuid) -> String {
         if self.views.liveness(host) != Liveness::Dead {
-            return "The other nodes do not see it down: check its load, and the way to it.".into();
+            return "The other nodes do not see it down: check its load, and the network path to \
+                    it."
+            .into();
         }
 
         format!(

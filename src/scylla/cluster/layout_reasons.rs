@@ -79,7 +79,7 @@ impl LayoutReason {
                  cannot restart the survivors."
             ),
             Self::FixedFile => {
-                format!("A recovery must name its leader, but {}.", FileSource::NO_CONFIG_MAP)
+                format!("A recovery must set recovery_leader, but {}.", FileSource::NO_CONFIG_MAP)
             }
             Self::RefusedWrite(reason) => {
                 format!("The recovery would fail at one of its writes: {reason}.")

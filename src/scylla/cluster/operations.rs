@@ -92,7 +92,7 @@ impl View<'_> {
             operations.push(Operation { description, ..self.operation(kind, None, None) });
         }
         if matches!(self.reference.stored_topology, Migration::Moving(_)) {
-            operations.push(self.operation("move to Raft", None, self.now.changed()));
+            operations.push(self.operation("upgrade to Raft", None, self.now.changed()));
         }
 
         operations

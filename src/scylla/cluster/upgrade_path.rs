@@ -63,7 +63,7 @@ pub(crate) fn of<'a>(
     if first.is_before_raft()
         && let Some(leg) = legs.first_mut()
     {
-        leg.notes.insert(0, "The schema moves to Raft before the install.".into());
+        leg.notes.insert(0, "The schema is upgraded to Raft before the install.".into());
     }
     legs
 }
@@ -98,7 +98,8 @@ fn legs(mut from: Release, mut is_on_gossip: bool, end: Target, in_pods: bool) -
         let is_patch = to.series == from.series();
         if is_patch {
             notes.push(format!(
-                "A later patch level will do, too. {from} has a known defect on this route."
+                "A later patch release will do, too. {from} has a known defect on this upgrade \
+                 path."
             ));
         }
         if in_pods {
@@ -114,7 +115,7 @@ fn legs(mut from: Release, mut is_on_gossip: bool, end: Target, in_pods: bool) -
             if from.has_move() && !is_patch { (from, "before") } else { (to.release(), "after") };
         if is_on_gossip && moves_on.has_move() {
             let defects = warnings::defects_of_move(moves_on, true);
-            notes.push(format!("The topology moves to Raft {when} the install."));
+            notes.push(format!("The topology is upgraded to Raft {when} the install."));
             notes.extend(warnings::warning(moves_on, &defects));
             known.extend(defects);
             is_on_gossip = false;

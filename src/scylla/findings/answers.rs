@@ -85,8 +85,8 @@ fn unread_node(
         {
             let message = format!(
                 "The member {host} does not answer: {failure}. That node is kept out of this \
-                 check. If it came back with an empty disk, it has founded a group 0 of its own: \
-                 keep clients away from it, and replace the member (replace_node_first_boot: \
+                 check. If it came back with an empty disk, it has bootstrapped a group 0 of its \
+                 own: keep clients away from it, and replace the member (replace_node_first_boot: \
                  {host}), which needs a majority of the voters."
             );
             Finding::new(Code::OtherHost, message).fixed_by(Fix::Stop)
@@ -133,8 +133,8 @@ fn stranger(cluster_facts: &ClusterFacts, failure: &ReadFailure) -> Finding {
 
     let message = format!(
         "The node is kept out of this check: {failure}. {scope}. A node that starts with an empty \
-         disk as its own seed founds a new cluster. See which of the two has your tables and rows, \
-         and keep clients away from the other. Delete no disk before that."
+         disk as its own seed bootstraps a new cluster. See which of the two has your tables and \
+         rows, and keep clients away from the other. Delete no disk before that."
     );
     Finding::new(Code::Stranger, message)
 }

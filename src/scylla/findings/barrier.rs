@@ -98,7 +98,7 @@ impl Cluster<'_> {
         }
 
         let remedy = format!(
-            "No repair runs. If its log shows no other long work, kill and start it. {}",
+            "No repair is running. If its log shows no other long work, kill and start it. {}",
             cost_of_kill(operations)
         );
         Some(finding.remedy(remedy).on_each(&Remedy::Kill).fixed_by(Fix::Interrupt))
@@ -118,7 +118,7 @@ impl Cluster<'_> {
                        leader names it.";
         let evidence = format!("{age}; its version is {version}, and the fence {fence}");
         let remedy = "A repair on that node can be the cause. Add --ssh, or send this request on \
-                      the machine of each voter: the leader names a host, and the others say none.";
+                      each voter: the leader names a host, and the others say none.";
         let possible_leaders = self.those(|member| member.voter && member.leader != Some(false));
 
         let finding = Finding::new(Code::BarrierStuck, message).shown_by(evidence);
@@ -132,6 +132,6 @@ fn cost_of_kill(operations: &[Operation]) -> &'static str {
     } else if operations.iter().any(|operation| operation.host.is_some()) {
         "That can roll the operation back: request it again afterwards."
     } else {
-        "The operation then goes on."
+        "The operation then continues."
     }
 }

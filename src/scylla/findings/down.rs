@@ -171,7 +171,7 @@ impl Cluster<'_> {
                 "If you have just started it, wait. Otherwise the cause is unknown: read its log.",
             ),
             Cause::Crashed => (
-                "The node's server has crashed.",
+                "The node's process has crashed.",
                 &format!(
                     "The cause is unknown, unless its log shows one. If it is permanently lost, \
                      {if_lost}"
@@ -256,9 +256,9 @@ impl Cluster<'_> {
         finding.message +=
             " Until it is back, no node can join or leave, and no tablet can migrate.";
         if members.iter().any(|member| self.is_stop_forgotten(member)) {
-            finding.remedy += " Its peers' last news of it are as old as their own start, so find out \
-                               when it has stopped. After the hint window it needs a repair, and after \
-                               gc_grace_seconds a start can bring deleted rows back.";
+            finding.remedy += " Its peers have not heard from it since they started, so find out \
+                               when it has stopped. After the hint window it needs a repair, and \
+                               after gc_grace_seconds a start can bring deleted rows back.";
         }
         Some(finding)
     }
@@ -331,7 +331,8 @@ impl Cluster<'_> {
             return "see QuorumLost: without a majority, no other node can take its place.".into();
         }
         if self.is_moving() {
-            return "only a recovery ends the move to Raft: see `group0-operator recover`.".into();
+            return "only a recovery ends the upgrade to Raft: see `group0-operator recover`."
+                .into();
         }
 
         let replacement = if self.reference.is_group0_node() {

@@ -22,7 +22,7 @@ impl Cluster<'_> {
         let names: Vec<_> = addresses.iter().map(ToString::to_string).collect();
         let message = format!(
             "Gossip still lists {}, which no member has: a node has left, or has changed its \
-             address. The schema cannot move to Raft while gossip lists such an address.",
+             address. The schema cannot be upgraded to Raft while gossip lists such an address.",
             listed(&names)
         );
         let finding = Finding::new(Code::FormerAddress, message);

@@ -166,16 +166,16 @@ impl Cluster<'_> {
              consistent_cluster_management: true. `group0-operator upgrade` does that, and so does \
              spec.rollout of a Group0Upgrade."
         } else {
-            "The schema is not on Raft yet. It moves automatically when all nodes are up and run \
-             the same ScyllaDB release. Check again in a minute. It does not move while any node \
-             has consistent_cluster_management: false in scylla.yaml."
+            "The schema is not on Raft yet. It is upgraded automatically when all nodes are up and \
+             run the same ScyllaDB release. Check again in a minute. It is not upgraded while any \
+             node has consistent_cluster_management: false in scylla.yaml."
         };
 
         self.if_any(Code::SchemaNotOnRaft, holds, message)
     }
 
     fn schema_moving(&self) -> Option<Finding> {
-        let message = "The schema is moving to Raft, which needs every node.";
+        let message = "The schema is being upgraded to Raft, which needs every node.";
         let finding = self.if_any(Code::SchemaMoving, Facts::is_schema_moving, message)?;
 
         let mut states = Vec::new();
@@ -260,8 +260,8 @@ impl Cluster<'_> {
         }
         if let Migration::Moving(_) = topology {
             return finding.remedy(format!(
-                "The move of the topology to Raft waits for it, and ScyllaDB refuses to remove it \
-                 during the move. If the host is permanently gone, only a recovery helps: \
+                "The upgrade of the topology to Raft waits for it, and ScyllaDB refuses to remove \
+                 it during the upgrade. If the host is permanently gone, only a recovery helps: \
                  `group0-operator recovery-plan --lost {host}` prints it."
             ));
         }
@@ -271,7 +271,7 @@ impl Cluster<'_> {
             finding.fix = Fix::Change;
         }
         finding.remedy(format!(
-            "A move of the topology to Raft would wait for it and never end. Make sure that no \
+            "An upgrade of the topology to Raft would wait for it and never end. Make sure that no \
              node is joining, then run on a node: nodetool removenode {host}"
         ))
     }

@@ -53,9 +53,9 @@ impl Cluster<'_> {
     }
 
     pub(super) fn left_out(&self) -> Option<Finding> {
-        let message = "The node is missing from system.topology: the topology moved to Raft \
-                       without it. Do not restart the node, because it would not start again. \
-                       Copy its data to a safe place, and then ask ScyllaDB's support.";
+        let message = "The node is missing from system.topology: the topology was upgraded to Raft \
+                       without it. Do not restart the node, because it would not start again. Copy \
+                       its data to a safe place, and then ask ScyllaDB's support.";
         let mut finding = Finding::new(Code::LeftOutOfTopology, message);
 
         for (host, entry) in self.outsiders() {

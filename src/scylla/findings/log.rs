@@ -68,7 +68,7 @@ impl Cluster<'_> {
         }
         if behind.iter().any(|member| member.mode.is_none()) {
             let remedy = "Without its REST API, a halted node looks the same. Send a read barrier \
-                          on its machine: after stopped_error, ask `ok-to-stop` and restart the \
+                          on its server: after stopped_error, ask `ok-to-stop` and restart the \
                           node. After a time-out, check its network to the leader, its disk and \
                           its load.";
             return Some(finding.remedy(remedy).on_each(&READ_BARRIER));
@@ -159,7 +159,7 @@ impl Cluster<'_> {
             counted(members.len(), "node")
         );
         if self.hides_operations() {
-            message += " It is also unknown whether a node leaves the cluster.";
+            message += " It is also unknown whether a node is leaving the cluster.";
         }
         Some(Finding::new(Code::NoRestApi, message))
     }

@@ -39,7 +39,7 @@ impl Cluster<'_> {
     }
 
     fn unlisted(&self) -> Option<Finding> {
-        let message = "The host joins or leaves the cluster. Wait for that.";
+        let message = "The host is joining or leaving the cluster. Wait for that.";
         Finding::of_nodes(Code::NodeJoining, self.unlisted_changes(), message).unless_empty()
     }
 
@@ -69,8 +69,8 @@ impl Cluster<'_> {
 
         let closed = self
             .those(|member| has_open_node && member.answers() && hosts.contains(&member.host_id));
-        let message = "The node works for the other nodes, but announces a loopback address for CQL, \
-                       so clients on other machines cannot reach it.";
+        let message = "The node works for the other nodes, but announces a loopback address for \
+                       CQL, so clients on other hosts cannot reach it.";
         let remedy =
             "Correct rpc_address and broadcast_rpc_address in its scylla.yaml, and restart it.";
         Some(Finding::of_members(Code::CqlClosed, &closed, message)?.remedy(remedy))
@@ -89,7 +89,7 @@ impl Cluster<'_> {
 
     fn frozen(&self) -> Option<Finding> {
         let frozen = self.in_state(State::Frozen);
-        let message = "The node accepts connections, but answers nobody.";
+        let message = "The node accepts connections, but answers no request.";
         let finding = Finding::of_members(Code::NodeFrozen, &frozen, message)?
             .shown_by(self.silence_of(&frozen));
 
@@ -109,7 +109,7 @@ impl Cluster<'_> {
         let mut unread = self.in_state(State::Unreadable);
         unread.retain(|member| matches!(member.failure, Some(ReadFailure::Other(_))));
 
-        let message = "The node seems to live, but cannot be read from here.";
+        let message = "The node seems to be up, but cannot be read from here.";
         let remedy = "If it has just died, the others notice within half a minute. Otherwise open \
                       its CQL port, add --ssh, or give an address at which it answers.";
         let finding = Finding::of_members(Code::NoAnswer, &unread, message)?;
@@ -201,7 +201,7 @@ impl Cluster<'_> {
         };
 
         let message = format!(
-            "The node stops or starts, {verdict}. It counts as down if it has not started \
+            "The node is stopping or starting, {verdict}. It counts as down if it has not started \
              {0} min after its stop, or if its start takes {1} min, or {0} after a crash.",
             RESTART_MAX.as_mins(),
             START_MAX.as_mins()
@@ -211,13 +211,13 @@ impl Cluster<'_> {
     }
 
     fn joining(&self) -> Option<Finding> {
-        let message = "The node joins the cluster, which is normal. Do not stop it before it \
+        let message = "The node is joining the cluster, which is normal. Do not stop it before it \
                        serves clients: it would have to begin again with an empty disk.";
         Finding::of_members(Code::NodeJoining, &self.living_joiners(), message)
     }
 
     fn leaving(&self) -> Option<Finding> {
-        let message = "The node leaves the cluster. Wait until it has left.";
+        let message = "The node is leaving the cluster. Wait until it has left.";
         Finding::of_members(Code::NodeLeaving, &self.in_state(State::Leaving), message)
     }
 }

@@ -116,9 +116,9 @@ impl Cluster<'_> {
         };
 
         if !is_stuck {
-            let message = "A tablet is on its way to this node, and has made no step between two \
-                           samples. That is normal for a large tablet. It becomes a problem when \
-                           it has taken too long (--stuck-after).";
+            let message = "A tablet is migrating to this node, and has made no progress between \
+                           two samples. That is normal for a large tablet. It becomes a problem \
+                           when it has taken too long (--stuck-after).";
             let finding = Finding::of_members(Code::TabletMoveSlow, &targets, message)?;
             return Some(finding.shown_by(evidence).graded(Grade::Early));
         }

@@ -85,7 +85,7 @@ impl<'a> Cluster<'a> {
 
         // The server's parser accepts more than ours, so the user may vouch for the file.
         if let Some(line) = file.invalid_line {
-            let defect = format!("is no valid YAML at line {line}");
+            let defect = format!("is not valid YAML at line {line}");
             return Some(bad.finding(Code::InvalidYaml, &defect, "Correct it").fixed_by(Fix::Stop));
         }
 
@@ -147,9 +147,8 @@ impl<'a> Cluster<'a> {
             "The Kubernetes node {name} runs {}. If it fails, {effect}.",
             counted(members.len(), "member")
         );
-        let remedy = "Give the pods an anti-affinity on kubernetes.io/hostname, and move them one \
-                      at a time. A pod with a local volume moves only by a replacement of its \
-                      node.";
+        let remedy = "Give the pods an anti-affinity on kubernetes.io/hostname, and reschedule \
+                      them one at a time. For a pod with a local volume, replace its node.";
         Some(Finding::of_members(Code::SharedMachine, &members, message)?.remedy(remedy))
     }
 
@@ -231,8 +230,8 @@ impl<'a> Cluster<'a> {
         }
 
         if needs_leader && self.facts().any(is_left_to_person) {
-            let message = "On this patch level, ScyllaDB's recovery has known defects. It is carried \
-                           out only with a newer release.";
+            let message = "On this patch release, ScyllaDB's recovery has known defects. It is \
+                           carried out only with a newer release.";
             let finding = Finding::new(Code::RecoveryObstacle, message);
             findings.push(finding.remedy("Upgrade to 2026.1 while the cluster is healthy."));
         }
@@ -252,7 +251,8 @@ impl<'a> Cluster<'a> {
         let seeds = pods_where(|pod| pod.is_own_seed);
         if !seeds.is_empty() {
             sentences.push(format!(
-                "The seeds name {}: after the loss of its volume, a seed founds an empty cluster.",
+                "The seeds name {}: after the loss of its volume, a seed bootstraps an empty \
+                 cluster.",
                 listed(&seeds)
             ));
         }
@@ -282,7 +282,7 @@ impl<'a> Cluster<'a> {
             .find_map(|layout| layout.seed.as_ref().err())?;
 
         let message = format!("It is unknown whether a pod is its own seed: {reason}.");
-        let remedy = "Check that yourself: after the loss of its volume, such a pod founds an \
+        let remedy = "Check that yourself: after the loss of its volume, such a pod bootstraps an \
                       empty cluster.";
         Some(Finding::new(Code::RecoveryObstacle, message).remedy(remedy).graded(Grade::Early))
     }

@@ -59,8 +59,8 @@ pub(crate) fn replacement(view: &View<'_>) -> Option<String> {
     }
 
     Some(format!(
-        "Only if {} is permanently lost: keep its machine off, and replace it with release \
-         {oldest}. Start an empty node in its rack, with a living seed and {}. Wait until it serves.",
+        "Only if {} is permanently lost: keep its server off, and replace it with release \
+         {oldest}. Start an empty node in its rack, with a live seed and {}. Wait until it serves.",
         first.node,
         keys.join(" and ")
     ))

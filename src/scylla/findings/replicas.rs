@@ -41,8 +41,8 @@ impl Cluster<'_> {
         }
 
         let message = format!(
-            "The keyspace system_auth has {}. After the loss of nodes, the login of a recovery may \
-             fail.",
+            "The keyspace system_auth has {}. After the loss of nodes, a recovery may be unable to \
+             log in.",
             counted(copies, "replica")
         );
         let remedy = format!(
@@ -115,7 +115,7 @@ fn too_many(
     let fitting = if possible.is_empty() { usual(nodes) } else { possible };
     Some(format!(
         "The keyspace {keyspace} has more replicas ({place}: {count}) than there are nodes, so the \
-         move to Raft hangs. Run in cqlsh: {}",
+         upgrade to Raft hangs. Run in cqlsh: {}",
         alter(keyspace, &fitting)
     ))
 }
@@ -128,8 +128,8 @@ fn too_few(keyspace: &str, copies: &BTreeMap<String, usize>, nodes: &Counts<'_>)
     }
 
     Some(format!(
-        "The move to Raft reads {needed} replicas of the keyspace {keyspace}, but it has {present}, \
-         so the move hangs. Run this in cqlsh, then repair the keyspace: {}",
+        "The upgrade to Raft reads {needed} replicas of the keyspace {keyspace}, but it has \
+         {present}, so the upgrade hangs. Run this in cqlsh, then repair the keyspace: {}",
         alter(keyspace, &usual(nodes))
     ))
 }

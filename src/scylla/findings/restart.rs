@@ -49,7 +49,7 @@ impl Cluster<'_> {
         let mut findings = Vec::new();
         for ((path, line), nodes) in by_defect.into_iter().take(VIOLATIONS_MAX) {
             let message =
-                format!("{path} is no valid YAML at line {line}. The node would not start again.");
+                format!("{path} is not valid YAML at line {line}. The node would not start again.");
             let finding = Finding::of_nodes(Code::InvalidYaml, nodes, message).fixed_by(Fix::Stop);
             findings.push(finding.remedy("Correct the file. A node that runs needs no restart."));
         }

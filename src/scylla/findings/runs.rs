@@ -11,7 +11,8 @@ pub(super) fn of(run: &OpenRun) -> Finding {
     let OpenRun { what, progress, by, .. } = run;
 
     let mut finding = if let Some(cause) = &run.halt {
-        let message = format!("A halt holds {what}: {}. {progress}", cause.trim_end_matches('.'));
+        let message =
+            format!("A halt has stopped {what}: {}. {progress}", cause.trim_end_matches('.'));
         Finding::new(Code::RunHalted, message)
     } else {
         Finding::new(Code::RunOpen, format!("The cluster is in the middle of {what}. {progress}"))
@@ -21,14 +22,14 @@ pub(super) fn of(run: &OpenRun) -> Finding {
     }
 
     finding.remedy(if run.is_running {
-        "A command works on it now. Start and stop no node by hand."
+        "A command is working on it now. Start and stop no node by hand."
     } else if run.command.is_none() {
         "Run `health` as a user with sudo."
     } else if run.has_own_commands {
-        "No command works on it now. It had commands of its user, such as --restart or --check: \
-         add those to go on."
+        "No command is working on it now. It used custom commands, such as --restart or --check: \
+         add those to resume it."
     } else {
-        "No command works on it now. Anybody can go on, from any computer."
+        "No command is working on it now. Anybody can resume it, from any computer."
     })
 }
 

@@ -113,7 +113,7 @@ fn of_keyspace(
     let message =
         format!("The keyspace {name} has {}. Requests fail at {failure}.", places.join(", and "));
     let remedy = format!(
-        "Add nodes, and repair. If you give those replicas up instead, run in cqlsh: {}",
+        "Add nodes, and repair. To lower the replication instead, run in cqlsh: {}",
         alter(&quoted(name), &fitting)
     );
 
@@ -136,8 +136,8 @@ fn each_shortfall_names_the_levels_that_fail_and_keeps_the_replicas_that_exist()
     assert_eq!(
         text(&[("eu", 3), ("us", 3)], &us),
         "true The keyspace Shop has 3 replicas but 0 nodes in eu. Requests fail at ALL, QUORUM. \
-         Add nodes, and repair. If you give those replicas up instead, run in cqlsh: ALTER \
-         KEYSPACE \"Shop\" WITH replication = {'class': 'NetworkTopologyStrategy', 'us': 3};"
+         Add nodes, and repair. To lower the replication instead, run in cqlsh: ALTER KEYSPACE \
+         \"Shop\" WITH replication = {'class': 'NetworkTopologyStrategy', 'us': 3};"
     );
     assert!(text(&[("us", 3)], &us[..2]).starts_with("false "));
     assert!(text(&[("us", 3)], &us[..1]).contains("ALL, QUORUM, LOCAL_QUORUM in us."));

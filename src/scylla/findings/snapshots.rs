@@ -36,7 +36,7 @@ pub(super) fn unloaded(cluster_facts: &ClusterFacts) -> Vec<Finding> {
             finding.operations.extend(nodes.first().map(|node| (node.clone(), load)));
 
             "Load them before any repair of these tables. The command refuses a table whose \
-             deleted rows could return. Deleting the snapshot gives the rows up."
+             deleted rows could return. If you delete the snapshot, the rows are lost."
         };
         findings.push(finding.remedy(remedy));
     }

@@ -37,7 +37,7 @@ impl Cluster<'_> {
         let mut findings = Vec::new();
         let mut check = |marker: &str, is_lost: fn(&Facts) -> bool| {
             let message = format!(
-                "The node lacks {marker}, although the cluster has moved to Raft. Without this \
+                "The node lacks {marker}, although the cluster was upgraded to Raft. Without this \
                  marker, a node of release 2026.2 refuses to start. Do not restart or upgrade the \
                  node, and ask ScyllaDB's support."
             );

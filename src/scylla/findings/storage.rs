@@ -118,8 +118,8 @@ impl Pod<'_> {
 
         let (cause, remedy) = self.of_template(folder, found)?;
         let remedy = format!(
-            "{remedy} If the successor does find the data, give the StatefulSet the annotation \
-             {LASTING_DATA}=true."
+            "{remedy} If the replacement pod does find the data, give the StatefulSet the \
+             annotation {LASTING_DATA}=true."
         );
         Some(data_not_kept(cause, remedy))
     }
@@ -139,12 +139,13 @@ impl Pod<'_> {
     ) -> Option<(String, &'static str)> {
         let Some((Mount { volume, backing, .. }, path)) = found else {
             let cause =
-                format!("No volume is mounted at {folder}, so the data lies in the container.");
+                format!("No volume is mounted at {folder}, so the data is in the container.");
             return Some((cause, MOVE));
         };
         if let Backing::Scratch(kind) = backing {
-            let cause =
-                format!("The data lies in the {kind} volume {volume}, which ends with the pod.");
+            let cause = format!(
+                "The data is in the {kind} volume {volume}, which is deleted with the pod."
+            );
             return Some((cause, MOVE));
         }
 
@@ -158,10 +159,10 @@ impl Pod<'_> {
             )),
             Some((Mount { backing: Backing::HostPath { is_pinned: false, .. }, .. }, _)) => Some((
                 format!(
-                    "The data lies in the hostPath volume {volume}, and the successor may get \
-                     another machine."
+                    "The data is in the hostPath volume {volume}, and the replacement pod may get \
+                     another Kubernetes node."
                 ),
-                "Bind the pod to its machine, by a nodeSelector on kubernetes.io/hostname.",
+                "Bind the pod to its Kubernetes node, by a nodeSelector on kubernetes.io/hostname.",
             )),
             Some(_) => None,
         }
@@ -189,14 +190,15 @@ pub(crate) fn of_pvc(storage: &Storage, pvc: &str) -> Option<Finding> {
 
     let remedy = "Keep the pod running, and set persistentVolumeReclaimPolicy of its volume to \
                   Retain. `group0-operator explain scylladb/layouts` has the next steps.";
-    Some(data_not_kept(format!("The volume claim {pvc} {cause}."), remedy))
+    Some(data_not_kept(format!("The PVC {pvc} {cause}."), remedy))
 }
 
 fn of_local_volume(storage: &Storage, volume: &str) -> Option<Finding> {
     let machine = storage.going_machine.as_ref()?;
 
     let cause = format!(
-        "The machine {machine} is about to be deleted, and its local volume {volume} with it."
+        "The Kubernetes node {machine} is about to be deleted, and its local volume {volume} with \
+         it."
     );
     let remedy = "First decommission the node, or plan its replacement: `ok-to-remove` says what \
                   that costs.";

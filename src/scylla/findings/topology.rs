@@ -34,8 +34,8 @@ impl Cluster<'_> {
         // The parts that move with the topology are no findings of their own yet: ScyllaDB moves
         // them only after the request.
         if !has_begun && !on_gossip.is_empty() {
-            let message = "The topology is not on Raft yet. `group0-operator upgrade` or a \
-                           Group0Upgrade moves it.";
+            let message = "The topology is not on Raft yet. Upgrade it with `group0-operator \
+                           upgrade` or a Group0Upgrade.";
             let mut findings = self.before_the_move();
             findings.push(Finding::of_nodes(Code::TopologyNotOnRaft, on_gossip, message));
             return findings;
@@ -65,7 +65,7 @@ impl Cluster<'_> {
         let is_unfinished = |node: &Facts| {
             has_not_begun(&node.topology) || matches!(node.topology, Migration::Moving(_))
         };
-        let message = "The topology is moving to Raft. The move takes seconds, unless another \
+        let message = "The topology is being upgraded to Raft. That takes seconds, unless another \
                        finding holds it up, and needs every node. Do not remove any node. Check \
                        again in a minute.";
         let finding = self.if_any(Code::TopologyMoving, is_unfinished, message)?;
@@ -88,7 +88,7 @@ impl Cluster<'_> {
 
     fn views_not_on_raft(&self) -> Option<Finding> {
         let holds = |node: &Facts| node.topology == Migration::Raft && has_not_begun(&node.views);
-        let message = "The build status of materialized views is not on Raft yet. It moves \
+        let message = "The build status of materialized views is not on Raft yet. It is upgraded \
                        automatically after the topology, when all nodes are up and run the same \
                        ScyllaDB release. Check again in a minute.";
 

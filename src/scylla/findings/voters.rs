@@ -40,8 +40,8 @@ impl Cluster<'_> {
 
     fn too_few_voters(&self, quorum: Quorum) -> Finding {
         let mut message = format!(
-            "Only {} of {} voters take part in group 0, which is no majority. Schema and topology \
-             cannot change. Reads and writes go on where enough replicas are up.",
+            "Only {} of {} voters take part in group 0, which is not a majority. Schema and \
+             topology cannot change. Reads and writes go on where enough replicas are up.",
             quorum.up, quorum.voters
         );
         if self.reference.joint.is_some() {

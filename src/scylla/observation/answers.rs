@@ -49,7 +49,7 @@ fn own_node(input: &PlanInput<'_>, name: &NodeName, answer: &Part<ScyllaNode>) -
         .pod(name)
         .is_some_and(|pod| matches!(pod.state, PodState::Changing | PodState::Ending));
     let answer = match input.fresh(answer) {
-        Err(_) if is_in_transit && !refuses => Err("its pod stops or starts".into()),
+        Err(_) if is_in_transit && !refuses => Err("its pod is stopping or starting".into()),
         answer => answer,
     };
 

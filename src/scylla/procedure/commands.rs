@@ -314,10 +314,12 @@ impl Commands {
             }
             (Request::Isolate, Some((kubectl, namespace, _))) => vec![
                 pods::isolation_by(kubectl, namespace, &order.node, &[]),
-                "# then check that the policy is enforced, or that the pod's machine is off".into(),
+                "# then check that the policy is enforced, or that the pod's Kubernetes node is \
+                 off"
+                .into(),
             ],
             (Request::Isolate, None) => vec![
-                "# make sure that this node's machine is off and stays off, or block the node in \
+                "# make sure that this node's server is off and stays off, or block the node in \
                  the firewall of every survivor"
                     .into(),
             ],

@@ -63,7 +63,7 @@ pub(super) fn of(
         (Outcome::Ready, Some(Rule::Move { verdict, .. })) => verdict,
         (Outcome::Ready, _) => {
             "Nothing is left to do. The nodes run a ScyllaDB release that starts only in clusters \
-             that have finished the move to Raft."
+             that have finished the upgrade to Raft."
         }
         (Outcome::Todo, _) => "Not ready: something is left to do on this release.",
         (Outcome::Unknown, _) => "Readiness cannot be determined.",
@@ -103,7 +103,7 @@ fn shown(cluster_facts: &ClusterFacts, finding: &Finding) -> Option<FindingSumma
     let code = if let Shown::As(code) = policy.shown { code } else { finding.code };
     let mut message = finding.text();
     if matches!(code, Code::RunOpen | Code::RunHalted) {
-        message += " `health` prints the commands that go on.";
+        message += " `health` prints the commands that continue.";
     }
 
     // A verdict has no evidence, which changes with the time. The errors of the connections do not.

@@ -155,13 +155,14 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         quorum: 3 of 3 voters of group 0 take part
 
         Not ready: something is left to do on this release.
-        - all nodes: The topology is not on Raft yet. `group0-operator upgrade` or a Group0Upgrade moves
-          it.
+        - all nodes: The topology is not on Raft yet. Upgrade it with `group0-operator upgrade` or a
+          Group0Upgrade.
 
-        The route to 2026.2:
-        1. To 6.1. The topology moves to Raft before the install. The move is known to be faulty on this
-           release. If you use CDC, a node can miss the new CDC generation. No patch level of this
-           series mends it; on machines, --postpone-move leaves the move to a later release.
+        The upgrade path to 2026.2:
+        1. To 6.1. The topology is upgraded to Raft before the install. The upgrade to Raft is known to
+           be faulty on this release. If you use CDC, a node can miss the new CDC generation. No patch
+           release fixes it; on servers, --postpone-move postpones the upgrade to Raft until a later
+           release.
         2. To 6.2. The new release may not read the hints of the former one, and such a file blocks
            later hints. So `upgrade` and spec.rollout first let each node deliver its hints. Its
            packages have the new signing key A43E06657BAC99E3.
@@ -184,7 +185,7 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         out of the cluster permanently.
 
         Afterwards, run this check again. Do not add, replace or remove nodes until one minute after the
-        last node has moved its topology to Raft.
+        last node has upgraded its topology to Raft.
     "]]
     .assert_eq(&report(&recorded("a-legacy-healthy")).text(WIDTH));
     expect![["
@@ -205,8 +206,8 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         - 127.0.77.3: At least one node does not see this node up and NORMAL. Check again in a minute.
           If nothing has changed by then, start the nodes that are down, or repair the network between
           the nodes.
-        - 127.0.77.1, 127.0.77.2: The topology is not on Raft yet. `group0-operator upgrade` or a
-          Group0Upgrade moves it.
+        - 127.0.77.1, 127.0.77.2: The topology is not on Raft yet. Upgrade it with `group0-operator
+          upgrade` or a Group0Upgrade.
     "]].assert_eq(&report(&recorded("b-legacy-one-down")).text(WIDTH));
     let json = serde_json::to_value(report(&recorded("e-done"))).unwrap();
     assert_eq!(

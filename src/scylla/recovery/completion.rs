@@ -123,8 +123,8 @@ pub(super) fn offer(situation: &Situation<'_>) -> Option<String> {
     }
 
     Some(format!(
-        "This plan gives the lost nodes up. For one that ends with new nodes, do not approve it, \
-         and {}.",
+        "This plan removes the lost nodes without replacing them. For one that ends with new \
+         nodes, do not approve it, and {}.",
         situation.supervisor.wording.add_nodes
     ))
 }
@@ -133,7 +133,7 @@ pub(super) fn titles(work: &Completion, situation: &Situation<'_>) -> Vec<String
     let mut titles = Vec::new();
     if work.moves_topology {
         titles.push(
-            "Move the topology back to Raft, and change no member for one more minute".into(),
+            "Upgrade the topology to Raft again, and change no member for one more minute".into(),
         );
     }
 

@@ -130,8 +130,8 @@ impl SafetyChecks<'_> {
              rows that no survivor has, so {SAVE_ROWS}"
         );
         let joining = format!(
-            "The node is joining the cluster, or stops. Wait until it has finished. If it cannot \
-             finish, {SAVE_ROWS}"
+            "The node is joining the cluster, or stopping. Wait until it has finished. If it \
+             cannot finish, {SAVE_ROWS}"
         );
 
         let is_starting = |node: &Survivor<'_>| mode(node) != Mode::Normal && !is_leaving(node);
@@ -158,8 +158,8 @@ impl SafetyChecks<'_> {
     pub(super) fn changing(&self) -> Option<RecoveryReason> {
         let nodes: Vec<_> =
             self.unsteady(false).into_iter().flat_map(|refusal| refusal.nodes).collect();
-        let message = "The node starts, stops, joins or leaves. Try again when that has ended. If it \
-                       does not end, `health` says what it waits for.";
+        let message = "The node is starting, stopping, joining or leaving. Try again when that has \
+                       ended. If it does not end, `health` says what it waits for.";
 
         (!nodes.is_empty())
             .then(|| RecoveryReason::new(RefusalCode::SurvivorUnstable, nodes, message))

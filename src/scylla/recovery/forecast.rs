@@ -67,12 +67,12 @@ pub(crate) fn of(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Secti
 
     items.extend(tag.map(|tag| {
         format!(
-            "Each survivor first gets the snapshot group0-{tag}. It takes no room at first, and \
+            "Each survivor first gets the snapshot group0-{tag}. It takes no space at first, and \
              grows to the size of the node's data until you delete it."
         )
     }));
 
-    (!items.is_empty()).then(|| Section::new("Also know this:", items.into_iter().map(Entry::Item)))
+    (!items.is_empty()).then(|| Section::new("Also note:", items.into_iter().map(Entry::Item)))
 }
 
 fn of_tables(

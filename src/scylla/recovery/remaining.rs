@@ -108,10 +108,10 @@ fn lost_pods(
     let is_survivor = |pod: &str| survivors.iter().any(|node| node.name == pod);
     if let Some(seed) = situation.seeds.iter().find(|pod| !is_survivor(pod)) {
         let task = format!(
-            "Delete no PVC yet. The seeds name {seed}, which is no member: with an empty disk it \
-             founds a new, empty cluster. Run the command below, so that an edit restarts no pod. \
-             Then make {survivor} the only seed, in the pod template or in scylla.yaml, and in Git. Read \
-             this plan again afterwards: it then has the commands for {}.",
+            "Delete no PVC yet. The seeds name {seed}, which is not a member: with an empty disk \
+             it bootstraps a new, empty cluster. Run the command below, so that an edit restarts \
+             no pod. Then make {survivor} the only seed, in the pod template or in scylla.yaml, \
+             and in Git. Read this plan again afterwards: it then has the commands for {}.",
             listed(&lost)
         );
         return Some(Remaining {
@@ -178,8 +178,8 @@ pub(super) fn afterwards(
     } else {
         format!(
             "Add a new node with an empty disk for each lost node that was removed ({lost} at \
-             most), one at a time. Its seeds must name a survivor, or it may found a cluster of \
-             its own. {FIRST_NODE} Do not start a lost node with its old disk."
+             most), one at a time. Its seeds must name a survivor, or it may bootstrap a cluster \
+             of its own. {FIRST_NODE} Do not start a lost node with its old disk."
         )
     });
 
@@ -201,8 +201,8 @@ pub(super) fn afterwards(
         if !covered.moves_topology && !survivors.iter().any(|node| node.facts.is_raft_optional()) {
             left.insert(
                 1,
-                "The topology is not on Raft any more. Once all nodes are up, `group0-operator \
-                 upgrade` or a Group0Upgrade moves it back to Raft."
+                "The topology is not on Raft any more. Once all nodes are up, upgrade it again \
+                 with `group0-operator upgrade` or a Group0Upgrade."
                     .into(),
             );
         }

@@ -53,7 +53,7 @@ pub(super) fn step<'s>(
         return None;
     }
 
-    let note = "It keeps each row that the survivors have now. It takes no room at first, and \
+    let note = "It keeps each row that the survivors have now. It takes no space at first, and \
                 grows to the size of the node's data until you delete it.";
     Some(RecoveryStep::new(kind, "Take a snapshot on every survivor", note, orders))
 }

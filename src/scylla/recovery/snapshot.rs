@@ -19,7 +19,7 @@ pub(super) const NEW_CLUSTER: &str =
     "load snapshots of the survivors into a new cluster, as `recovery-plan` prints.";
 /// Ends each refusal whose next step is to give up a node that has rows.
 pub(super) const SAVE_ROWS: &str =
-    "save its rows before you give it up, as `recovery-plan` prints.";
+    "save its rows before you declare it lost, as `recovery-plan` prints.";
 
 /// The folder on the user's computer that gets the rows for a new cluster.
 const FOLDER: &str = "rows";
@@ -105,7 +105,7 @@ fn saved_rows(nodes: &[String], commands: &Commands) -> Vec<Section> {
     );
 
     vec![
-        Section::text("These steps keep the rows of a node that you give up."),
+        Section::text("These steps keep the rows of a node that you declare lost."),
         Section::new("1. Save its rows in a folder with room for them", [Entry::Command(saving)]),
         Section::new("2. Stop the node, and keep it stopped", [halting]),
         Section::text(

@@ -255,7 +255,7 @@ pub(super) fn recovery_state(
         ),
         RecoveryStep::new(
             StepKind::OrderRecovery,
-            "Order recovery on every survivor",
+            "Request recovery mode on every survivor",
             "Do this on all survivors before you restart any of them. Do not change the schema \
              from now until the recovery is finished.",
             write(survivors, RecoveryStage::Ordered, Write::OrderRecovery),

@@ -130,7 +130,7 @@ pub(super) fn brief(
     for (index, step) in plan.steps.iter().enumerate() {
         let remark = match step.kind {
             _ if step.is_done() => " [done]".into(),
-            StepKind::Isolate => format!(". This step is yours. {}", step.note),
+            StepKind::Isolate => format!(". You must do this step. {}", step.note),
             StepKind::EndAuditWrites => format!(". {}", step.note),
             _ if Some(index) == no_return => " (the point of no return)".into(),
             StepKind::ForgetGroup if plan.led.is_some() && !changes_release => {
@@ -146,7 +146,7 @@ pub(super) fn brief(
     sections.push(steps);
     if plan.procedure == Procedure::RecoveryState {
         sections.push(Section::new(
-            "Afterwards, this is left to you:",
+            "Afterwards, you must do this:",
             plan.afterwards.iter().map(Entry::item),
         ));
     }
@@ -215,7 +215,7 @@ fn lost(plan: &RecoveryPlan) -> Vec<Section> {
 
     if let Some(data) = &plan.data {
         sections.push(Section::new(
-            "The data that lay on them:",
+            "The data that they stored:",
             exposure::lines(data).into_iter().map(Entry::Item),
         ));
     } else if !plan.losses.is_empty() {

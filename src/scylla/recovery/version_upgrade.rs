@@ -87,8 +87,8 @@ pub(super) fn forgotten(
     let target = way::nearest_target(&nodes).filter(|_| !behind.is_empty())?;
 
     let message = format!(
-        "A recovery with a newer release is under way, and this survivor still needs that \
-         release. To go on, {}.",
+        "A recovery with a newer release is under way, and this survivor still needs that release. \
+         To continue, {}.",
         (supervisor.wording.new_release)(target)
     );
     Some(RecoveryReason::new(RefusalCode::AlreadyBegun, behind, message))
@@ -127,10 +127,11 @@ pub(super) fn warning(situation: &Situation<'_>) -> Option<Section> {
              new features, and no node starts the former release again."
         ),
         format!(
-            "The snapshots of the survivors can fill a new cluster if this way fails. {schema}"
+            "The snapshots of the survivors can fill a new cluster if this procedure fails. \
+             {schema}"
         ),
     ];
 
-    let title = format!("This plan installs {target}. ScyllaDB does NOT document this way:");
+    let title = format!("This plan installs {target}. ScyllaDB does NOT document this procedure:");
     Some(Section::new(title, items.map(Entry::Item)))
 }

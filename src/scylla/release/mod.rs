@@ -168,12 +168,12 @@ impl Release {
             _ if self.is_group0_node() => before("The schema is on Raft. Nothing is left to do."),
             (5, 2) => before("The schema is on Raft. The next release is 5.4."),
             (2023, 1) => before("The schema is on Raft. The next release is 2024.1."),
-            (5, 4) => {
-                before("Upgrade to 6.0, where the topology can move to Raft. Then check again.")
-            }
+            (5, 4) => before(
+                "Upgrade to 6.0, where the topology can be upgraded to Raft. Then check again.",
+            ),
             (2024, 1) => before(
-                "Upgrade to 2024.2 or 2025.1, where the topology can move to Raft. Then check \
-                 again.",
+                "Upgrade to 2024.2 or 2025.1, where the topology can be upgraded to Raft. Then \
+                 check again.",
             ),
             (6, 0) => during("Nothing to do on this release. The next one is 6.1."),
             (6, 1) => during("Nothing to do on this release. The next one is 6.2."),

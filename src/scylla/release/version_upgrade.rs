@@ -132,22 +132,22 @@ impl Target {
             warnings::needed_patch(from, to).filter(|_| is_allowed || self.is_beyond_table(from));
 
         let (text, releases) = if let Some((warning, patch)) = needed_patch {
-            (warning.to_string(), Some(format!("{patch}, or a later patch level")))
+            (warning.to_string(), Some(format!("{patch}, or a later patch release")))
         } else if from >= COLUMN_MAPPINGS.0 && series < self.series && self.lacks_column_mappings()
         {
             let text = format!("{self} lacks a feature of {from}, so its nodes would not start.");
-            (text, Some(format!("{}, or a later patch level", COLUMN_MAPPINGS.1)))
+            (text, Some(format!("{}, or a later patch release", COLUMN_MAPPINGS.1)))
         } else if is_allowed {
             return None;
         } else if to >= Behavior::Untested.since() || successors(series).is_empty() {
-            (format!("This program does not know the way from {from} to {self}."), None)
+            (format!("This program does not know the upgrade path from {from} to {self}."), None)
         } else {
             let next: Vec<_> = successors(series)
                 .iter()
                 .map(|(major, minor)| format!("{major}.{minor}"))
                 .collect();
             (
-                format!("ScyllaDB's upgrade guide has no way from {from} to {self}."),
+                format!("ScyllaDB's upgrade guide has no path from {from} to {self}."),
                 Some(next.join(" or ")),
             )
         };
@@ -158,8 +158,8 @@ impl Target {
     pub fn refusal(self, from: Release) -> Option<String> {
         if self.release() < from {
             return Some(format!(
-                "{self} is older than {from}, which a node runs. `upgrade --rollback` undoes \
-                 an unfinished upgrade, or the last one within a series."
+                "{self} is older than {from}, which a node runs. `upgrade --rollback` undoes an \
+                 unfinished upgrade, or the last one within a feature release."
             ));
         }
         Some(match self.missing_path(from)? {

@@ -141,15 +141,19 @@ pub(crate) fn warning(on: Release, defects: &[&ReleaseWarning]) -> Option<String
     let defects: Vec<_> = defects.iter().map(ToString::to_string).collect();
     let fix = match patch_before_move(on) {
         Some(patch) => &format!(
-            "Install {patch} or a later patch level first: --to {patch} does so before the move"
+            "Install {patch} or a later patch release first: --to {patch} does so before the \
+             upgrade to Raft"
         ),
         None => {
-            "No patch level of this series mends it; on machines, --postpone-move leaves the move \
-             to a later release"
+            "No patch release fixes it; on servers, --postpone-move postpones the upgrade to Raft \
+             until a later release"
         }
     };
 
-    Some(format!("The move is known to be faulty on this release. {} {fix}.", defects.join(" ")))
+    Some(format!(
+        "The upgrade to Raft is known to be faulty on this release. {} {fix}.",
+        defects.join(" ")
+    ))
 }
 
 pub(crate) fn of_jump(from: Release, to: Release) -> impl Iterator<Item = &'static ReleaseWarning> {

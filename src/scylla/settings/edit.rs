@@ -164,7 +164,7 @@ pub(crate) fn edited(text: &str, key: &str, value: Option<&str>) -> Result<Strin
     if body.lines().any(|it| it.trim_end().contains(['\r', '\0'])) {
         return Err(NOT_PLAIN);
     }
-    let mut wanted = values::keys(body).map_err(|_| "it is no valid YAML; correct it")?;
+    let mut wanted = values::keys(body).map_err(|_| "it is not valid YAML; correct it")?;
     if value.is_none() && values::get(&wanted, key).is_none() {
         return Ok(text.into());
     }

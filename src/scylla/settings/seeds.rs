@@ -11,7 +11,7 @@ pub(crate) fn without_lost(
     lost: &[String],
     living: &[String],
 ) -> Result<String, &'static str> {
-    let mut wanted = values::keys(text).map_err(|_| "it is no valid YAML")?;
+    let mut wanted = values::keys(text).map_err(|_| "it is not valid YAML")?;
     let provider = wanted.get_mut("seed_provider");
     let Some(Value::String(seeds)) =
         provider.and_then(|it| it.pointer_mut("/0/parameters/0/seeds"))

@@ -88,7 +88,11 @@ impl StopCheck<'_> {
             verdict.refuse(StopCode::Unknown, message);
         }
         if verdict.reasons.is_empty() && view.cluster_facts.activity.is_none() {
-            verdict.refuse(StopCode::Unknown, "No node says which operations run. Try again.");
+            verdict.refuse(
+                StopCode::Unknown,
+                "No node says which operations are running. Try \
+                again.",
+            );
         }
 
         let unread = view.cluster_facts.nodes.iter().filter(|node| node.answer.is_err());
@@ -129,7 +133,7 @@ impl StopCheck<'_> {
                 "Add nodes first, or do without schema changes meanwhile.".into()
             };
 
-            let message = format!("Only {count} would be left, which is no majority. {remedy}");
+            let message = format!("Only {count} would be left, which is not a majority. {remedy}");
             verdict.refuse(StopCode::Voters, message);
         }
 
@@ -197,8 +201,8 @@ impl StopCheck<'_> {
     /// Describes each operation that is more than a migration of tablets.
     fn operations(&self, verdict: &mut Verdict) -> Vec<String> {
         if self.view.hides_operations() {
-            let message = "It is unknown whether a node leaves the cluster. Add --ssh, or look at \
-                           `nodetool status`.";
+            let message = "It is unknown whether a node is leaving the cluster. Add --ssh, or look \
+                           at `nodetool status`.";
             verdict.warn(WarningCode::Operations, message);
         }
 
@@ -206,7 +210,7 @@ impl StopCheck<'_> {
         for operation in self.view.operations() {
             if operation.work() != Work::Tablets {
                 let name = operation.description;
-                messages.push(format!("An operation runs ({name}), and needs every node."));
+                messages.push(format!("An operation is running ({name}), and needs every node."));
             }
         }
         messages
@@ -239,7 +243,8 @@ impl StopCheck<'_> {
     ) {
         if fixed.is_some_and(|finding| self.allows(finding)) {
             let codes: Vec<_> = self.allowed.iter().map(Code::to_string).collect();
-            let message = format!("You vouch that this stop is the remedy for {}.", listed(&codes));
+            let message =
+                format!("You confirm that this stop is the remedy for {}.", listed(&codes));
             verdict.warnings.retain(|warning| warning.code != WarningCode::Allowed);
             verdict.warn(WarningCode::Allowed, message);
             return;
@@ -310,7 +315,10 @@ pub(super) fn repairs(view: &View<'_>) -> Option<String> {
         return unread_repairs(view, |member| member.mode == Some(Mode::Normal));
     }
 
-    Some(format!("A repair runs on {}. It fails if one of its replicas stops.", names(&leading)))
+    Some(format!(
+        "A repair is running on {}. It fails if one of its replicas stops.",
+        names(&leading)
+    ))
 }
 
 fn unread_repairs(view: &View<'_>, counts: impl Fn(&Member) -> bool) -> Option<String> {
@@ -326,5 +334,5 @@ fn unread_repairs(view: &View<'_>, counts: impl Fn(&Member) -> bool) -> Option<S
         Some(error) => format!(" ({error})"),
         None => String::new(),
     };
-    Some(format!("A repair may run on {nodes}: the REST API gives no list of them{cause}."))
+    Some(format!("A repair may be running on {nodes}: the REST API gives no list of them{cause}."))
 }

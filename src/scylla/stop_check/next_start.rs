@@ -29,10 +29,11 @@ impl StopCheck<'_> {
         }
 
         if self.begins_schema_move(hosts) && !self.allows(Code::SchemaNotOnRaft) {
-            let message = "This restart would begin the move of the schema to Raft, which cannot be \
-                           undone: it gives consistent_cluster_management to the last node without \
-                           it. Approve a Group0Upgrade with spec.rollout, or set that key to false. \
-                           To move by hand, ask ok-to-stop with --allow SchemaNotOnRaft.";
+            let message = "This restart would begin the upgrade of the schema to Raft, which \
+                           cannot be undone: it gives consistent_cluster_management to the last \
+                           node without it. Approve a Group0Upgrade with spec.rollout, or set that \
+                           key to false. To upgrade by hand, ask ok-to-stop with --allow \
+                           SchemaNotOnRaft.";
             verdict.refuse(StopCode::Unhealthy, message);
         }
     }
@@ -93,19 +94,17 @@ impl StopCheck<'_> {
                     format!("On {node}, scylla.yaml was not read: {error}")
                 }
                 Some(UnusableFile::InvalidYaml { path, .. }) => {
-                    format!("On {node}, {path} is no valid YAML")
+                    format!("On {node}, {path} is not valid YAML")
                 }
                 None => "To read scylla.yaml, add --ssh".into(),
             };
-            let message =
-                format!("The running settings stand for those of the next start. {cause}.");
+            let message = format!("The running settings are assumed for the next start. {cause}.");
             verdict.warn(WarningCode::Configuration, message);
         }
 
         let mut storages = answering().filter_map(|member| self.layout(member)?.storage.as_ref());
         if let Some(error) = storages.find_map(|storage| storage.pvcs.as_ref().err()) {
-            let message =
-                format!("It is unknown whether the volume claims outlast the pod: {error}.");
+            let message = format!("It is unknown whether the PVCs outlast the pod: {error}.");
             verdict.warn(WarningCode::Configuration, message);
         }
     }

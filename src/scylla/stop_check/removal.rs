@@ -82,12 +82,12 @@ impl StopCheck<'_> {
 fn neither_dead_nor_well(member: &Member) -> Option<String> {
     if member.mode == Some(Mode::Maintenance) {
         let message = "The node runs in maintenance mode, so its data may be intact. Restart it \
-                       without maintenance_mode. To give it up, stop it first.";
+                       without maintenance_mode. To remove it anyway, stop it first.";
         return Some(message.into());
     }
     if member.state == State::Down && member.mode.is_some() {
         let message = "The node's process still runs, so its data may be intact. Restart it. To \
-                       give it up, stop it first.";
+                       remove it anyway, stop it first.";
         return Some(message.into());
     }
 

@@ -24,8 +24,9 @@ pub(crate) const KUBELET: Supervisor = Supervisor {
     shows_progress_apart: false,
     wording: Wording {
         isolation: " If you isolate a pod with a NetworkPolicy, check that no other policy allows \
-                        traffic to or from that pod. A NetworkPolicy cannot block traffic that another \
-                        policy allows. It has no effect on a pod with hostNetwork: switch its machine off.",
+                        traffic to or from that pod. A NetworkPolicy cannot block traffic that \
+                        another policy allows. It has no effect on a pod with hostNetwork: switch \
+                        its server off.",
         add_nodes: "leave out --shrink, spec.recovery.replaceLostNodes and addNodes",
         resume: "edit a reason in spec.recovery.confirmDead",
         new_release: |target| {

@@ -3,5 +3,5 @@
 installed=$(timeout 60 scylla --version 2>/dev/null | head -n 1)
 case $installed in
 '' | "$release" | "$release"[.~-]*) ;;
-*) echo "the machine has ScyllaDB $installed, and not $release"; exit 1 ;;
+*) echo "the server has ScyllaDB $installed, and not $release"; exit 1 ;;
 esac

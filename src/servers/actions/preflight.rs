@@ -58,7 +58,8 @@ pub(crate) async fn try_routes(
 
     let mut methods = Section::text("How the steps are carried out:");
     let mut failures = Section::text(
-        "The plan needs these routes, which do not work. This run has changed nothing.",
+        "The plan needs these connections and commands, which do not work. This run has changed \
+         nothing.",
     );
     for (result, names) in by_result {
         let names = listed(&Vec::from_iter(names));
@@ -183,8 +184,8 @@ impl SurvivorCheck<'_> {
                 "{what}: by you, when you are asked. With --ssh or {option}, this program does it"
             )),
             (_, Method::Manual) => Err(format!(
-                "there is no route for {what}, and no terminal to ask you. Add --ssh, or give \
-                 {option}"
+                "there is no connection or command for {what}, and no terminal to ask you. Add \
+                 --ssh, or give {option}"
             )),
         }
     }
@@ -219,7 +220,7 @@ impl SurvivorCheck<'_> {
         match kind {
             TaskKind::Restart => self.restart_by_ssh().await,
             TaskKind::Configure => self.configure_by_ssh().await,
-            TaskKind::Request | TaskKind::Replace => Ok("nodetool on its machine".into()),
+            TaskKind::Request | TaskKind::Replace => Ok("nodetool on its server".into()),
         }
     }
 

@@ -36,7 +36,7 @@ impl Execution<'_> {
 
     pub(super) async fn prepare_restart(&self, work: &Preparation) -> Result<(), Failure> {
         let Some(request) = self.journal.command() else {
-            return Err(Failure::Refused("the journal has no roll".into()));
+            return Err(Failure::Refused("the journal has no rolling restart".into()));
         };
         let limit = request.return_within.unsigned_abs();
         let access = self.host.access;
@@ -50,12 +50,12 @@ impl Execution<'_> {
 
         let snapshot = access.take_snapshot(route, work, Some(accept_option(Risk::NoSnapshot)));
         let when_late = "its snapshot takes longer than --return-within. Raise that, or add \
-                         --accept no-snapshot to go on without snapshots";
+                         --accept no-snapshot to continue without snapshots";
         within(limit, snapshot, when_late).await?;
 
         if !work.hinted.is_empty() {
             self.connections.events.say(format!("wait until {route} has delivered its hints"));
-            let when_late = "it has not delivered its hints within --return-within. To go on \
+            let when_late = "it has not delivered its hints within --return-within. To continue \
                              without them, add --accept lost-hints, and repair all data afterwards";
             within(limit, access.await_hints(route, work, accept_option), when_late).await?;
         }

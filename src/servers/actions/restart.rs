@@ -70,7 +70,7 @@ impl Execution<'_> {
 
         // The planner takes the silence after a restart for normal, so it would not show this.
         events.say(format!(
-            "the restart of {}: {failure}. The recovery goes on when the node answers",
+            "the restart of {}: {failure}. The recovery continues when the node answers",
             self.node
         ));
         Err(failure)

@@ -76,8 +76,8 @@ impl Execution<'_> {
         if !self.is_repeated {
             let text = "Only ssh reaches the snapshot. Run this command again with --ssh, or the \
                         one below on a computer that has ssh to all nodes. The repair waits until \
-                        the nodes show the load, unless you give these rows up with --accept \
-                        no-snapshot:";
+                        the nodes show the load, unless you accept the loss of these rows with \
+                        --accept no-snapshot:";
             events.instruct(text, lines);
         }
         self.executor.job.follow(self.action, transfer.await_load(routes, load)).await

@@ -56,7 +56,7 @@ async fn read(systemd: Systemd<'_>) -> Vec<Diagnostic> {
         Err(failure) => unread(failure.reason()),
     };
     if let Some(Configuration { place, invalid_line: Some(line), .. }) = &file {
-        let text = format!("{place} is no valid YAML at line {line}");
+        let text = format!("{place} is not valid YAML at line {line}");
         lines.push(Diagnostic::new(Level::Error, "file", &text));
     }
     lines

@@ -28,12 +28,12 @@ const RELAY_EVERY: Duration = Duration::from_millis(100);
 
 /// How the servers are operated. A command of the user wins over its built-in form.
 #[derive(Args, Clone, Debug, Default)]
-#[command(next_help_heading = "The machines (your commands win over ssh and systemd)")]
+#[command(next_help_heading = "Servers (your commands override ssh and systemd)")]
 pub(crate) struct Hooks {
     /// The systemd unit of the server. The default is scylla-server.
     #[arg(long, value_name = "NAME", value_parser = unit)]
     pub unit: Option<String>,
-    /// The path of scylla.yaml on each machine, such as the file that a container mounts. The default is that of the unit.
+    /// The path of scylla.yaml on each server, such as the file that a container mounts. The default is that of the unit.
     #[arg(long, value_name = "PATH", conflicts_with = "configure")]
     pub config_file: Option<String>,
     /// Restarts the node at $NODE.

@@ -63,9 +63,10 @@ impl Host<'_> {
 
         let step = step.map(|line| format!(" Its last step is: {}.", line.trim_end_matches('.')));
         let text = format!(
-            "{} still stops.{} A large node needs minutes to flush. But a request that waits for \
-             group 0 keeps a node at `Shutting down native transport server`. If it stays there, run \
-             this on its machine. The commit log keeps its rows, and this command goes on:",
+            "{} is still stopping.{} A large node needs minutes to flush. But a request that waits \
+             for group 0 keeps a node at `Shutting down native transport server`. If it stays \
+             there, run this on its server. The commit log keeps its rows, and this command \
+             continues:",
             self.route,
             step.unwrap_or_default()
         );

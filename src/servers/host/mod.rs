@@ -44,7 +44,7 @@ const PACKAGES_MAX: Duration = Duration::from_mins(10);
 /// The folder of ScyllaDB's packages for all its data.
 const USUAL_FOLDER: &str = "/var/lib/scylla";
 
-const ENDED: &str = "the server has ended";
+const ENDED: &str = "ScyllaDB has ended";
 
 /// The new node in the place of a lost host.
 pub(crate) struct Replacement {
@@ -85,7 +85,7 @@ impl Connections {
 pub(super) async fn read_in_time<T>(
     read: impl Future<Output = Result<T, String>>,
 ) -> Result<T, String> {
-    timeout(READING_MAX, read).await.unwrap_or_else(|_| Err("its machine does not answer".into()))
+    timeout(READING_MAX, read).await.unwrap_or_else(|_| Err("its server does not answer".into()))
 }
 
 #[derive(Clone, Copy)]
@@ -96,7 +96,7 @@ pub(crate) struct Host<'a> {
 }
 
 fn lacking(option: &str) -> Failure {
-    Failure::Refused(format!("there is no route to its machine: add --ssh, or give {option}"))
+    Failure::Refused(format!("there is no access to its server: add --ssh, or give {option}"))
 }
 
 impl<'a> Host<'a> {
@@ -180,7 +180,7 @@ impl<'a> Host<'a> {
         let result = match self.manager() {
             Some(systemd) => systemd.check(&script.check()).await.map_err(|failure| {
                 format!(
-                    "{}. Correct that on the machine. To send a script from this computer, write \
+                    "{}. Correct that on the server. To send a script from this computer, write \
                      @FILE",
                     failure.reason()
                 )
@@ -218,7 +218,7 @@ impl<'a> Host<'a> {
         }
 
         Err(Failure::Refused(
-            "its preparation has shown no advance for the time of --return-within".into(),
+            "its preparation has shown no progress for the time of --return-within".into(),
         ))
     }
 

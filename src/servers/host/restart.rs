@@ -61,8 +61,8 @@ impl Host<'_> {
             && systemd.hangs_at_clients().await
         {
             events.say(format!(
-                "{} still stops, because a login or a request waits for a lost node. If that lasts, \
-                 this command flushes its tables, and ends its process.",
+                "{} is still stopping, because a login or a request waits for a lost node. If that \
+                 lasts, this command flushes its tables, and ends its process.",
                 self.route
             ));
             sleep(SLOW_STOP).await;

@@ -119,7 +119,7 @@ impl Systemd<'_> {
             return Ok(());
         }
         Err(Failure::Refused(format!(
-            "on the machine that ssh reaches, neither the REST API nor `nodetool info` shows host \
+            "on the server that ssh reaches, neither the REST API nor `nodetool info` shows host \
              {own}. If the node has just crashed, run this command again. Otherwise check your \
              settings of ssh, and --api-port"
         )))

@@ -226,7 +226,7 @@ restart)
     lines=$(journalctl -u "$unit" -n 8 -o cat | cut -c-300)
     [ -z "$command" ] || unbar
     start start
-    printf '%s\n' "it did not stop cleanly (systemd reports $stop), so it was not drained. It was only started again. To go on after such a stop, add --accept unclean-stop" "$lines" | report
+    printf '%s\n' "it did not stop cleanly (systemd reports $stop), so it was not drained. It was only started again. To continue after such a stop, add --accept unclean-stop" "$lines" | report
     exit 1
   elif [ -n "$command" ]; then
     install

@@ -79,7 +79,7 @@ async fn run_on(
     user: User,
     variables: &[(&str, &str)],
 ) -> Result<Output, String> {
-    wire::log(server.host(), format!("ssh: {task} the record in /var/lib/group0"));
+    wire::log(server.host(), format!("ssh: {task} the state file in /var/lib/group0"));
 
     let host = host.to_string();
     let mut all = vec![("task", task.as_bytes()), ("host", host.as_bytes())];
@@ -272,7 +272,7 @@ impl Copies {
         if let Some(why) = found.unread {
             runs.push(OpenRun {
                 what: "a run".into(),
-                progress: format!("Its record cannot be read: {why}."),
+                progress: format!("Its state file cannot be read: {why}."),
                 held: self.cluster.addresses.keys().copied().collect(),
                 ..OpenRun::default()
             });

@@ -66,7 +66,7 @@ impl JournalFile {
         };
 
         let no_journal = |why: &dyn Display| {
-            wrong(format!("is no journal ({why}); give another file with --journal"))
+            wrong(format!("is not a journal ({why}); give another file with --journal"))
         };
         let (text, _) = decode(&bytes).map_err(|why| no_journal(&why))?;
         let object = serde_json::from_str(&text).map_err(|why| no_journal(&why))?;

@@ -127,7 +127,7 @@ fn progress(recovery: &DatabaseRecovery) -> String {
         sentences.push(format!("Its last task was to {action}."));
     }
     if let Some(advance) = &recovery.advance {
-        sentences.push(format!("Its step is at {advance}."));
+        sentences.push(format!("Its current step is at {advance}."));
     }
     if recovery.is_irreversible {
         sentences.push("It cannot be undone.".into());

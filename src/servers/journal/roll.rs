@@ -150,7 +150,8 @@ impl RollJournal {
         let concerned = aside.iter().chain([&top]).filter(|run| run.concerns(request)).count();
         if concerned > 1 && !request.resumes && request.undoes.is_none() {
             return Err(Error::mistake(
-                "this change concerns several unfinished rolls; first end them with --resume or --rollback",
+                "this change concerns several unfinished rolling restarts; first end them with \
+                 --resume or --rollback",
             ));
         }
 
@@ -160,7 +161,7 @@ impl RollJournal {
             if top.has_node_away() || top.run.owes_repair {
                 return Err(Error::mistake(format!(
                     "a later run is in the middle of a step; first finish it with `{0} --resume`, \
-                     or give it up with `{0} --abandon`",
+                     or end it with `{0} --abandon`",
                     top.command().name()
                 )));
             }
@@ -182,7 +183,7 @@ impl RollJournal {
         self.check().map_err(|value| {
             Error::mistake(format!(
                 "the stored run has {value} that this program never writes; find out who has \
-                 changed it. Then delete /var/lib/group0/run-*.json on each machine, and give the \
+                 changed it. Then delete /var/lib/group0/run-*.json on each server, and give the \
                  whole command with an unused name for --journal"
             ))
         })?;
@@ -369,7 +370,7 @@ impl RollJournal {
         if keys.is_empty() {
             "a rolling restart".into()
         } else {
-            format!("the roll that changes {}", listed(&keys))
+            format!("the rolling restart that changes {}", listed(&keys))
         }
     }
 
@@ -380,7 +381,7 @@ impl RollJournal {
             text += " system_auth still needs its repair, so logins may fail.";
         }
         if self.run.moving_at.is_some() {
-            text += " The move to Raft has begun.";
+            text += " The upgrade to Raft has begun.";
         }
         text
     }

@@ -39,12 +39,13 @@ impl JournalStore<LiveStorage> {
         let found = copies.read(Targets::All, true).await;
         if found.is_of_later_release {
             return Err(Error::mistake(
-                "a later release has written the record on the machines; continue with that release",
+                "a later release has written the state file on the servers; continue with that \
+                 release",
             ));
         }
         if let Some(why) = found.gap {
             events.say(format!(
-                "Not covered: the record of an unfinished run may be unread ({why})."
+                "Not covered: the state file of an unfinished run may be unread ({why})."
             ));
         }
 
@@ -56,7 +57,7 @@ impl JournalStore<LiveStorage> {
         };
 
         let unread = found.unread.map(|why| {
-            printable(&format!("a run is unfinished, and its record cannot be read ({why})"))
+            printable(&format!("a run is unfinished, and its state file cannot be read ({why})"))
         });
         Ok((Self::new(storage, found.record, &local, events), unread))
     }

@@ -17,8 +17,9 @@ use crate::{
 use k8s_openapi::jiff::Timestamp;
 use serde_json::{Value, json};
 
-const OVERTAKEN: &str = "Another run has acted on this cluster since this one has read its record. \
-                         Ask that person, and see `health --ssh`, before you run any command again.";
+const OVERTAKEN: &str = "Another run has acted on this cluster since this one has read its state \
+                         file. Ask that person, and see `health --ssh`, before you run any command \
+                         again.";
 
 /// The places of a journal.
 pub(crate) trait Storage {
@@ -130,9 +131,9 @@ impl<S: Storage> JournalStore<S> {
             Some(_) if mark.run == self.mark.run => mark.counter > self.mark.counter,
             Some(true) if !was_recorded && !open.is_empty() => {
                 return Err(Error::mistake(
-                    "this journal has an unfinished run, and the machines have the record of \
-                     another; first end that one, with an unused name for --journal. \
-                     `health --ssh` shows it",
+                    "this journal has an unfinished run, and the servers have the state file of \
+                     another; first end that one, with an unused name for --journal. `health \
+                     --ssh` shows it",
                 ));
             }
             Some(true) => was_recorded,
@@ -144,7 +145,8 @@ impl<S: Storage> JournalStore<S> {
 
         for run in open {
             self.events.say(format!(
-                "The machines have the record of {}, which is unfinished. Its last writer was {}.",
+                "The servers have the state file of {}, which is unfinished. Its last writer was \
+                 {}.",
                 run.what, run.by
             ));
         }
@@ -152,8 +154,8 @@ impl<S: Storage> JournalStore<S> {
         self.mark = *mark;
         J::deserialize(journal).map(Some).map_err(|why| {
             Error::mistake(format!(
-                "the record on the machines has a journal that this release cannot read ({why}); \
-                 use the release that has begun the run"
+                "the state file on the servers has a journal that this release cannot read \
+                 ({why}); use the release that has begun the run"
             ))
         })
     }
@@ -247,15 +249,15 @@ impl<S: Storage> JournalStore<S> {
             (Sent::Nowhere(None), _) => State::Local,
             (Sent::Nowhere(Some(why)), State::Untried) => {
                 self.events.say(format!(
-                    "Not covered: no machine keeps the record of this run ({why}). Only this \
+                    "Not covered: no server keeps the state file of this run ({why}). Only this \
                      journal continues or undoes it."
                 ));
                 State::Local
             }
             (Sent::Nowhere(Some(why)), State::Kept) => {
                 self.events.say(format!(
-                    "waiting: no machine takes the record of this run ({why}). Nothing is changed \
-                     until one does."
+                    "waiting: no server stores the state file of this run ({why}). Nothing is \
+                     changed until one does."
                 ));
                 State::Outdated
             }

@@ -39,7 +39,7 @@ impl Reader {
     pub(super) fn route(&self, node: &NodeName) -> Result<Route, Failure> {
         let route = match self {
             Self::Polled(reader) => {
-                reader.route(node).ok_or_else(|| format!("{node} is no member"))
+                reader.route(node).ok_or_else(|| format!("{node} is not a member"))
             }
             Self::Sampled(reader) => reader.route(node).ok_or("the node has no address".into()),
         };

@@ -356,13 +356,12 @@ impl fmt::Display for Action {
                 write!(f, "set consistent_cluster_management: true in scylla.yaml of {node}")
             }
             Self::Maintain { node, task } => task.describe(f, node),
-            Self::UpgradeTopology { node } => write!(f, "ask {node} to move the topology to Raft"),
+            Self::UpgradeTopology { node } => {
+                write!(f, "ask {node} to upgrade the topology to Raft")
+            }
             Self::RecoverDatabase { node, task } => write_task(f, node, task),
             Self::Replace { node, .. } => {
-                write!(
-                    f,
-                    "delete the pod {node} and its volume claims, so that a new node starts there"
-                )
+                write!(f, "delete the pod {node} and its PVCs, so that a new node starts there")
             }
         }
     }

@@ -33,16 +33,15 @@ impl Comparison {
         Some(match self {
             Self::Due => return None,
             Self::Same => "Roles, grants, service levels and built views are the same as before \
-                           the move, on every node."
+                           the upgrade to Raft, on every node."
                 .into(),
             Self::Differs(rows) => format!(
-                "The move to Raft, or somebody since, has changed this: {rows}. The keyspaces \
-                 system_auth and system_distributed still have the former roles and service \
-                 levels."
+                "The upgrade to Raft, or somebody since, has changed this: {rows}. The keyspaces \
+                 system_auth and system_distributed still have the former roles and service levels."
             ),
             Self::Unread(why) => format!(
-                "Not covered: whether the move has kept roles, grants, service levels and built \
-                 views: {why}."
+                "Not covered: whether the upgrade to Raft has kept roles, grants, service levels \
+                 and built views: {why}."
             ),
         })
     }

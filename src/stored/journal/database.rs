@@ -255,7 +255,7 @@ pub struct Advance {
 impl fmt::Display for Advance {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { unit, left, total, at } = self;
-        write!(f, "{} of {total} {unit}; last advance at {at:.0}", total.saturating_sub(*left))
+        write!(f, "{} of {total} {unit}; last progress at {at:.0}", total.saturating_sub(*left))
     }
 }
 

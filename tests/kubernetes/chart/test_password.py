@@ -119,7 +119,7 @@ def test_a_new_release_asks_for_a_password_that_the_plugin_finds(release, pods):
 
     # The address of a member without a pod may belong to anybody, who gets no password.
     release.box.call("PATCH", "statefulsets/db", {"spec": {"replicas": 2}})
-    assert re.search(r"asks\s+for\s+a\s+login", release.plugin("health").stdout)
+    assert re.search(r"requires\s+authentication", release.plugin("health").stdout)
 
     for options in [], ["--reuse-values"], ["--reset-values"]:
         release.upgrade(*options)

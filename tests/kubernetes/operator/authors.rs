@@ -40,7 +40,7 @@ async fn install(scene: &Scene) {
     }
     // The API server loads a policy within about a second.
     let probe = User::with(scene, "probe", &[]).await;
-    probe.eventually("probe", &upgrade(&json!({})), "needs the right to patch").await;
+    probe.eventually("probe", &upgrade(&json!({})), "needs the permission to patch").await;
 }
 
 fn rule(group: &str, resource: &str, verb: &str, names: &[String]) -> Value {
@@ -274,7 +274,7 @@ async fn an_upgrade_older_than_the_policy_completes_and_records_its_true_approve
     let signed =
         |name| json!({"annotations": {"group0.dev/run-approval": format!("{run} by {name}")}});
     let forged = json!({"metadata": signed("bob"), "spec": {"approvedRunID": run}});
-    alice.may_not(UPGRADE, &forged, "only to an own approval").await;
+    alice.may_not(UPGRADE, &forged, "only to an approval of that user").await;
     alice.may(UPGRADE, &json!({"spec": {"approvedRunID": run}})).await;
 
     let plugin = |user| {
@@ -289,7 +289,8 @@ async fn an_upgrade_older_than_the_policy_completes_and_records_its_true_approve
         "{refusal}"
     );
     assert!(plugin("alice").status.success());
-    bob.may_not(UPGRADE, &json!({"metadata": signed("bob")}), "only to an own approval").await;
+    bob.may_not(UPGRADE, &json!({"metadata": signed("bob")}), "only to an approval of that user")
+        .await;
     bob.may(UPGRADE, &json!({"spec": {"paused": true}})).await;
     scene.complete().await;
     let status = scene.until("recorded", |status| !status.history.is_empty()).await;

@@ -154,7 +154,9 @@ async fn a_person_steers_an_upgrade_with_the_plugin() {
     assert_eq!((view["phase"].as_str(), &view["progress"]["done"]), (Some("Complete"), &json!(3)));
     assert!(person.does("status -o yaml").contains("phase: Complete"));
     assert!(person.is_refused("cancel").contains("has passed its point of no return"));
-    assert!(person.is_refused("override ClockOff --for 1h --reason x").contains("no guard"));
+    assert!(
+        person.is_refused("override ClockOff --for 1h --reason x").contains("no preflight check")
+    );
     assert_eq!(person.group0("check").code, 0);
     report(&scene, &person).await;
     operator.terminate().await;
@@ -328,7 +330,7 @@ async fn what_is_approved_is_what_the_person_saw() {
     assert_eq!((after.metadata.generation, after.spec), (Some(generation + 2), before.spec));
 
     let guard = "override DiskFull --for 90m --reason known";
-    assert!(person.does(guard).contains("even if the guard DiskFull fails"));
+    assert!(person.does(guard).contains("even if the preflight check DiskFull fails"));
     person.does(guard);
     person.does("override OneBudget --for 1h --reason known");
     let overrides = scene.object().await.unwrap().spec.overrides;

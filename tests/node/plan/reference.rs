@@ -39,7 +39,7 @@ fn reasons() -> String {
 
 fn guards() -> String {
     let mut text =
-        "| guard | must hold | asked again before | override |\n|---|---|---|---|\n".to_owned();
+        "| check | must hold | asked again before | override |\n|---|---|---|---|\n".to_owned();
     for guard in Guard::ALL {
         let again = match guard.timing() {
             GuardTiming::EachRestart => "each pod, the point of no return",

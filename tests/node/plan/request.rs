@@ -284,7 +284,7 @@ fn the_audit_refuses_every_other_act() {
         let planned = Plan { actions: vec![action.clone()], ..allowed.clone() };
         let complaints = audit(&spec(true), &seen, &journal(), &planned, now());
         assert!(
-            complaints.iter().any(|why| why.contains("may only move the topology")),
+            complaints.iter().any(|why| why.contains("may only upgrade the topology")),
             "{action}: {complaints:?}"
         );
     }
@@ -329,6 +329,6 @@ fn a_pod_in_transit_gets_no_advice_on_ports_although_no_node_answers() {
     let journal = Journal { epoch: 1, ..Journal::begin("run-1".into(), now) };
     let blockers = plan(&scylla_spec(), &observed, &journal, now).report.blockers;
     let text = blockers.iter().map(ToString::to_string).collect::<String>();
-    assert!(text.contains("its pod stops or starts. If that lasts"), "{text}");
+    assert!(text.contains("its pod is stopping or starting. If that lasts"), "{text}");
     assert!(!text.contains("port") && !text.contains("start it"), "{text}");
 }

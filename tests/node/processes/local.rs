@@ -23,7 +23,7 @@ fn an_invalid_file_is_refused_before_anything_is_created() {
         ),
         (
             UPGRADE.replace("kind: Group0Upgrade", "kind: Pod"),
-            "line 1, column 1: this is no Group0Upgrade: its kind is 'Pod'",
+            "line 1, column 1: this is not a Group0Upgrade: its kind is 'Pod'",
         ),
         (format!("{UPGRADE}  pause: true\n"), "line 8, column 3: spec.pause: unknown field"),
         (

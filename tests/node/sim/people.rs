@@ -399,7 +399,7 @@ impl People {
                 if status
                     .stall
                     .as_ref()
-                    .is_some_and(|stall| stall.evidence.contains("delete its volume claim")) =>
+                    .is_some_and(|stall| stall.evidence.contains("delete its PVC")) =>
             {
                 for pid in self.lost.clone() {
                     self.act(ManualChange::DeleteClaim(pid), out);

@@ -83,6 +83,6 @@ def test_each_screen_quotes_the_log_and_the_volume_without_secrets(box, monkeypa
     world.kubelet.api.nodes.discard(node)
     box.plane.call("DELETE", f"/api/v1/nodes/{node}")
     box.call("DELETE", "pods/db-2", {"gracePeriodSeconds": 0})
-    gone = f"lies on the Kubernetes node {node}, which does not exist"
+    gone = f"is on the Kubernetes node {node}, which does not exist"
     await_message(world, gone)
     expect(world.plugin("health", code=1), gone)

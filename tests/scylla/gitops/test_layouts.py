@@ -36,8 +36,8 @@ def read_gaps(world):
 
     screen = world.plugin("status")
     for subject, message, cure in gaps(status["protection"]):
-        expect(screen, f"{subject} NOT GUARDED: {message}", cure)
-        assert any(line.startswith(f"not guarded: {subject}") for line in status["plan"]), status["plan"]
+        expect(screen, f"{subject} NOT PROTECTED: {message}", cure)
+        assert any(line.startswith(f"not protected: {subject}") for line in status["plan"]), status["plan"]
 
     subjects = {subject for subject, _, _ in gaps(status["protection"])}
     assert (condition(status, "RecoveryPossible") == "False") == ("recovery" in subjects), status["conditions"]
@@ -160,7 +160,7 @@ def test_layout_with_two_candidates(box):
     world.commit(cluster={"container": "db"})
     complete(world)
     assert not gaps(world.until("a possible recovery", lambda it: condition(it, "RecoveryPossible") == "True")["status"]["protection"])
-    expect(world.plugin("check"), "recovery guarded")
+    expect(world.plugin("check"), "recovery protected")
 
 
 def test_layout_whose_server_ignores_the_file(box):

@@ -26,7 +26,7 @@ def test_rollout_of_the_whole_route(box):
     world = guarded(box, 0, settings=f"{RAFT_KEY}: false\n", release="5.4.9")
     world.blocked_by("AwaitingApproval")
     commit(world, settings=f"{RAFT_KEY}: true\n")
-    approve(world, "schema moves")
+    approve(world, "schema is upgraded")
     complete(world, "5.4.9")
     for release in ROUTE:
         if release == "2026.1.11":
@@ -35,7 +35,7 @@ def test_rollout_of_the_whole_route(box):
         commit(world, release=release)
         approve(world, "last pod")
         if release == "6.0.4":
-            approve(world, "move the topology")
+            approve(world, "upgrade the topology")
         complete(world, release)
     counts = [world.servers.count_writes(word) for word in ("snapshots", "sync_point")]
     assert (len(world.kubelet.starts), counts) == (21, [2 * 18 + 15, 6]), counts

@@ -62,7 +62,7 @@ fn a_mistake_is_named_without_its_value() {
         ("current-context", "current_context", "Did you mean current-context?"),
         ("password-file: secret", "password: hunter2", "holds no secret"),
         ("unit: db", "key: |\n      hunter2\n      more", "the path of a file"),
-        ("unit: db", "user: hunter2", "no valid YAML at line 7"),
+        ("unit: db", "user: hunter2", "not valid YAML at line 7"),
         ("ssh: no", "ssh: hunter2", "true or false"),
         ("30s", "soon", "The context prod of"),
     ] {

@@ -38,7 +38,7 @@ impl Facts {
     pub fn ask(&self, line: &[&str]) -> Value {
         let (code, text, errors) =
             run(&[line, &["--from", self.file.path().to_str().unwrap(), "-o", "json"]].concat());
-        assert!(code <= 2 && !errors.contains("no complete file"), "{errors}");
+        assert!(code <= 2 && !errors.contains("not a complete file"), "{errors}");
         serde_json::from_str(&text).unwrap_or_default()
     }
 }

@@ -97,7 +97,7 @@ fn a_node_that_would_not_start_again_stops_only_for_its_remedy() {
         Scene::load(HEALTHY).setting(&[3], "force_gossip_topology_changes", "true").serve();
     forced.expect("ok-to-stop .3", '1', &["--allow GossipForced"]);
     forced.expect("ok-to-stop .2", '0', &[]);
-    forced.expect("ok-to-stop .3 --allow GossipForced", '0', &["You vouch"]);
+    forced.expect("ok-to-stop .3 --allow GossipForced", '0', &["You confirm"]);
     forced.expect("health --fail-on risk", '1', &[]);
     let bare = |name| Scene::load(name).marker(&[3], "group0_schema_version", None).serve();
     bare("2026.2.5/healthy").expect(
@@ -127,8 +127,8 @@ fn a_decommission_on_gossip_forbids_a_stop_and_the_move() {
     for line in ["ok-to-stop .2", "ok-to-stop .4", "ok-to-remove .2"] {
         replay.expect(line, '1', &[&format!("leave of {}", replay.address(4))]);
     }
-    replay.expect("check", '1', &["leaves the cluster", "!starting"]);
-    replay.expect("ok-to-stop .2 --api-port 1", '0', &["unknown whether a node leaves"]);
+    replay.expect("check", '1', &["is leaving the cluster", "!starting"]);
+    replay.expect("ok-to-stop .2 --api-port 1", '0', &["unknown whether a node is leaving"]);
 }
 
 #[test]

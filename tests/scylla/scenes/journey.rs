@@ -30,7 +30,7 @@ fn each_plan_names_only_what_its_jump_changes() {
         ("6.1.5", "6.2", ["hints", "status of views", "!licence"]),
         ("6.2.3", "2025.1", ["!hints", "!status of views", "licence"]),
     ] {
-        let words = [&words[..], &["Say how with --install", "!Move the topology"]].concat();
+        let words = [&words[..], &["Say how with --install", "!Upgrade the topology"]].concat();
         scene(from).serve_both().expect(&format!("upgrade --dry-run --to {to}"), '0', &words);
     }
 }

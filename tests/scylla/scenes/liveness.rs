@@ -59,6 +59,6 @@ fn members_that_have_just_frozen_neither_take_part_nor_join() {
         &4_000_000_000_000_i64.into(),
     );
     let replay = scene.closed(&[2, 3], "hangs").serve();
-    replay.expect("check --timeout 2", '2', &["!take part", "!joins the cluster"]);
+    replay.expect("check --timeout 2", '2', &["!take part", "!is joining the cluster"]);
     replay.expect("health --timeout 2", '2', &["1 of 3 take part; unknown: 2", "!join"]);
 }

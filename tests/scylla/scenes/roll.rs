@@ -35,7 +35,11 @@ fn a_dry_run_has_the_order_or_what_forbids_it() {
 #[test]
 fn an_upgrade_plans_what_is_left_and_only_prints_what_takes_away() {
     for (scene, code, words) in [
-        ("healthy-gossip-a", '0', &["1. Restart 4 nodes", "2. Move", "5. Install"][..]),
+        (
+            "healthy-gossip-a",
+            '0',
+            &["1. Restart 4 nodes", "2. Upgrade the topology", "5. Install"][..],
+        ),
         ("upgrade-will-hang-rf-a", '1', &["ALTER KEYSPACE system_distributed"]),
         ("gossip-ghost-a", '1', &["GhostInGroup0"]),
         ("majority-lost-a", '1', &["Only if they are permanently lost", "recover --hosts"]),
@@ -51,7 +55,11 @@ fn an_upgrade_plans_what_is_left_and_only_prints_what_takes_away() {
 #[test]
 fn a_patch_level_comes_before_the_move() {
     let scene = Scene::load("2026.1.11/healthy-gossip-a").serve();
-    scene.expect("upgrade --dry-run --to 2026.1.12", '0', &["2. Install", "3. Restart", "4. Move"]);
+    scene.expect(
+        "upgrade --dry-run --to 2026.1.12",
+        '0',
+        &["2. Install", "3. Restart", "4. Upgrade the topology"],
+    );
     scene.expect(
         "upgrade --dry-run --to 2026.1.12 --postpone-move",
         '0',

@@ -51,8 +51,8 @@ fn a_wrong_file_gets_a_clear_error() {
     let (folder, example) = (tempfile::tempdir().unwrap(), fs::read_to_string(EXAMPLE).unwrap());
     let file = folder.path().join("facts").display().to_string();
     for (text, words) in [
-        (&example[..example.len() / 2], "no complete file"),
-        (r#"{"status": "healthy"}"#, "no complete file"),
+        (&example[..example.len() / 2], "not a complete file"),
+        (r#"{"status": "healthy"}"#, "not a complete file"),
         (r#"{"group0_facts": 2, "clusters": 0}"#, "a later release"),
         (&example.replace(r#""name":"10.0.0.1""#, r#""name":"$(reboot)""#), "impossible name"),
     ] {

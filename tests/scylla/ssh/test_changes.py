@@ -21,7 +21,7 @@ def test_a_failure_that_can_be_foreseen_stops_no_node(cluster):
     cluster.expect(0, "of the system tables", *UPGRADE, INSTALL, "--snapshot", "system", "--dry-run", *cluster.ssh)
     cluster.servers[1].run("echo ' - [' >>/etc/scylla/scylla.yaml")
     cluster.servers[2].run("echo 2026.1.12 >/etc/scylla/release")
-    assert re.search("no valid YAML.*2026.1.12 is installed", cluster.expect(1, "--snapshot system", *UPGRADE, INSTALL, *cluster.yes))
+    assert re.search("not valid YAML.*2026.1.12 is installed", cluster.expect(1, "--snapshot system", *UPGRADE, INSTALL, *cluster.yes))
     assert cluster.restarts() == [0, 0, 0]
 
 
@@ -60,7 +60,7 @@ def test_clients_and_a_check_have_a_say(cluster):
 def test_a_repair_is_awaited_and_an_unclean_stop_gets_no_install(cluster):
     cluster.write("hook.py", 'server.answer_with("GET /storage_service/active_repair", [7])\n'
                   "signal.signal(signal.SIGTERM, lambda *_: crash())", restarts=True)
-    cluster.expect(0, "A repair runs", "ok-to-stop", cluster.servers[0].address, *cluster.ssh)
+    cluster.expect(0, "A repair is running", "ok-to-stop", cluster.servers[0].address, *cluster.ssh)
     cluster.expect(2, "--accept ended-repair", *UPGRADE, INSTALL, "--wait", "0", *cluster.yes)
     cluster.expect(2, "did not stop cleanly", *UPGRADE, INSTALL, "--accept", "ended-repair", *cluster.yes)
     assert cluster.restarts() == [1, 1, 2]
@@ -69,7 +69,7 @@ def test_a_repair_is_awaited_and_an_unclean_stop_gets_no_install(cluster):
 
 def test_a_slow_start_fails_only_without_an_advance(cluster):
     cluster.write("hook.py", 'for it in range(9999 if "compaction_static_shares" in settings else 0): print("table", min(it, 25), flush=True); time.sleep(1)')
-    text = cluster.expect(2, "without an advance", "roll", *SHARES, "--return-within", "12s", *cluster.yes)
+    text = cluster.expect(2, "without progress", "roll", *SHARES, "--return-within", "12s", *cluster.yes)
     assert any("table 25" in it.whole_log() for it in cluster.servers)
     cluster.undo(text)
 

@@ -23,7 +23,7 @@ def test_a_file_with_which_the_node_would_not_start_refuses_its_stop(cluster):
     server.run("""printf '%s\\n' '#!/bin/sh' 'exec sudo /usr/bin/systemctl "$@"' >/usr/local/bin/systemctl; chmod 755 /usr/local/bin/systemctl""")
     question = "ok-to-stop", server.address, *cluster.ssh
     (server.folder / "scylla.yaml").write_bytes(SETTINGS + b"\nclient_encryption_options:\n\tenabled: false\n")
-    cluster.expect(1, "is no valid YAML at line", *question)
+    cluster.expect(1, "is not valid YAML at line", *question)
 
     (server.folder / "scylla.yaml").write_bytes(b"cluster_name: test" + SNITCH)
     (server.folder / "cassandra-rackdc.properties").write_text("dc=dc1\r\nrack = elsewhere\r\n")

@@ -41,7 +41,7 @@ def test_each_failure_has_its_message_and_is_no_death(cluster):
         ("refuses your key", lambda: second.run("rm ~dba/.ssh/authorized_keys")),
         ("does not know the host key", lambda: known.write_text(others)),
         ("because it has changed", lambda: known.write_text(f"{others}{second.address} {first_key}\n")),
-        ("does not reach the machine", lambda: second.run("systemctl stop ssh")),
+        ("does not reach the server", lambda: second.run("systemctl stop ssh")),
     ]:
         spoil()
         trusted = known.read_text()

@@ -46,7 +46,7 @@ def test_a_route_that_fails_is_named_before_the_first_write(cluster, recover):
     cluster.configure_ssh(f"Host {last.address}\nHostName {first.address}")
     text = cluster.expect(2, f"{second.address}: sudo wants a password", *recover, "--yes", *cluster.ssh)
     assert f"{third.address}: /etc/scylla/scylla.yaml cannot be changed" in text
-    assert f"{last.address}: on the machine that ssh reaches" in text
+    assert f"{last.address}: on the server that ssh reaches" in text
     assert (first.folder / "scylla.yaml").read_bytes() == SETTINGS
     assert written(cluster) == []
 
@@ -54,7 +54,7 @@ def test_a_route_that_fails_is_named_before_the_first_write(cluster, recover):
 def test_without_a_view_only_the_users_word_gives_a_plan(cluster, recover, nodes):
     cluster.expect(2, "No survivor says", *recover, "--yes")
     cluster.expect(2, "No survivor says", *recover, "--yes", "--nodetool", "true")
-    cluster.expect(2, "there is no route", *recover, "--yes", "--assume-down")
+    cluster.expect(2, "there is no connection or command", *recover, "--yes", "--assume-down")
     cluster.expect(2, "sees it up", *recover, "--yes", "--assume-down", "--nodetool", f"echo '{status(nodes, 'UN')}'")
     assert written(cluster) == []
 
@@ -64,7 +64,7 @@ def test_nodetool_stands_in_for_forbidden_forwarding_and_a_hook_wins(cluster, re
         server.configure_sshd("AllowTcpForwarding no")
         (server.folder / "nodetool").write_text(status(nodes, "DN"))
     text = cluster.expect(3, "forbids port forwarding", *recover, *cluster.ssh, "--restart", "mine")
-    assert re.search("nodetool on its machine .* restarts: your --restart, which was not tried: mine", text)
+    assert re.search("nodetool on its server .* restarts: your --restart, which was not tried: mine", text)
 
 
 def test_a_host_that_returns_before_the_deletion_or_the_restart_stops_it(cluster, recover, nodes):
@@ -98,7 +98,7 @@ def test_the_file_keeps_all_else_and_the_restart_outlives_ssh(cluster, recover):
     text = cluster.run("health", *cluster.ssh)[1]
     assert re.search("belongs to an unfinished run.* RunOpen .* loss of 3 nodes.* recover --hosts", text)
     assert not re.search("systemctl start|Bring these voters", text)
-    cluster.expect(0, "have the record of the recovery", "recover", "--dry-run", "--journal", "other.json", *cluster.ssh)
+    cluster.expect(0, "have the state file of the recovery", "recover", "--dry-run", "--journal", "other.json", *cluster.ssh)
 
 
 def test_a_survivor_whose_key_is_removed_during_its_stop_is_started_again(cluster, recover):

@@ -82,6 +82,6 @@ def test_a_revert_during_the_stop_costs_a_turn_and_a_lasting_one_ends_the_roll(c
     line = ["roll", server.address, *cluster.yes, "--set"]
     (server.folder / "source").write_bytes(SETTINGS)
     server.run("echo 'ExecStopPost=-+mv /etc/scylla/source /etc/scylla/scylla.yaml' >>/run/units/scylla-server.service; systemctl daemon-reload")
-    cluster.expect(0, "needs another turn", *line, "compaction_static_shares=100")
+    cluster.expect(0, "must restart again", *line, "compaction_static_shares=100")
     cluster.expect(2, "keeps reverting", *line, "num_tokens=8", "--prepare", "sed -i /num_tokens/d /etc/scylla/scylla.yaml")
     assert cluster.restarts() == [0, 0, 2]

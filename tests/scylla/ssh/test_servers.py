@@ -76,7 +76,7 @@ def test_a_second_run_names_the_first_and_a_kill_frees_the_cluster(cluster):
     cluster.expect(1, "may still arrive", *other)
     cluster.expect(0, "is abandoned", "roll", "--abandon", *other[2:])
     # The killed run's node still serves, but its stop has begun.
-    cluster.expect(2, f"{first.address} stops or starts", *other, "--wait", "0")
+    cluster.expect(2, f"{first.address} is stopping or starting", *other, "--wait", "0")
     assert cluster.restarts() == [0, 0, 1]
     (first.folder / "go").touch()
     cluster.expect(0, "is complete", *other)

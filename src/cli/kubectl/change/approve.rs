@@ -66,8 +66,8 @@ fn run(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
          and only a backup undoes that."
     } else if upgrade.object.enabled_roll().is_some() && is_before_raft {
         "The operator restarts each pod with consistent_cluster_management: true. After the last \
-         restart, the schema moves to Raft. This cannot be undone. Until the end, do not add or \
-         remove nodes, run repairs, or change the schema."
+         restart, the schema is upgraded to Raft. This cannot be undone. Until the end, do not add \
+         or remove nodes, run repairs, or change the schema."
     } else {
         profile(spec.cluster_ref.dialect).after_approval
     };

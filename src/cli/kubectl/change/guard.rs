@@ -35,7 +35,8 @@ pub(super) fn set_aside(
     }
     if upgrade.only_goes_forward() && !is_of_recovery {
         return Err(ChangeRefusal::NotNow(format!(
-            "no guard is checked any more for {}, because it has passed its point of no return: {}",
+            "no preflight check runs any more for {}, because it has passed its point of no \
+             return: {}",
             upgrade.name,
             upgrade.situation()
         )));
@@ -44,7 +45,7 @@ pub(super) fn set_aside(
     let mut overrides: Vec<_> = spec.overrides.iter().filter(is_other).cloned().collect();
     if overrides.len() >= MAX_OVERRIDES {
         return Err(ChangeRefusal::NotNow(format!(
-            "spec.overrides already lists the maximum of {MAX_OVERRIDES} guards: remove one"
+            "spec.overrides already lists the maximum of {MAX_OVERRIDES} overrides: remove one"
         )));
     }
     overrides.push(GuardOverride {
@@ -53,8 +54,8 @@ pub(super) fn set_aside(
         expires_at: Time(until),
     });
     let mut follows = vec![format!(
-        "Until {until:.0}, the upgrade may continue even if the guard {guard} fails. The history \
-         of the run records your reason."
+        "Until {until:.0}, the upgrade may continue even if the preflight check {guard} fails. The \
+         history of the run records your reason."
     )];
     let waits_for = &upgrade.status.blocked_by;
     if refusing(waits_for).as_ref() != Some(&guard) {
@@ -66,7 +67,7 @@ pub(super) fn set_aside(
     }
     Ok(Change {
         subject: guard.clone(),
-        summary: format!("override the guard {guard}"),
+        summary: format!("override the preflight check {guard}"),
         shown: Vec::new(),
         follows,
         patches: vec![json!({"overrides": overrides})],
@@ -91,12 +92,12 @@ fn named(text: &str) -> Result<String, ChangeRefusal> {
     let fixed = Guard::ALL.iter().map(|guard| guard.name());
     if let Some(name) = fixed.into_iter().find(|name| name.eq_ignore_ascii_case(text)) {
         return Err(ChangeRefusal::NotNow(format!(
-            "the guard {name} cannot be overridden; to see what it requires, run: kubectl group0 \
-             explain {name}"
+            "the preflight check {name} cannot be overridden; to see what it requires, run: \
+             kubectl group0 explain {name}"
         )));
     }
     Err(ChangeRefusal::Unknown(format!(
-        "there is no guard {text}.{} These can be overridden: {}",
+        "there is no preflight check {text}.{} These can be overridden: {}",
         meant(text, guards()),
         known.join(", ")
     )))

@@ -38,8 +38,8 @@ pub(super) fn confirm_dead(
     }
     let Some(since) = lost.since.as_ref().map(|since| since.0) else {
         return Err(ChangeRefusal::NotNow(format!(
-            "other nodes still see {name} up, so it is not lost. If its machine is permanently \
-             off, wait until they see it down, then repeat the command"
+            "other nodes still see {name} up, so it is not lost. If its Kubernetes node is \
+             permanently off, wait until they see it down, then repeat the command"
         )));
     };
     if spec.confirm_dead.len() >= MAX_DECLARED {

@@ -139,7 +139,8 @@ fn retry_cancelled(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
             command(upgrade.object, "status -w")
         )));
     }
-    let follows = "A new run begins. It checks every guard again, and needs its own approval.";
+    let follows =
+        "A new run begins. It runs every preflight check again, and needs its own approval.";
     Ok(change(upgrade, "begin a new run", vec![follows.into()], patches))
 }
 

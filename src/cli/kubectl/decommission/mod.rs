@@ -39,7 +39,7 @@ const IDLE_MAX: Duration = Duration::from_secs(30);
 const RELEASED_WITHIN: Duration = Duration::from_secs(30);
 
 const MANAGED: &str = "scylla-operator decommissions its nodes itself. Lower the members of the rack in the ScyllaCluster.";
-const NO_MEMBER: &str = "Its node is no member: it is still joining, or it has left already. `kubectl group0 health` says more.";
+const NO_MEMBER: &str = "Its node is not a member: it is still joining, or it has left already. `kubectl group0 health` says more.";
 
 /// Returns the exit code.
 pub(super) async fn run(cluster: &Cluster, arguments: &DecommissionArguments) -> Result<u8, Error> {

@@ -27,8 +27,14 @@ use std::{collections::BTreeSet, fmt::Write as _};
 const OPERATOR: &str = "group0-operator";
 
 /// The kinds of topics, in the order in which they are listed.
-const KINDS: [&str; 6] =
-    ["Reasons", "Guards", "Stalls", "Steps of a recovery", "Findings on ScyllaDB", "Pages"];
+const KINDS: [&str; 6] = [
+    "Reasons",
+    "Preflight checks",
+    "Stalls",
+    "Steps of a recovery",
+    "Findings on ScyllaDB",
+    "Pages",
+];
 
 /// Returns all topics, by kind.
 fn by_kind() -> [(&'static str, Vec<String>); KINDS.len()] {
@@ -261,7 +267,7 @@ fn guard(name: &str) -> Option<String> {
         "It cannot be overridden.".into()
     };
     let (guard, meaning) = (guard.name(), guard.meaning().trim());
-    Some(format!("\nThe guard `{guard}` demands this: {meaning}. {can}\n"))
+    Some(format!("\nThe preflight check `{guard}` demands this: {meaning}. {can}\n"))
 }
 
 /// Returns the page of the manual about a topic. Tries these pages in order:

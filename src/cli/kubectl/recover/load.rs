@@ -54,7 +54,8 @@ async fn load(cluster: &Cluster, object: &Group0Upgrade, due: &DueCommand) -> Re
             );
             Error::failure(format!(
                 "{}.\nThe repair waits for the load. Remove the cause, and run this command again. \
-                 With --accept no-snapshot, it gives these rows up. This is the load alone:\n    {}",
+                 With --accept no-snapshot, it continues without these rows. This is the load \
+                 alone:\n    {}",
                 printable(&why),
                 commands.load(&due.pod, &load.snapshot, &load.tables).join("\n    ")
             ))

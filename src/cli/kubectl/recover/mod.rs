@@ -53,9 +53,9 @@ const READ_EVERY: Duration = Duration::from_secs(1);
 const PATIENCE: Duration = Duration::from_secs(45);
 /// The status shows within this time what a person has done, such as a suspension or the retry of a replacement.
 const STATUS_LAG: Duration = Duration::from_secs(15);
-const NO_OPERATOR: &str = "no operator answers. Check that its pod runs on a living machine, and \
-                           that its chart has scylla.portForward=true and this namespace in \
-                           watchNamespaces";
+const NO_OPERATOR: &str = "no operator answers. Check that its pod runs on a healthy Kubernetes \
+                           node, and that its chart has scylla.portForward=true and this namespace \
+                           in watchNamespaces";
 
 /// The time between two checks that an operator runs.
 const CHECK_EVERY: Duration = Duration::from_secs(5);
@@ -254,7 +254,7 @@ impl Run<'_> {
             }
             Next::Leave(due) if io::stdin().is_terminal() => {
                 self.say(&format!(
-                    "Do this in another terminal, and this command goes on:{}",
+                    "Do this in another terminal, and this command continues:{}",
                     listed_commands(&due)
                 ));
             }
@@ -267,7 +267,7 @@ impl Run<'_> {
 
             // The command of an outdated failure would delete the disk of the next attempt.
             Next::Failed if !self.has_followed && waited < STATUS_LAG => {
-                self.say("the last step has failed: waiting whether a retry has begun");
+                self.say("the last step has failed: waiting to see whether a retry has begun");
             }
             Next::Failed => {
                 let text = format!(
@@ -281,7 +281,7 @@ impl Run<'_> {
             Next::Done | Next::NotNeeded
                 if is_degraded && !self.has_followed && waited <= PATIENCE =>
             {
-                self.say("a pod does not answer: waiting whether the others see it down");
+                self.say("a pod does not answer: waiting to see whether the others see it down");
             }
             Next::Done => {
                 let code = self.conclude(&status);

@@ -48,7 +48,7 @@ pub(super) fn hosts(named: &[String], status: &Group0UpgradeStatus) -> Result<Ve
     let host = |name: &String| match members_in(Some(name))[..] {
         [host] => Ok(host.to_owned()),
         [] if is_vacant(name) && !without_pod.is_empty() => Err(format!(
-            "--lost {name}: nothing shows which host has run in this pod. These hosts are down, and \
+            "--lost {name}: it is unknown which host ran in this pod. These hosts are down, and \
              have no known pod: {}. Give --lost the ids of those that are permanently lost",
             without_pod.join(",")
         )),

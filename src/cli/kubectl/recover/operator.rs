@@ -26,7 +26,8 @@ impl Run<'_> {
         if let Some(embedded) = &self.embedded {
             return match embedded.state() {
                 State::Failing(why) => Err(Error::failure(format!(
-                    "the recovery cannot go on: {why}. Remove that cause, and run this command again"
+                    "the recovery cannot continue: {why}. Remove that cause, and run this command \
+                     again"
                 ))),
                 State::Starting | State::Serving | State::Ended => Ok(()),
             };

@@ -57,7 +57,7 @@ impl Dialogue for Question<'_> {
         let consent = &self.arguments.consent;
         if !consent.yes && consent.confirm.is_none() && !io::stdin().is_terminal() {
             return Answer::Refused(
-                "Standard input is no terminal, so add --yes and --lost".into(),
+                "Standard input is not a terminal, so add --yes and --lost".into(),
             );
         }
 
@@ -79,7 +79,7 @@ impl Question<'_> {
         };
 
         let mut sentences = vec![
-            "You vouch that the lost nodes are off or isolated, and stay so.".to_owned(),
+            "You confirm that the lost nodes are off or isolated, and stay so.".to_owned(),
             deletion.into(),
         ];
         let restarts = !recovery.is_some_and(|recovery| recovery.keeps_group);

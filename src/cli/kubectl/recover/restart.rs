@@ -73,8 +73,8 @@ pub(super) async fn run(
         .any(|owner| object.spec.cluster_ref.stateful_sets.contains(&owner.name))
     {
         return Err(Error::failure(format!(
-            "{name} is not restarted, because it is no pod of this cluster. Check who \
-             writes the status"
+            "{name} is not restarted, because it is not a pod of this cluster. Check who writes \
+             the status"
         )));
     }
 

@@ -42,8 +42,8 @@ impl Redactor {
     /// Returns what was replaced or left out, for people.
     pub fn summary(&self) -> String {
         format!(
-            "replaced by placeholders: {} addresses and {} names of machines; left out: {} texts \
-             that look like passwords or keys",
+            "replaced by placeholders: {} addresses and {} names of Kubernetes nodes; left out: {} \
+             texts that look like passwords or keys",
             self.addresses.len(),
             self.kubernetes_nodes.len(),
             self.left_out

@@ -109,7 +109,7 @@ impl Disk<'_> {
         payload: Payload<'_>,
     ) -> Result<String, String> {
         if let Some(file) = files.iter().find(|file| !is_plain_name(&file.name)) {
-            return Err(format!("{:?} is no name of an SSTable", file.name));
+            return Err(format!("{:?} is not the name of an SSTable", file.name));
         }
 
         let words: Vec<_> =

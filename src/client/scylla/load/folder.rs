@@ -40,8 +40,9 @@ const TAG: &str = "copy";
 /// CQL cannot create the keyspaces of Alternator.
 const ALTERNATOR: &str = "alternator_";
 
-const ENCRYPTED: &str = "are encrypted, and this command carries no keys. Name the other tables \
-                         with --table, and restore these by ScyllaDB's procedure for encrypted data";
+const ENCRYPTED: &str = "are encrypted, and this command copies no encryption keys. Name the other \
+                         tables with --table, and restore these by ScyllaDB's procedure for \
+                         encrypted data";
 
 /// The content of a folder.
 #[derive(Default, Serialize, Deserialize)]

@@ -31,7 +31,7 @@ impl Access {
         let mut note = |[micros]: [Cell<'_>; 1]| created = micros.bigint();
         if let Err(why) = session.cql.each_row(CREATED, &mut note).await {
             return Err(Failure::Refused(format!(
-                "Nothing shows whether the superuser {DEFAULT} has reappeared with its default \
+                "It is unknown whether the superuser {DEFAULT} has reappeared with its default \
                  password: {why}. Check that with `LIST ROLES`."
             )));
         }

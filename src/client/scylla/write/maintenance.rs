@@ -77,7 +77,7 @@ impl Access {
         }
         let Some(consent) = consent else { return outcome };
 
-        let next_step = format!("{consent} to go on without snapshots");
+        let next_step = format!("{consent} to continue without snapshots");
         outcome.map_err(|failure| named("the request for its snapshot", &next_step, failure))
     }
 

@@ -98,7 +98,7 @@ impl Subject<'_> {
         let labelled = ListParams::default().labels(&format!("{}={hostname}", volume::HOSTNAME));
         let nodes = Api::<Node>::all(self.client.clone()).list_metadata(&labelled).await.ok()?;
 
-        let place = format!("the volume of {pvc} lies on the Kubernetes node {hostname}");
+        let place = format!("the volume of {pvc} is on the Kubernetes node {hostname}");
         Some(if nodes.items.is_empty() {
             Diagnostic::new(Level::Fault, "volume", &format!("{place}, which does not exist"))
         } else {

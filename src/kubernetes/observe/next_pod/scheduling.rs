@@ -14,7 +14,7 @@ pub(super) fn obstacle(node: &Node, present: &Pod, next: &Pod) -> Option<String>
     let cause =
         taint(node, present, spec).or_else(|| labels(node, spec)).or_else(|| size(node, next))?;
 
-    Some(format!("its volume lies on the Kubernetes node {}, which {cause}", node.name_any()))
+    Some(format!("its volume is on the Kubernetes node {}, which {cause}", node.name_any()))
 }
 
 fn taint(node: &Node, present: &Pod, next: &PodSpec) -> Option<String> {

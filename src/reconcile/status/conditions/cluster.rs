@@ -5,7 +5,7 @@ use crate::{crd::Phase, plan::report::NodeReport, text::listed};
 
 pub(super) fn flag(facts: Facts<'_>) -> State {
     if facts.plan.report.phase == Phase::Complete || facts.cluster.is_flagged {
-        return State::yes("AllPodsConfigured", "no pod needs a restart for the move to Raft");
+        return State::yes("AllPodsConfigured", "no pod needs a restart for the upgrade to Raft");
     }
     State::no("RollNotComplete", "the operator has not given every pod the Raft flag")
 }

@@ -13,11 +13,11 @@ pub(super) fn ready(facts: Facts<'_>) -> State {
     let lack = if cluster.has_quorum == Some(false) {
         "group 0 has no majority: see the condition QuorumHealthy"
     } else if is_stalled(facts) {
-        "the operator cannot go on: see the condition Stalled"
+        "the operator cannot continue: see the condition Stalled"
     } else if !is_reached(facts) {
         "the operator has work left: see status.message"
     } else if !attention::is_whole(plan, cluster) {
-        "the cluster is not whole: see the conditions Degraded and Healthy"
+        "the cluster is not fully available: see the conditions Degraded and Healthy"
     } else {
         return State::yes(facts.reason(), "the cluster works, and the operator has no work left");
     };
@@ -73,7 +73,7 @@ pub(super) fn paused(facts: Facts<'_>) -> State {
     if facts.plan.report.phase == Phase::Paused {
         return State::yes("Paused", "the operator begins no action until spec.paused is unset");
     }
-    State::no("NotPaused", "spec.paused holds no run")
+    State::no("NotPaused", "spec.paused is not in effect")
 }
 
 pub(super) fn recovery_required(facts: Facts<'_>) -> State {
@@ -94,7 +94,7 @@ pub(super) fn recovery_required(facts: Facts<'_>) -> State {
     } else if let Some(blocker) = facts.blocker(requires_recovery) {
         State::yes(blocker.reason(), "nodes are permanently lost: see status.recovery")
     } else {
-        State::no("NoRecoveryDue", "no known loss of a node requires a recovery")
+        State::no("NoRecoveryDue", "no known node loss requires a recovery")
     }
 }
 

@@ -10,8 +10,8 @@ pub(super) fn recovery_possible(facts: Facts<'_>) -> Option<State> {
     Some(match facts.cluster.preparation.as_ref()? {
         Preparation::Prepared => State::yes(
             "Prepared",
-            "a recovery is possible: every node accepts the operator's login, grants the required \
-             permissions and runs a suitable ScyllaDB release",
+            "a recovery is possible: every node accepts the operator's credentials, grants the \
+             required permissions and runs a suitable ScyllaDB release",
         ),
         Preparation::NotPrepared(text) => State::no("NotPrepared", text),
         Preparation::NotChecked(text) => State::new(None, "NotChecked", text),

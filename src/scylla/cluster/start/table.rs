@@ -79,7 +79,8 @@ pub(super) static TABLE: &[Row] = &[
         first: FIRST,
         last: LAST,
         check: Check::Elsewhere(
-            "each roll and rollout. A server that finds another value in its file logs an error, and keeps its partitioner",
+            "each rolling restart and rollout. A server that finds another value in its file logs \
+             an error, and keeps its partitioner",
         ),
     },
     Row {
@@ -161,17 +162,17 @@ pub(super) static TABLE: &[Row] = &[
         check: Check::Options(settings::maintenance_mode),
     },
     Row {
-        refusal: "`scylla.yaml` is missing, or is no YAML",
+        refusal: "`scylla.yaml` is missing, or is not valid YAML",
         first: FIRST,
         last: LAST,
-        check: Check::Elsewhere("`InvalidYaml`, `MissingFile` in pods, and each roll"),
+        check: Check::Elsewhere("`InvalidYaml`, `MissingFile` in pods, and each rolling restart"),
     },
     Row {
         refusal: "The release lacks a feature that the cluster has enabled",
         first: FIRST,
         last: LAST,
         check: Check::Elsewhere(
-            "the upgrade path, and the count of features before an earlier patch level",
+            "the upgrade path, and the count of features before an earlier patch release",
         ),
     },
     Row {
@@ -184,7 +185,7 @@ pub(super) static TABLE: &[Row] = &[
         refusal: "`consistent_cluster_management` is off, after the cluster has enabled Raft",
         first: FIRST,
         last: (5, 4),
-        check: Check::Elsewhere("`GossipKeyInFile`, and each roll on machines"),
+        check: Check::Elsewhere("`GossipKeyInFile`, and each rolling restart on servers"),
     },
     Row {
         refusal: "Schema, topology, roles or the state of views are not on Raft",
@@ -227,7 +228,8 @@ pub(super) static TABLE: &[Row] = &[
         first: (6, 0),
         last: LAST,
         check: Check::Elsewhere(
-            "the gate keeps the majority; a recovery changes a release only in the new group",
+            "the pre-stop check, which keeps the majority. A recovery changes a release only in \
+             the new group",
         ),
     },
     Row {
@@ -261,8 +263,7 @@ pub(super) static TABLE: &[Row] = &[
         first: FIRST,
         last: LAST,
         check: Check::Unknown(
-            "the server resolves names on its own machine, and may take an address from an \
-             interface",
+            "the server resolves names on its own host, and may take an address from an interface",
         ),
     },
     Row {
@@ -304,8 +305,8 @@ pub(super) static TABLE: &[Row] = &[
         check: Check::Unknown("that depends on the file system"),
     },
     Row {
-        refusal: "The machine lacks memory, open files, I/O properties or a port, or the files \
-                  have another owner",
+        refusal: "The host lacks memory, open files, I/O properties or a port, or the files have \
+                  another owner",
         first: FIRST,
         last: LAST,
         check: Check::Unknown(

@@ -88,7 +88,7 @@ impl LeaderRecovery<'_> {
             }
             Restart::Costly(cost) => waiting(
                 format!(
-                    "{cause} Only waiting is safe. {cost} To go on sooner at that cost, restart \
+                    "{cause} Only waiting is safe. {cost} To continue sooner at that cost, restart \
                      each of these nodes yourself, one after the other."
                 ),
                 restarts().collect(),

@@ -97,9 +97,10 @@ pub(crate) fn offer(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Se
         commands.extend(statements(name, replication.clone(), &places, &newest.facts.data_center));
     }
 
-    let title = "To give the lost data centre up instead, run this in cqlsh once the recovery asks for \
-                 the first new node. A keyspace that was only there gets one empty replica: add more \
-                 before you restore it. The recovery then offers to remove the lost nodes:";
+    let title = "To remove the lost data centre instead, run this in cqlsh once the recovery asks \
+                 for the first new node. A keyspace that was only there gets one empty replica: \
+                 add more before you restore it. The recovery then offers to remove the lost \
+                 nodes:";
     (!commands.is_empty()).then(|| Section::new(title, commands.into_iter().map(Entry::Command)))
 }
 

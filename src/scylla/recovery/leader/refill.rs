@@ -302,7 +302,7 @@ impl LeaderRecovery<'_> {
     fn replacing(&self) -> String {
         let mut note = "A replacement is done when its node serves CQL, and no tablet names the \
                         lost host. Do not stop the node before that: it would never start again. \
-                        Its seeds must be living nodes, and not itself."
+                        Its seeds must be live nodes, and not itself."
             .to_owned();
         if self.can_come_up_empty() {
             note += " It can come up without the rows of keyspaces that another data centre \
@@ -321,7 +321,7 @@ impl LeaderRecovery<'_> {
             && (self.situation.supervisor.keeps_places || !self.situation.options.is_carried_out)
             && self.leader.facts.peers.iter().any(|peer| is_gone(&peer.data_center))
         {
-            note += " To give up the lost data centre instead, stop before this step. Lower each \
+            note += " To remove the lost data centre instead, stop before this step. Lower each \
                      keyspace's replicas there to 0, one at a time, and remove its nodes with \
                      nodetool removenode.";
         }
@@ -377,7 +377,7 @@ impl LeaderRecovery<'_> {
                it, or choose a replacement with --replace-host HOST_ID. A removal may take hours. \
                If the connection breaks, send the request again. If the answer is then 'host id … \
                is not found', the removal is done. 'Node … not found' means that a host in \
-               ignore_nodes is no member. New nodes can join after the last removal."
+               ignore_nodes is not a member. New nodes can join after the last removal."
     }
 
     fn repair(&self, led: &LeaderPlan) -> RecoveryStep {

@@ -155,9 +155,9 @@ impl LeaderRecovery<'_> {
             ..NodeRequest::new(node.name, position.clone())
         };
 
-        let note = "The leader has the highest commit index and the newest history. Both must be \
-                    at rest on every survivor: with the wrong leader the schema splits. If one \
-                    keeps changing for minutes, restart that node.";
+        let note = "The leader has the highest commit index and the newest history. Both must have \
+                    stopped changing on every survivor: with the wrong leader the schema splits. \
+                    If one keeps changing for minutes, restart that node.";
         RecoveryStep::new(
             StepKind::ConfirmLeader,
             "Confirm the leader",
@@ -241,7 +241,7 @@ impl LeaderRecovery<'_> {
         };
 
         let after_crash = if self.gets_new_release(leader) {
-            "After a crash, its former release serves rows, and the recovery goes on."
+            "After a crash, its former release serves rows, and the recovery continues."
         } else {
             "From now on any start of the leader creates the new group 0, also one after a crash."
         };

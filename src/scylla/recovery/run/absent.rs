@@ -116,7 +116,8 @@ fn slow_stop(input: &PlanInput<'_>, node: &NodeName) -> String {
     let kill = observation::commands(input).as_owner(&node.name, "pkill -KILL -x scylla");
 
     format!(
-        "{node} still stops.{log} If that lasts, end its server, whose commit log keeps the rows: {kill}"
+        "{node} is still stopping.{log} If that lasts, end its server, whose commit log keeps the \
+         rows: {kill}"
     )
 }
 

@@ -49,7 +49,7 @@ const NEWER_RELEASE: &str = "the release is newer than this program knows. If it
                              same steps, --accept newer-release or spec.recovery.allowNewerRelease \
                              carries the plan out";
 const READING: &str = "read which nodes have the replicas, check the permission to write, and wait \
-                       until the logs of the survivors are at rest";
+                       until the logs of the survivors stop changing";
 const REMOTE_SURVIVOR: &str =
     "the operator cannot carry out this plan, because a survivor runs in none of its pods";
 const UNLISTED_MEMBER: &str = "The operator cannot carry out this plan, because a member runs in none \
@@ -58,7 +58,7 @@ const UNLISTED_MEMBER: &str = "The operator cannot carry out this plan, because 
 const BEGUN_BY_HAND: &str = "the operator cannot carry out this plan, because the survivors have \
                              already deleted the id of the old group 0";
 const SCHEMA_MOVES: &str =
-    "the operator cannot carry out this plan, because the schema is still moving to Raft";
+    "the operator cannot carry out this plan, because the schema is still being upgraded to Raft";
 const STOPPED: &str = "The recovery is stopped, but its finished steps are not undone. Undo them \
                        as the first open step says, before any survivor restarts.";
 const NOT_ORDERED: &str =

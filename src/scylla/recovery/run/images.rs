@@ -40,12 +40,13 @@ pub(super) fn of_pod(
     let has_target = |image: Target| image == target || target.is(image.release());
     if instance.is_managed && !target.is(running) {
         let message = "scylla-operator gives a pod no other release while a node is down. Remove \
-                       spec.recovery.toRelease: `recovery-plan` then prints the remaining way.";
+                       spec.recovery.toRelease: `recovery-plan` then prints the remaining \
+                       procedure.";
         return Some((RefusalCode::TemplatePending, message.into()));
     }
     if !next.map_or(target.is(running), has_target) {
         let message = format!(
-            "The pod's successor would not run {target}. Commit the image of {target} to its \
+            "The replacement pod would not run {target}. Commit the image of {target} to its \
              StatefulSet, with the updateStrategy OnDelete, and delete no pod."
         );
         return Some((RefusalCode::TemplatePending, message));

@@ -40,8 +40,10 @@ pub(super) fn obstacles(input: &PlanInput<'_>, situation: &Situation<'_>) -> Vec
     }
 
     if let Some(survivor) = input.inventory.names().find(|pod| input.node(pod).is_some()) {
-        let cause =
-            format!("The new node must learn the lost host, but {}.", FileSource::NO_CONFIG_MAP);
+        let cause = format!(
+            "The new node needs replace_node_first_boot, but {}.",
+            FileSource::NO_CONFIG_MAP
+        );
         refusals.extend(file::refusals(input, survivor, &cause));
     }
     if let Some(reason) = input.inventory.pods().and_then(|pods| pods.refused_write.as_ref()) {

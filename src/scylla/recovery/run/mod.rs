@@ -220,7 +220,7 @@ fn with_barrier(situation: &Situation<'_>, mut waiting: Draft) -> Draft {
 }
 
 fn await_raft(input: &PlanInput<'_>) -> Outcome {
-    let mut step = "the survivors move their schema to the new group 0".to_owned();
+    let mut step = "the survivors upgrade their schema to Raft in the new group 0".to_owned();
     if let Some(cause) = addresses::changing(input) {
         step = format!(
             "{step}. On 5.2 and 5.4 that can hang, because {cause}: `kubectl group0 explain \
@@ -234,10 +234,10 @@ fn await_raft(input: &PlanInput<'_>) -> Outcome {
 /// Explains ScyllaDB's answer that a lost host is alive.
 fn contradicted(input: &PlanInput<'_>, contradiction: &Contradiction) -> RecoveryReason {
     let message = format!(
-        "ScyllaDB answers that a host which is declared lost is alive ({}). The recovery \
-         has stopped. The cluster may now be split in two: change neither schema nor topology, \
-         and run `nodetool status` on a survivor. If those hosts have served clients all along, \
-         keep them running, and ask ScyllaDB's support. Only if you give up their data, switch \
+        "ScyllaDB answers that a host which is declared lost is alive ({}). The recovery has \
+         stopped. The cluster may now be split in two: change neither schema nor topology, and run \
+         `nodetool status` on a survivor. If those hosts have served clients all along, keep them \
+         running, and ask ScyllaDB's support. Only if you accept the loss of their data, switch \
          them off, and {}.",
         contradiction.answer,
         Supervisor::of(input.inventory).wording.resume

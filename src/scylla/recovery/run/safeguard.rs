@@ -21,9 +21,10 @@ use crate::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-const NEEDS_EXEC: &str = "only the snapshot has some rows, and the operator may run no command in a \
-                          pod. The repair waits until they are loaded: run the command in \
-                          status.recovery.due. spec.recovery.skipSnapshot gives these rows up";
+const NEEDS_EXEC: &str = "only the snapshot has some rows, and the operator may run no command in \
+                          a pod. The repair waits until they are loaded: run the command in \
+                          status.recovery.due. spec.recovery.skipSnapshot continues without these \
+                          rows";
 
 /// Returns the action for a request of the step with the snapshots.
 pub(super) fn action(context: Context<'_>, node: &NodeName, request: &Request) -> Option<Action> {

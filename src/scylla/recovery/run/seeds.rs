@@ -59,8 +59,8 @@ pub(super) fn refusals(
             Some(Seeding::InTemplate) if is_bad_seed => in_template.push(pod),
             None if !is_led && is_bad_seed && instance.is_own_seed && adds_nodes => {
                 let message = format!(
-                    "scylla.yaml names this pod as a seed. With an empty disk, it would found a \
-                     new cluster. Make {survivor} the only seed in that ConfigMap, and in Git."
+                    "scylla.yaml names this pod as a seed. With an empty disk, it would bootstrap \
+                     a new cluster. Make {survivor} the only seed in that ConfigMap, and in Git."
                 );
                 refusals.push(RecoveryReason::new(
                     RefusalCode::NoSeed,
@@ -87,7 +87,7 @@ pub(super) fn refusals(
 fn without_address(input: &PlanInput<'_>, name: &NodeName, instance: &Instance) -> RecoveryReason {
     let message = format!(
         "The only survivor would not start again: scylla-operator takes the address of this lost \
-         pod as its seed, and the pod has none, or loses it with its Node. Give up its data, so \
+         pod as its seed, and the pod has none, or loses it with its Node. Delete its data, so \
          that it runs elsewhere: {}",
         due::deletion_with_pod(input, &name.name, &instance.pvcs).command
     );
@@ -104,10 +104,10 @@ fn change_template(
     let (sets, namespace) = (&input.request.stateful_sets, due::namespace(input));
     let service = seed_service(sets.get(seed.rack)?);
     let mut steps = vec![format!(
-        "The template names this pod as a seed. With an empty disk, a seed founds a new cluster. \
-         It cannot replace a node, and no node starts while its name has no address. First let a \
-         Service lead to a survivor: kubectl expose -n {namespace} pod/{survivor} --name \
-         {service} --port 7000,7001 --selector {NAME_LABEL}={survivor}"
+        "The template names this pod as a seed. With an empty disk, a seed bootstraps a new \
+         cluster. It cannot replace a node, and no node starts while its name has no address. \
+         First let a Service lead to a survivor: kubectl expose -n {namespace} pod/{survivor} \
+         --name {service} --port 7000,7001 --selector {NAME_LABEL}={survivor}"
     )];
 
     let instances = input.inventory.instances();

@@ -150,7 +150,7 @@ fn hazard_of_pod(input: &PlanInput<'_>, name: &NodeName) -> Option<&'static str>
 fn hazard_of_server(input: &PlanInput<'_>, name: &NodeName) -> Option<&'static str> {
     let inspection = input.inventory.inspection(name)?;
     if inspection.file().is_some_and(|file| file.invalid_line.is_some()) {
-        return Some("its scylla.yaml is no valid YAML");
+        return Some("its scylla.yaml is not valid YAML");
     }
 
     let running: Release = input.node(name)?.facts.version.parse().ok()?;

@@ -31,8 +31,8 @@ pub(super) fn awaited(context: Context<'_>, nodes: &[&NodeName]) -> String {
     let error = nodes.iter().find_map(|node| input.fresh(input.inventory.answer(node)?).err());
 
     format!(
-        "await an answer of {}{}. That is no loss. If it lasts, check the load of that node, and \
-         the way to it",
+        "await an answer of {}{}. That node is not lost. If it lasts, check the load of that node, \
+         and the network path to it",
         listed(&names),
         error.map_or_default(|error| format!(" ({error})"))
     )

@@ -15,9 +15,10 @@ pub(super) const NO_SEED: &str = "the survivor would not start beside the pod of
 pub(super) const UNAPPROVED: &str = "a lost pod has a PVC that the approved plan does not name. If it is \
                           the disk of a lost node, run the command in status.recovery.due";
 pub(super) const NO_POD: &str =
-    "nothing shows the pod of the next lost host, so replace it as status.recovery.plan says";
-pub(super) const ON_A_DEAD_KUBERNETES_NODE: &str = "a lost pod ends only with its Node. Switch that machine off \
-                                 permanently, and run the command in status.recovery.due";
+    "the pod of the next lost host is unknown, so replace it as status.recovery.plan says";
+pub(super) const ON_A_DEAD_KUBERNETES_NODE: &str = "a lost pod ends only with its Node object. \
+                                 Switch that Kubernetes node off permanently, and run the command \
+                                 in status.recovery.due";
 pub(super) const BY_A_PERSON: &str = "a lost pod needs an empty disk. Run the command in \
                            status.recovery.due, or set spec.recovery.deleteLostClaims to true";
 

@@ -109,7 +109,7 @@ impl fmt::Display for ReturnReason {
             Self::ClientCount => f.write_str("it is back, and the requests of clients are counted"),
             Self::ClientVerdict(why) => write!(f, "it is back, and {why}"),
             Self::OwnCheck => f.write_str("it is back, and your check runs"),
-            Self::Inspection => f.write_str("its machine is not read yet"),
+            Self::Inspection => f.write_str("its server is not read yet"),
         }
     }
 }

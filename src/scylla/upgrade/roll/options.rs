@@ -175,7 +175,7 @@ fn only_an_approved_roll_restarts_the_last_pod_without_raft() {
         let (view, hosts) =
             (View::of(&cluster_facts).unwrap(), [cluster_facts.nodes[0].host_id.unwrap()].into());
         let verdict = RollOptions::new(goal).stop_check(&view, &[]).stop(&hosts);
-        verdict.reasons.iter().any(|it| it.message.contains("would begin the move"))
+        verdict.reasons.iter().any(|it| it.message.contains("would begin the upgrade"))
     };
     assert!(is_refused(1, true, Goal::Restart) && !is_refused(1, true, Goal::WithRaftSchema));
     assert!(!is_refused(2, true, Goal::Restart) && !is_refused(1, false, Goal::Restart));

@@ -210,8 +210,8 @@ impl<'a> Chooser<'a> {
 
             if member.is_some_and(|member| member.state == State::Joining) {
                 let message = format!(
-                    "{} joins the cluster, so no node stops. Nothing is to do: the roll goes on \
-                     once it serves.",
+                    "{} is joining the cluster, so no node stops. No action is needed: the rolling \
+                     restart continues once it serves.",
                     turn.node
                 );
                 verdict.refuse(StopCode::Operation, message);
@@ -224,7 +224,7 @@ impl<'a> Chooser<'a> {
             };
             let advice = self.view.advice_for_silent(turn.host);
             let message = format!(
-                "{} belongs to the roll, and cannot be read{cause}. No other node stops \
+                "{} belongs to the rolling restart, and cannot be read{cause}. No other node stops \
                  meanwhile. {advice}",
                 turn.node
             );

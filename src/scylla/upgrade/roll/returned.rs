@@ -193,7 +193,7 @@ impl Observed<'_> {
                 return Some(lack);
             };
 
-            turn.fail(format!("it is not back after {patience:#} without an advance: {lack}"));
+            turn.fail(format!("it is not back after {patience:#} without progress: {lack}"));
             return None;
         }
         if self.needs_another_turn(turn) {

@@ -143,14 +143,14 @@ fn remedy(job: &Job, turn: &Turn) -> &'static str {
     } else if job.changes.install.is_some() {
         "If it is down, this command installs on it again, also with a corrected --install."
     } else {
-        "Once it serves, this command or a corrected one goes on."
+        "Once it serves, this command or a corrected one continues."
     }
 }
 
 fn consent(risk: Risk) -> String {
     let purpose = match risk {
         Risk::ClientErrors => "It counts the clients again. To tolerate this much",
-        _ => "To go on although it keeps the change",
+        _ => "To continue although it keeps the change",
     };
 
     format!("{purpose}, add --accept {}.", risk.name())

@@ -148,14 +148,15 @@ impl Step for AwaitRaftSchema<'_> {
                 ", unless a scylla.yaml has consistent_cluster_management: false"
             };
             let text = format!(
-                "{target} begins this move by itself when its last node starts{unless}. It cannot \
-                 be undone."
+                "{target} begins this upgrade by itself when its last node starts{unless}. It \
+                 cannot be undone."
             );
             entries.push(Entry::item(&text).in_short(Short::Irreversible(text)));
         }
 
         entries.push(Entry::detail(
-            "The move needs every node. Schema changes fail for a moment; reads and writes go on.",
+            "The upgrade needs every node. Schema changes fail for a moment; reads and writes go \
+             on.",
         ));
         entries.extend(self.new_dependence().map(Entry::Item));
 
@@ -175,7 +176,7 @@ impl Step for AwaitRaftSchema<'_> {
 
     fn outlook(&self) -> Option<String> {
         let step = "wait until each node has its schema on Raft. The last restart begins that \
-                    move, and is the point of no return";
+                    upgrade, and is the point of no return";
 
         match self.new_dependence() {
             Some(cost) => Some(format!("{step}. {cost}")),

@@ -24,9 +24,9 @@ use k8s_openapi::jiff::{SignedDuration, Timestamp};
 /// during this time.
 pub(crate) const SETTLING: SignedDuration = SignedDuration::from_mins(1);
 
-const UNTIL_RESTED: &str = "wait until every node has moved its topology to Raft, and then one \
-                            more minute. Do not add, remove or replace nodes from the start of \
-                            the move until that minute is over";
+const UNTIL_RESTED: &str = "wait until every node has upgraded its topology to Raft, and then one \
+                            more minute. Do not add, remove or replace nodes from the start of the \
+                            upgrade until that minute is over";
 
 /// Returns the request for the move. A missing `approval` counts only once nothing else prevents
 /// it.
@@ -80,13 +80,14 @@ impl Step for MoveTopology<'_> {
 
     fn describe(&self) -> Result<Vec<Section>, Wait> {
         let context = self.context;
-        let short = "The topology never returns to gossip. The move needs every node.";
+        let short = "The topology never returns to gossip. The upgrade needs every node.";
         let warning = Entry::item("This cannot be undone. It needs every node.");
         let mut entries = vec![warning.in_short(Short::Irreversible(short.into()))];
 
         // A node whose authenticator is unknown may have logins.
         if context.facts().any(|facts| facts.needs_login != Some(false)) {
-            entries.push(Entry::item("New logins can fail for a moment, while the roles move."));
+            entries
+                .push(Entry::item("New logins can fail for a moment, while the roles are copied."));
         }
 
         if let Some(release) = context.release_of_move() {
@@ -95,12 +96,12 @@ impl Step for MoveTopology<'_> {
             entries.extend(defects.iter().map(|defect| Entry::detail(defect.source())));
         }
 
-        Ok(vec![Section::new("Move the topology to Raft.", entries)])
+        Ok(vec![Section::new("Upgrade the topology to Raft.", entries)])
     }
 
     fn outlook(&self) -> Option<String> {
         let text =
-            "ask one node to move the topology to Raft, once every member is known to be alive";
+            "ask one node to upgrade the topology to Raft, once every member is known to be alive";
         Some(text.into())
     }
 

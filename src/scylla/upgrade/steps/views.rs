@@ -36,8 +36,9 @@ pub(crate) fn await_move(context: Context<'_>) -> Result<(), Wait> {
         return Ok(());
     }
 
-    let message = "The build status of materialized views moves to Raft. That takes seconds, and \
-                   needs every node. If it lasts, look for view_builder in the log of the leader.";
+    let message = "The build status of materialized views is upgraded to Raft. That takes seconds, \
+                   and needs every node. If it lasts, look for view_builder in the log of the \
+                   leader.";
     let finding = FindingSummary {
         code: Code::ViewsNotOnRaft,
         outcome: Outcome::Todo,
@@ -79,8 +80,8 @@ impl Step for AwaitViews<'_> {
     }
 
     fn describe(&self) -> Result<Vec<Section>, Wait> {
-        let title =
-            "Wait until the build status of views is on Raft. The new release moves it by itself.";
+        let title = "Wait until the build status of views is on Raft. The new release does that by \
+             itself.";
         let check = Entry::detail("Check that each built view is still listed as built.");
         Ok(vec![Section::new(title, [check])])
     }

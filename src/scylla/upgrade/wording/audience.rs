@@ -23,7 +23,7 @@ impl Audience<'_> {
 
     /// Adds the way to overrule a refusal or a halt.
     pub fn overrule(self, text: &str, risk: Risk) -> String {
-        format!("{text}. To go on all the same, {}", self.accept(risk))
+        format!("{text}. To continue anyway, {}", self.accept(risk))
     }
 
     pub const fn await_repair(self) -> &'static str {
@@ -48,8 +48,8 @@ impl Audience<'_> {
             }
             HaltRemedy::Correct => "Commit a correction, or remove the cause and delete the pod",
             HaltRemedy::Fix => {
-                "The pod was not well before this change either, so a revert may not help. Commit \
-                 the fix, or remove the cause"
+                "The pod was not healthy before this change either, so a revert may not help. \
+                 Commit the fix, or remove the cause"
             }
             HaltRemedy::DeletePod => "Do not revert version. Remove the cause, and delete the pod",
             HaltRemedy::Replace => {
@@ -61,8 +61,8 @@ impl Audience<'_> {
             }
             HaltRemedy::PinTag(ReleaseChange { expected, running }) => {
                 return format!(
-                    "The tag of the image has moved, so a revert does not help. Commit the tag \
-                     {expected} to go back, or {running} to go on"
+                    "The tag of the image points to another image now, so a revert does not help. \
+                     Commit the tag {expected} to go back, or {running} to go on"
                 );
             }
         };

@@ -26,7 +26,7 @@ pub(crate) fn entries(reason: &CheckReason, audience: Audience<'_>) -> Vec<Entry
         CheckReason::BrokenCheck(error) => format!("No node has the change yet, but {error}"),
         CheckReason::ChangedMetadata(comparison) => {
             let remedy = format!(
-                "Restore what you need in cqlsh. To go on with a difference, {}.",
+                "Restore what you need in cqlsh. To continue despite the difference, {}.",
                 audience.accept(Risk::ChangedRoles)
             );
             return comparison.text().into_iter().chain([remedy]).map(Entry::Item).collect();

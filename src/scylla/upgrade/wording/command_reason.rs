@@ -10,25 +10,24 @@ use crate::{
     text::{first_line, listed, outline::Entry},
 };
 
-const PENDING_STOP: &str = "Another roll is unfinished, and its last request to stop a node may \
-                            still arrive. Finish it with --resume, or undo it with --rollback. Or \
-                            make sure that no node restarts, and give it up with --abandon. \
-                            If `upgrade` has begun it, give that option to `upgrade`.";
+const PENDING_STOP: &str = "Another rolling restart is unfinished, and its last request to stop a \
+                            node may still arrive. Finish it with --resume, or undo it with \
+                            --rollback. Or make sure that no node restarts, and end it with \
+                            --abandon. If `upgrade` has begun it, give that option to `upgrade`.";
 
-const WITHOUT_NODES: &str = "If the servers run, check --hosts and the login. If all are down, start \
-                             them yourself, because only a node can name the members. If a setting \
-                             is the fix, first put it into scylla.yaml on each machine. Then run \
-                             this command again.";
+const WITHOUT_NODES: &str = "If the nodes run, check --hosts and the credentials. If all are down, \
+                             start them yourself, because only a node can name the members. If a \
+                             setting is the fix, first put it into scylla.yaml on each server. \
+                             Then run this command again.";
 
 const UNKNOWN_VALUES: &str = "The journal lacks the former values, because a former release has \
-                              written it, or --show-config was missing. Give them to `roll \
-                              --set`. The copies scylla.yaml.before-group0-* on the machines have \
-                              them.";
+                              written it, or --show-config was missing. Give them to `roll --set`. \
+                              The copies scylla.yaml.before-group0-* on the servers have them.";
 
 const TOO_LATE: &str = "It is too late for a rollback: every node has started with the change, or \
                         is about to. The cluster then enables features without which no node \
-                        starts. Repair a failed node, and finish the upgrade. Only a backup leads \
-                        back.";
+                        starts. Repair a failed node, and finish the upgrade. Only a backup \
+                        restores the former release.";
 
 pub(crate) fn entries(reason: &CommandReason) -> Vec<Entry> {
     let mut entries = vec![Entry::Item(text(reason))];
@@ -51,8 +50,8 @@ fn text(reason: &CommandReason) -> String {
         ),
         CommandReason::FailedTask { task: MaintenanceTask::SaveSchema { file }, error } => {
             format!(
-                "The schema cannot be saved in {file}: {error}. Remove the cause, and run this command \
-             again. To go on without that copy and without snapshots, {}.",
+                "The schema cannot be saved in {file}: {error}. Remove the cause, and run this \
+             command again. To continue without that copy and without snapshots, {}.",
                 Audience::Terminal.accept(Risk::NoSnapshot)
             )
         }
@@ -81,13 +80,13 @@ fn text(reason: &CommandReason) -> String {
             "The nodes run different releases. First finish that upgrade, with --to {newest}."
         ),
         CommandReason::MixedPatches { newest } => format!(
-            "The nodes run different patch levels of that series. To give all the newest, give --to \
-             {newest}."
+            "The nodes run different patch releases of that feature release. To give all the \
+             newest, give --to {newest}."
         ),
         CommandReason::DownNode { node, has_failed: true } => format!(
-            "The server of {node} has failed. If a setting is the fix, `roll --set` gives it to that \
-             node first. If a patch level is the fix, `upgrade` installs it there first with --accept \
-             {}, because no snapshot can be taken.",
+            "ScyllaDB on {node} has failed. If a setting is the fix, `roll --set` gives it to that \
+             node first. If a patch release is the fix, `upgrade` installs it there first with \
+             --accept {}, because no snapshot can be taken.",
             Risk::NoRollback.name()
         ),
         CommandReason::DownNode { node, has_failed: false } => format!(
@@ -102,7 +101,8 @@ fn text(reason: &CommandReason) -> String {
             format!("{node} cannot be read, so the errors of clients cannot be judged. {advice}")
         }
         CommandReason::BusyServer(node) => format!(
-            "The server of {node} stops or starts, or a command of a roll still runs there."
+            "ScyllaDB on {node} is stopping or starting, or a command of a rolling restart still \
+             runs there."
         ),
         CommandReason::IgnoredStop { node, requests } => format!(
             "{node} still serves after {requests} requests to restart it. Check ssh and its \
@@ -127,13 +127,13 @@ fn text(reason: &CommandReason) -> String {
                 None => "Name that node, too: it must go first".into(),
             };
             format!(
-                "{node} has failed in the roll of {began_at:.0}{cause}. {remedy}. `roll --resume` \
-                 continues that roll, and `roll --rollback` undoes it."
+                "{node} has failed in the rolling restart of {began_at:.0}{cause}. {remedy}. `roll \
+                 --resume` continues that run, and `roll --rollback` undoes it."
             )
         }
         CommandReason::EarlierCrash { node, crash } => format!(
-            "{node} has this change already, and {}. To spread the change all the same, add \
-             --accept crash.",
+            "{node} has this change already, and {}. To spread the change anyway, add --accept \
+             crash.",
             first_line(crash)
         ),
         CommandReason::NoRollback(refusal) => of_rollback(refusal),
@@ -143,7 +143,7 @@ fn text(reason: &CommandReason) -> String {
 fn of_rollback(refusal: &NoRollback) -> String {
     match refusal {
         NoRollback::OtherCommand(Origin::Roll) => "No upgrade is unfinished. The journal has a \
-                                                   roll, which `roll --rollback` undoes."
+                                                   rolling restart, which `roll --rollback` undoes."
             .into(),
         NoRollback::OtherCommand(Origin::Upgrade) => {
             "The journal has an upgrade, which `upgrade --rollback` undoes.".into()
@@ -163,7 +163,9 @@ fn of_rollback(refusal: &NoRollback) -> String {
             if downgrade.is_open_to_consent() {
                 Audience::Terminal.overrule(&cause, Risk::EarlierPatch) + "."
             } else {
-                format!("No node stops, because {cause}. Only a backup leads back.")
+                format!(
+                    "No node stops, because {cause}. Only a backup restores the former release."
+                )
             }
         }
     }

@@ -26,7 +26,7 @@ pub(crate) fn text(reason: &CommitReason, audience: Audience<'_>) -> String {
             if downgrade.is_open_to_consent() {
                 audience.overrule(&cause, Risk::EarlierPatch)
             } else {
-                format!("{cause}. Commit {oldest} again. Only a backup leads back")
+                format!("{cause}. Commit {oldest} again. Only a backup restores the former release")
             }
         }
         CommitReason::NoUpgradePath { why, releases } => format!("{why} Commit {releases}"),
@@ -53,7 +53,8 @@ pub(crate) fn text(reason: &CommitReason, audience: Audience<'_>) -> String {
              spec.clusterRef.statefulSets. A rollout needs all data centres in one Group0Upgrade"
         ),
         CommitReason::NeedsMoveFirst => format!(
-            "{MOVE_FIRST} Revert the image, approve the move, and then commit the image again"
+            "{MOVE_FIRST} Revert the image, approve the upgrade to Raft, and then commit the image \
+             again"
         ),
         CommitReason::EndsGossip(key) => format!(
             "it would also end {}, which cannot be undone. Keep that setting for now",
@@ -76,7 +77,7 @@ pub(crate) fn text(reason: &CommitReason, audience: Audience<'_>) -> String {
 }
 
 const MOVE_FIRST: &str =
-    "the new release needs a move to Raft first, and that needs restarts on the present one.";
+    "the new release needs an upgrade to Raft first, and that needs restarts on the present one.";
 
 fn of_setting(reason: &SettingReason, file: Option<&str>, audience: Audience<'_>) -> String {
     let hint = match reason {
@@ -148,9 +149,9 @@ fn after_spread(reason: &CommitReason, spread: &Spread, audience: Audience<'_>) 
     let remedy = match undo {
         Undo::Commit => format!("To roll that back, commit the tag {former}"),
         Undo::Impossible => format!(
-            "scylla-operator cannot roll that back, so leave version as it is. The closed readiness \
-             gate keeps the other pods on {former}. Take a backup, and ask ScyllaDB's support. \
-             `kubectl group0 explain scylladb/hold` shows how to open the gate"
+            "scylla-operator cannot roll that back, so leave version as it is. The closed \
+             readiness gate keeps the other pods on {former}. Take a backup, and ask ScyllaDB's \
+             support. `kubectl group0 explain scylladb/hold` shows how to open the readiness gate"
         ),
     };
 

@@ -49,8 +49,8 @@ pub(crate) fn diffs(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Entry
         entries.extend(lines.into_iter().map(Entry::Diff));
         for key in foreign_keys {
             entries.push(Entry::Item(format!(
-                "Somebody else has changed {key} since the roll. That edit stays, and the restart \
-                 puts it into effect."
+                "Somebody else has changed {key} since the rolling restart. That edit stays, and \
+                 the restart puts it into effect."
             )));
         }
     }
@@ -124,12 +124,12 @@ pub(crate) fn summary(context: Context<'_>, job: &Job, hosts: &Batch) -> Option<
         )));
     }
     entries.extend(unread(context, "The installed release", &unread_releases));
-    entries.extend(unread(context, "The room for the snapshot", &unread_disks));
+    entries.extend(unread(context, "The space for the snapshot", &unread_disks));
 
     if entries.is_empty() {
         return None;
     }
-    Some(Section::new("The machines report:", entries).in_short(Short::Omitted))
+    Some(Section::new("The servers report:", entries).in_short(Short::Omitted))
 }
 
 fn unread(context: Context<'_>, fact: &str, nodes: &[&String]) -> Option<Entry> {

@@ -32,7 +32,7 @@ pub(crate) fn entries(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Ent
         && let Some(exact) = context.releases().filter(|release| target.is(*release)).max()
     {
         entries.push(Entry::Item(format!(
-            "Each gets {exact}, which a node runs already. For a later patch level, name it in \
+            "Each gets {exact}, which a node runs already. For a later patch release, name it in \
              --to."
         )));
     }
@@ -86,7 +86,7 @@ fn by_machine(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Entry> {
     entries.extend(pins(context).map(Entry::Item));
     if !without_rollback.is_empty() {
         let text = format!(
-            "The former packages of {} cannot be had, so there is no rollback.",
+            "The former packages of {} are not available, so there is no rollback.",
             names(context, without_rollback)
         );
         entries.push(Entry::item(&text).in_short(Short::Irreversible(text)));
@@ -104,7 +104,7 @@ fn names(context: Context<'_>, hosts: Batch) -> String {
 fn changes(answer: &Packages) -> String {
     let Some(version) = answer.server() else {
         let why = answer.error.as_deref().unwrap_or("the package manager names no version");
-        return format!("Not covered: {why}. Your --prepare must mend that.");
+        return format!("Not covered: {why}. Your --prepare must fix that.");
     };
 
     let Packages { installed, new, removed, held, .. } = answer;

@@ -31,8 +31,8 @@ pub(crate) fn texts(pending: &PendingReason) -> Vec<String> {
             format!("{pod} to run again, because the repair of system_auth needs it")
         }
         PendingReason::StatefulSets => "the present state of the StatefulSets".into(),
-        PendingReason::FreeSpace => "a reading of the free space".into(),
-        PendingReason::SystemConfig => "a reading of system.config".into(),
+        PendingReason::FreeSpace => "the free space to be read".into(),
+        PendingReason::SystemConfig => "system.config to be read".into(),
     };
 
     vec![text]

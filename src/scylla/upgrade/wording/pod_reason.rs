@@ -21,12 +21,12 @@ pub(crate) fn of_pod(reason: &PodReason, audience: Audience<'_>) -> String {
     match reason {
         PodReason::HostWithoutPod => "its host answers in no pod".into(),
         PodReason::Unreadable(pod) => format!("{pod} cannot be read"),
-        PodReason::InTransit(pod) => format!("the pod {pod} stops or starts"),
+        PodReason::InTransit(pod) => format!("the pod {pod} is stopping or starting"),
         PodReason::LittleSpace { pod, free, needed, is_estimate } => {
             let source = if *is_estimate { ", by the capacity of its PVC" } else { "" };
             let cause = format!(
-                "{pod} has {} of free space{source}, and its snapshot can come to take {}. Enlarge \
-                 the PVC, delete snapshots that you do not need, or set \
+                "{pod} has {} of free space{source}, and its snapshot can grow to {}. Enlarge the \
+                 PVC, delete snapshots that you do not need, or set \
                  spec.rollout.snapshotOnlySystem",
                 gigabytes(*free),
                 gigabytes(*needed)
@@ -127,7 +127,7 @@ fn deletion(pod: &UnreadyPod) -> String {
 pub(crate) fn of_setup(reason: SetupReason) -> Blocker {
     match reason {
         SetupReason::NoReadinessGate => {
-            let why = "nothing holds a rollout of scylla-operator. Add readinessGates: \
+            let why = "group0 cannot pause a rollout of scylla-operator. Add readinessGates: \
                        [{conditionType: group0.dev/rollout}] to the ScyllaCluster, which restarts \
                        its pods";
             Blocker::RolloutUnguarded { why: why.into() }
@@ -170,15 +170,15 @@ pub(crate) fn of_setup(reason: SetupReason) -> Blocker {
             Blocker::StopNeedsChange { why }
         }
         SetupReason::FormerPlan => {
-            let why = "the run was approved under a former release, whose plan did not move the \
+            let why = "the run was approved under a former release, whose plan did not upgrade the \
                        schema. Remove spec.approvedRunID, and approve the plan again";
             Blocker::StopNeedsChange { why: why.into() }
         }
         SetupReason::ChangingAddresses(address) => {
             let why = format!(
-                "{address}, which changes with an eviction. The schema's move to Raft would then \
-                 hang. First let each node broadcast the ClusterIP of its own Service: `kubectl \
-                 group0 explain scylladb/layouts#stable-addresses` has the steps"
+                "{address}, which changes with an eviction. The schema's upgrade to Raft would \
+                 then hang. First let each node broadcast the ClusterIP of its own Service: \
+                 `kubectl group0 explain scylladb/layouts#stable-addresses` has the steps"
             );
             Blocker::StopNeedsChange { why }
         }

@@ -86,7 +86,7 @@ fn title(job: &Job, order: &[Batch]) -> String {
         Some(release) if job.former_releases.is_empty() => {
             format!("Roll {nodes} back to release {release}")
         }
-        Some(_) => format!("Roll {nodes} back to their own former patch levels"),
+        Some(_) => format!("Roll {nodes} back to their own former patch releases"),
         None if job.undoes.is_some() => format!("Roll the settings of {nodes} back"),
         None => format!("Restart {nodes}"),
     }
@@ -176,7 +176,7 @@ fn sequence(view: &View<'_>, order: &[Batch]) -> String {
 
 /// Says where the user's commands run.
 const fn place(request: &Request) -> &'static str {
-    if request.access.has_hooks { "here, with $NODE" } else { "as root on its machine" }
+    if request.access.has_hooks { "here, with $NODE" } else { "as root on its server" }
 }
 
 fn before_stop(job: &Job, request: &Request) -> Vec<Entry> {
@@ -198,10 +198,11 @@ fn before_stop(job: &Job, request: &Request) -> Vec<Entry> {
     if job.installs() {
         let tables = if request.snapshots_only_system { "the system" } else { "all" };
         let text = format!(
-            "Take the snapshot group0-{tag} of {tables} tables. It stays on the node's disk, so \
-             it is no backup."
+            "Take the snapshot group0-{tag} of {tables} tables. It stays on the node's disk, so it \
+             is not a backup."
         );
-        let short = format!("Each first takes a snapshot of {tables} tables. That is no backup.");
+        let short =
+            format!("Each first takes a snapshot of {tables} tables. That is not a backup.");
         entries.push(Entry::Item(text).in_short(Short::As(short)));
     }
 
@@ -318,11 +319,11 @@ fn loss(job: &Job) -> Option<&'static str> {
         Goal::Restart => None,
         Goal::WithoutForcedGossip => Some("no node can get force_gossip_topology_changes again"),
         Goal::WithRaftSchema => Some(
-            "the schema moves to Raft, and no node starts without consistent_cluster_management: \
-             true. That is the point of no return",
+            "the schema is upgraded to Raft, and no node starts without \
+             consistent_cluster_management: true. That is the point of no return",
         ),
         Goal::Release(target) if former.is_some_and(|it| it.series() == target.series) => Some(
-            "the former patch level returns only with your consent, and only if the cluster has \
+            "the former patch release returns only with your consent, and only if the cluster has \
              enabled no new feature",
         ),
         Goal::Release(_) => Some("only a backup brings the former release back"),

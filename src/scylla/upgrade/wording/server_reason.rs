@@ -18,9 +18,9 @@ use crate::{
 };
 use std::collections::BTreeMap;
 
-const PACKAGES_WITH_HOOKS: &str = "apt and dnf need the built-in form, because --install would \
-                                   run on this computer. Give your own --install, or leave out \
-                                   --restart and --stop";
+const PACKAGES_WITH_HOOKS: &str = "apt and dnf need the built-in ssh restart, because --install \
+                                   would run on this computer. Give your own --install, or leave \
+                                   out --restart and --stop";
 
 pub(crate) fn entries(reasons: &[(String, ServerReason)], cluster_size: usize) -> Vec<Entry> {
     let mut paragraphs = BTreeMap::<_, Vec<_>>::new();
@@ -45,9 +45,9 @@ fn text(reason: &ServerReason) -> String {
         ServerReason::Unreachable(error) | ServerReason::UneditableFile(error) => error.clone(),
         ServerReason::Silent { error, is_seen_down } => {
             let advice = if *is_seen_down {
-                "If the machine is permanently lost, `recover --lost` replaces it"
+                "If the server is permanently lost, `recover --lost` replaces it"
             } else {
-                "The other nodes do not see it down, so check the way to it"
+                "The other nodes do not see it down, so check the network path to it"
             };
             let error = error.trim_end().trim_end_matches('.');
             format!("{error}. Its node does not answer either. {advice}")
@@ -57,8 +57,8 @@ fn text(reason: &ServerReason) -> String {
         }
         ServerReason::PackagesWithHooks => PACKAGES_WITH_HOOKS.into(),
         ServerReason::WrongService(error) => format!(
-            "the node answers, but its machine reports this: {}. Name its systemd unit with \
-             --unit, or check your --restart and --is-running",
+            "the node answers, but its server reports this: {}. Name its systemd unit with --unit, \
+             or check your --restart and --is-running",
             first_line(error)
         ),
         ServerReason::ReturnedGossipKey(key) => {
@@ -80,7 +80,7 @@ fn text(reason: &ServerReason) -> String {
         }
         ServerReason::InvalidYaml { path, line } => {
             let cause = format!(
-                "{path} is no valid YAML at line {line}, so the node would not start. Correct it"
+                "{path} is not valid YAML at line {line}, so the node would not start. Correct it"
             );
             audience.overrule(&cause, Risk::UnparsedFile)
         }
@@ -103,14 +103,14 @@ fn text(reason: &ServerReason) -> String {
         ),
         ServerReason::OtherPackages { target, installed } => format!(
             "the node runs {target}, but {installed} is installed now, so it may not start again. \
-             Lift the pin, or suspend the tool, that has done this. Then install {target} there \
+             Remove the pin, or suspend the tool, that caused this. Then install {target} there \
              again. If that report is wrong, {}",
             audience.accept(Risk::OtherPackages)
         ),
         ServerReason::LittleSpace { free, needed, fits_system } => {
             let smaller = if *fits_system { ", or add --snapshot system" } else { "" };
             let cause = format!(
-                "its disk has {} of free space, and the snapshot can come to take {}. Free some \
+                "its disk has {} of free space, and the snapshot can grow to {}. Free some \
                  space{smaller}",
                 gigabytes(*free),
                 gigabytes(*needed)
@@ -127,11 +127,11 @@ fn text(reason: &ServerReason) -> String {
             audience.overrule(&cause, Risk::LittleSpace)
         }
         ServerReason::OldProcessor { target, missing_flags } => format!(
-            "{target} needs x86-64-v3, and the processor lacks {missing_flags}. Give the machine \
-             a newer type of processor, or replace it"
+            "{target} needs x86-64-v3, and the processor lacks {missing_flags}. Give the server a \
+             newer type of processor, or replace it"
         ),
         ServerReason::UnequalPatches { own, least } => {
-            format!("it would get {own}, but others {least}. Name the patch level in --to")
+            format!("it would get {own}, but others {least}. Name the patch release in --to")
         }
         ServerReason::CannotInstall { remedy: PackageRemedy::Trust(key), .. } => of_key(key),
         ServerReason::CannotInstall { error, remedy } => {
@@ -143,8 +143,8 @@ fn text(reason: &ServerReason) -> String {
             audience.accept(Risk::NoRollback)
         ),
         ServerReason::NoFormerPackages { former, remedy } => format!(
-            "the packages of {former} cannot be had for a rollback. To go on without them, {}. \
-             Otherwise: {}",
+            "the packages of {former} are not available for a rollback. To continue without them, \
+             {}. Otherwise: {}",
             audience.accept(Risk::NoRollback),
             of_packages(remedy)
         ),
@@ -170,7 +170,7 @@ fn of_packages(remedy: &PackageRemedy) -> String {
     };
 
     match remedy {
-        PackageRemedy::Mend => "Mend that, or give your own --install".into(),
+        PackageRemedy::Mend => "Fix that, or give your own --install".into(),
         PackageRemedy::AddRepository { log } => {
             format!("Add a repository with that release{}", quoted(log))
         }

@@ -21,7 +21,7 @@ pub(crate) fn cause(reason: &SettingReason) -> String {
             &format!("the server ignores {}, so its restart would change nothing", listed(keys))
         }
         SettingReason::NeedsLogin => {
-            "with this authenticator, the node would ask this program for a login"
+            "with this authenticator, the node would ask this program for credentials"
         }
         SettingReason::NeedsCertificate => {
             "the node would ask this program for a client certificate"
@@ -72,7 +72,7 @@ pub(crate) fn remedy_in_command(reason: &SettingReason) -> Option<String> {
              then connect to the port that stays"
         }
         SettingReason::MovesApiPort => "Change that key by hand",
-        SettingReason::SharedAddress(_) => "Roll one node at a time",
+        SettingReason::SharedAddress(_) => "Restart one node at a time",
         SettingReason::UnknownKey { .. }
         | SettingReason::IgnoredKeys(_)
         | SettingReason::EndsCql

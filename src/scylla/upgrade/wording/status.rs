@@ -71,7 +71,7 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
             Reason::Halted(failure) => {
                 let mut why = check_reason::of_failure(&failure);
                 if let HaltRemedy::PinTag(_) = failure.remedy {
-                    why += ". Give the image a tag that does not move";
+                    why += ". Give the image a tag that always names the same image";
                 }
                 Blocker::RollFailed { why, pod: failure.node }
             }
@@ -122,12 +122,12 @@ fn unborn_pod(input: &PlanInput<'_>) -> Option<String> {
 
 fn urgent_way(input: &PlanInput<'_>, audience: Audience<'_>) -> String {
     let way = way_to_accept(input, audience, Risk::Urgent);
-    format!("If it is the fix, skip all counts and pauses. To do so, {way}")
+    format!("If it is the fix, skip the canary analysis and all pauses. To do so, {way}")
 }
 
 fn way_without_clients(input: &PlanInput<'_>, audience: Audience<'_>) -> String {
     format!(
-        "If this cluster never has clients, set spec.rollout.requireClients to false. To go on \
+        "If this cluster never has clients, set spec.rollout.requireClients to false. To continue \
          without them once, {}",
         way_to_accept(input, audience, Risk::Unwatched)
     )

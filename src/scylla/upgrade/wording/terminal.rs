@@ -83,8 +83,8 @@ pub(crate) fn entries(cause: &CheckReason) -> Vec<Entry> {
 
 fn at_limit(done: usize) -> String {
     format!(
-        "The run ends as you have asked, with the change on {}. To go on, run this command with a \
-         wider limit, or without --stop-after, --stop-before-last and --data-center.",
+        "The run ends as you have asked, with the change on {}. To continue, run this command with \
+         a wider limit, or without --stop-after, --stop-before-last and --data-center.",
         counted(done, "node")
     )
 }

@@ -74,7 +74,7 @@ def jump(database, image, crashing):
             name = image.rpartition(":")[0]
             fail(database, "more errors", 1, settings=changed(database.settings, {"write_request_timeout_in_ms": 0}))
             fail(database, "cluster_name", 0, settings=changed(database.settings, {"cluster_name": "other"}))
-            fail(database, "way from", 0, image=f"{name}:{'2026.2.5' if release(image).startswith('6.') else '2027.1.0'}")
+            fail(database, "path from", 0, image=f"{name}:{'2026.2.5' if release(image).startswith('6.') else '2027.1.0'}")
             fail(database, "Image", 1, image=f"{image}99")
             fail(database, "crashed", 1, image=crashing)
         say(f"errors before the jump: {dict(errors)}")

@@ -15,7 +15,7 @@ def create(database):
 def restart(database, pod, *options):
     say(run(*database.plugin, "ok-to-stop", pod, "--wait", "10m", *options))
     database.kubectl("delete", "pod", pod)
-    until("its successor", lambda: database.kubectl("wait", f"pod/{pod}", "--for=condition=Ready"), 600)
+    until("its replacement pod", lambda: database.kubectl("wait", f"pod/{pod}", "--for=condition=Ready"), 600)
 
 
 def fix_addresses(database):

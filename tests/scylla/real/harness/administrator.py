@@ -48,7 +48,7 @@ class Administrator:
                 if not kills_at and printed.endswith("restart scylla-server\n"):
                     self.restarts.follow(" ".join(text[text.rfind("waiting: "):].split()))
                 elif "systemctl kill" in printed:
-                    node, advice = re.findall(r"(\S+) still stops(.*?)A\s+large", text, re.DOTALL)[-1]
+                    node, advice = re.findall(r"(\S+) is still stopping(.*?)A\s+large", text, re.DOTALL)[-1]
                     if "native transport server." in " ".join(advice.split()):
                         self.user.shell(printed, self.node(node))
 

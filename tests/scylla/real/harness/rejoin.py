@@ -96,7 +96,7 @@ class Recovery:
 
     def end_slow_stop(self, event):
         """Runs the printed kill if the survivor hangs where the advice says."""
-        stop = re.match(r"(\S+) still stops(.*?)A large", " ".join(event["text"].split()))
+        stop = re.match(r"(\S+) is still stopping(.*?)A large", " ".join(event["text"].split()))
         if stop and "native transport server." in stop[2]:
             [node] = [it for it in self.loss.survivors if it.address == stop[1]]
             for command in event["commands"]:

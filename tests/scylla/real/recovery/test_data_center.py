@@ -24,7 +24,7 @@ def test_lost_data_center(user: User, program: str, rebuilds: bool) -> None:
     loss = lose(user, program, ["shop.rows"], nodes[2:])
     arguments = ["--lost", ",".join(loss.lost), "--journal", str(journal), *["--shrink"] * (not rebuilds)]
     plan = user.run("recover", *arguments, "--dry-run")
-    assert plan.returncode == 0 and "back to Raft" in plan.stdout and "Repair the data" in plan.stdout, plan
+    assert plan.returncode == 0 and "to Raft again" in plan.stdout and "Repair the data" in plan.stdout, plan
     assert ("ALTER" in plan.stdout) != rebuilds
 
     screen, asked = "", set()

@@ -56,7 +56,7 @@ def test_waiting_alter(user, program):
     [survivor], administrator = loss.survivors, Administrator(user, loss)
 
     _, text = administrator.recover(kills_at=LOADING)
-    assert "still stops" in text and "will DELETE" in one_line(text), text
+    assert "still stopping" in text and "will DELETE" in one_line(text), text
     assert "are missing until the plan has loaded them" in one_line(text)
     missing = loss.tokens["shop.rows"].keys() - read(survivor, "shop.rows").keys()
     user.say(f"before the load, {len(missing)} of {ROWS} rows are missing")

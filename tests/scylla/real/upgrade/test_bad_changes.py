@@ -92,8 +92,8 @@ def test_bad_settings(user):
     first = user.cluster.nodes[0]
     ranges = ",".join(f"{it}:{it + 1}" for it in range(0, 2000, 2))
     first.rest("POST", f"/storage_service/repair_async/system_distributed?ranges_parallelism=1&ranges={ranges}")
-    assert "A repair runs" in user.run("ok-to-stop", first.address).stdout
-    expect(user, 0, "waiting: A repair runs", 1, "roll", first.address)
+    assert "A repair is running" in user.run("ok-to-stop", first.address).stdout
+    expect(user, 0, "waiting: A repair is running", 1, "roll", first.address)
 
 
 @qualifies(Job.ROLL, "2026.1")

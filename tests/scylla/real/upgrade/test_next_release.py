@@ -107,7 +107,7 @@ def test_node_lost_in_topology_upgrade(user):
     """A machine is lost as the move begins. The printed `recover` runs, and `upgrade` goes on."""
     application, more = found(user), ("--parallel", *to_new(user)) if user.programs.new else ("--parallel",)
     lost = user.cluster.nodes[-1]
-    code, events = run(user, *more, on_event=lambda it: "to move the topology" in it.get("text", "") and lost.switch_off())
+    code, events = run(user, *more, on_event=lambda it: "to upgrade the topology" in it.get("text", "") and lost.switch_off())
     assert code == 2 and lost.address in events[-1]["text"]
     # The restarts of a recovery beside a lost node cannot keep QUORUM.
     application.verify(user)

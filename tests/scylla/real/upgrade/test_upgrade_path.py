@@ -111,7 +111,7 @@ def test_whole_path(user, is_late):
         user.say(subprocess.check_output(printed, cwd=user.cluster.folder, text=True))
         postpones = is_late and program != user.programs.new
         code, events = run(user, "--to", series, "--install", "apt", "--pause", "2s", *["--postpone-move"] * postpones)
-        assert code == 0 and "Not covered: whether the move" not in str(events)
+        assert code == 0 and "Not covered: whether the upgrade to Raft" not in str(events)
         assert ("check that each built view" in str(events)) == (series == "6.2" and not postpones)
         healthy(user)
         after = contents(application.session)

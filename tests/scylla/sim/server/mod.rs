@@ -456,8 +456,8 @@ impl Cluster {
     /// Returns the topology changes and repairs in progress, as the operator describes them.
     pub fn under_way(&self, now: Millis) -> Vec<String> {
         let joins = self.hosts.iter().any(|host| host.joined.is_none() && host.mode(now).is_some());
-        let join = joins.then(|| "a node joins the cluster".to_owned());
-        let removal = self.removal.map(|_| "a node leaves the cluster".to_owned());
+        let join = joins.then(|| "a node is joining the cluster".to_owned());
+        let removal = self.removal.map(|_| "a node is leaving the cluster".to_owned());
         join.into_iter()
             .chain(removal)
             .chain(self.repair_since.map(|_| "a repair runs".to_owned()))

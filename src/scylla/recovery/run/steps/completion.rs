@@ -51,8 +51,9 @@ const REPEATS_MAX: u32 = 2;
 /// Only a person removes these obstacles of the move, so the recovery goes on without it, and its final summary says so.
 const LASTING: [Code; 3] =
     [Code::GossipForced, Code::TooFewAuthNodes, Code::TooFewDistributedNodes];
-const OWN_SEED: &str = "a pod without a member is a seed, and would found a new cluster with an empty \
-                        disk. Set the updateStrategy OnDelete, and make a survivor the only seed";
+const OWN_SEED: &str = "a pod without a member is a seed, and would bootstrap a new cluster with \
+                        an empty disk. Set the updateStrategy OnDelete, and make a survivor the \
+                        only seed";
 
 /// Returns the plan of this reconcile, with its report. `None` once every step is done.
 pub(in crate::scylla::recovery::run) fn plan(
@@ -93,7 +94,7 @@ pub(in crate::scylla::recovery::run) fn plan(
         [Task::MoveTopology, Task::AddNodes, Task::Repair].map(|task| Completing { task, cluster });
     let turn = Turn::of(context, steps)?;
 
-    let title = "The survivors have a new group 0. These steps make the cluster whole:";
+    let title = "The survivors have a new group 0. These steps restore the cluster:";
     let mut report = Report::new(turn.step, Some(&state));
     report.sections = vec![Section::new(
         title,
@@ -187,7 +188,7 @@ impl Step<RecoveryState> for Completing<'_> {
     fn next(&self) -> Result<Action, Wait> {
         let cluster = self.cluster;
         if cluster.gives_up {
-            return Err(running("give the repair up"));
+            return Err(running("skip the repair"));
         }
         if let Some(nodes) = &cluster.absent {
             let advice = if unresponsive::has_further_loss(cluster.context) {
@@ -251,7 +252,8 @@ impl Cluster<'_> {
 
     fn move_topology(&self) -> Result<Action, Wait> {
         let meanwhile = running(
-            "the topology moves to Raft, and then rests for a minute. Start no new node yet",
+            "the topology is upgraded to Raft, and then settles for a minute. Start no new node \
+             yet",
         );
         if !self.is_on_gossip() {
             return Err(meanwhile);

@@ -78,7 +78,7 @@ pub(crate) fn complete(context: Context<'_>, view: &View<'_>) -> Notice {
     } else if context.request.is_upgrade {
         end_of_upgrade(context, view)
     } else {
-        "The roll is complete.".into()
+        "The rolling restart is complete.".into()
     };
 
     // The plan has said why, but its reader may not be the one who reads this.
@@ -110,12 +110,13 @@ fn end_of_rollback(context: Context<'_>, view: &View<'_>) -> String {
     }
 
     if unchanged.is_empty() {
-        return "The rollback is complete: no node has a setting or a release from the last roll."
+        return "The rollback is complete: no node has a setting or a release from the last rolling \
+                restart."
             .into();
     }
     format!(
-        "The rollback is complete, but the change stays on {}: it was there before that roll. To \
-         change it, use `roll --set`, or the journal of the earlier run.",
+        "The rollback is complete, but the change stays on {}: it was there before that rolling \
+         restart. To change it, use `roll --set`, or the journal of the earlier run.",
         listed(&unchanged)
     )
 }
@@ -127,7 +128,7 @@ fn end_of_upgrade(context: Context<'_>, view: &View<'_>) -> String {
     if context.postpones_move() {
         return format!(
             "The upgrade is complete, on release {release}. The topology is still on gossip. To \
-             move it, run `upgrade` without --postpone-move."
+             upgrade it, run `upgrade` without --postpone-move."
         );
     }
 
@@ -136,9 +137,9 @@ fn end_of_upgrade(context: Context<'_>, view: &View<'_>) -> String {
     {
         let advice = match packages::offered(context, series) {
             Some(offered) if context.releases().any(|running| running < offered) => {
-                format!("For the newest patch level, give --to {offered}")
+                format!("For the newest patch release, give --to {offered}")
             }
-            _ => format!("For a later patch level than {release}, name it in --to"),
+            _ => format!("For a later patch release than {release}, name it in --to"),
         };
         return format!(
             "The upgrade is complete, and nothing was installed: every node runs {series} \

@@ -191,7 +191,7 @@ fn stall(view: &View<'_>) -> Option<Notice> {
     let effect = if view.is_quorum_lost() {
         "Group 0 has no majority"
     } else if view.is_moving() {
-        "The move to Raft cannot end"
+        "The upgrade to Raft cannot end"
     } else {
         return None;
     };

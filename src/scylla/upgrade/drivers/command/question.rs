@@ -18,7 +18,7 @@ use crate::{
 
 const MEANWHILE: &str = "Until the end, nobody may change the schema, repair, or add, remove or \
                          restart nodes. Suspend ScyllaDB Manager, and tools that write \
-                         scylla.yaml. If a key that keeps gossip returns to a file, it is \
+                         scylla.yaml. If a setting that forces gossip returns to a file, it is \
                          corrected again.";
 
 const MEANWHILE_SHORT: &str = "Nobody may change the schema, repair, or add, remove or restart \
@@ -90,7 +90,7 @@ fn plan(context: Context<'_>, steps: &Steps<'_>) -> Result<Vec<Section>, Wait> {
     }
     if let Some(until) = request.until {
         plan.push(Section::new(
-            format!("No node stops, and no move begins, after {until:.0}."),
+            format!("No node stops, and no upgrade to Raft begins, after {until:.0}."),
             [],
         ));
     }
@@ -144,10 +144,13 @@ fn earlier_roll(context: Context<'_>) -> Option<Section> {
             "Its changes stay, unless this plan replaces them. To undo them, use --rollback first.";
         ("abandons", Some(remark))
     } else {
-        ("interrupts", Some("That roll stays open, with its changes and its halt."))
+        ("interrupts", Some("That rolling restart stays open, with its changes and its halt."))
     };
 
-    let title =
-        format!("This plan {verb} the roll of {:.0}. {}", job.began_at, summary::states(roll));
+    let title = format!(
+        "This plan {verb} the rolling restart of {:.0}. {}",
+        job.began_at,
+        summary::states(roll)
+    );
     Some(Section::new(title, remark.map(Entry::item)))
 }

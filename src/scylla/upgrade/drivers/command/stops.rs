@@ -191,7 +191,7 @@ pub(crate) fn out_of_time(context: Context<'_>, steps: &Steps<'_>) -> Option<Not
     }
 
     Some(Notice::Paused(format!(
-        "The run ends as you have asked, because {until:.0} has passed. To go on, run this \
+        "The run ends as you have asked, because {until:.0} has passed. To continue, run this \
          command with a later --until. A prepared node has the new scylla.yaml for its next start."
     )))
 }

@@ -203,7 +203,7 @@ fn whole_outlook(context: Context<'_>, steps: &Steps<'_>) -> Vec<String> {
 
     if let Some(release) = context.releases().min() {
         for defect in warnings::defects_of_move(release, context.may_use_cdc()) {
-            lines.push(format!("known defect of the move: {defect}"));
+            lines.push(format!("known defect of the upgrade to Raft: {defect}"));
         }
     }
 

@@ -92,7 +92,9 @@ pub(crate) fn of_change(
             Some(_) => {
                 "the next pod waits for approval, because no commit names that release".into()
             }
-            None => "the last pod waits for approval, because it ends the rollback".into(),
+            None => {
+                "the last pod waits for approval, because no rollback is possible after it".into()
+            }
         });
     }
 

@@ -212,7 +212,7 @@ fn a_survivor_that_answers_while_its_pod_ends_is_reported_as_restarting() {
     let status = world.api.object.status.unwrap();
     let running = status.recovery.unwrap().running.unwrap();
     assert!(
-        running.contains("still stops") && running.ends_with("pkill -KILL -x scylla"),
+        running.contains("still stopping") && running.ends_with("pkill -KILL -x scylla"),
         "{running}"
     );
     assert!(status.message.contains("see tasks/recover-lost-majority"), "{}", status.message);

@@ -50,7 +50,7 @@ fn assert_waits_calmly(status: &Group0UpgradeStatus) {
         status.conditions.iter().any(|it| it.type_ == "Stalled" && it.status == "True");
 
     assert!(!is_stalled && !status.message.contains("declare"), "{}", status.message);
-    assert!(status.message.contains("That is no loss"), "{}", status.message);
+    assert!(status.message.contains("That node is not lost"), "{}", status.message);
 }
 
 #[test]

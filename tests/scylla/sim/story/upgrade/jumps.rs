@@ -46,7 +46,7 @@ fn tablets_on_2025_1_need_the_release_and_the_consent() {
     let (mut world, line) = lost(Family::V2025, Family::V2025);
 
     expect(&mut world, &format!("{line} --yes"), 2, "with --to 2026.1 and --install");
-    for (to, words) in [("2025.4", "no series before 2026.1"), ("2026.2", "Choose 2026.1")] {
+    for (to, words) in [("2025.4", " before 2026.1."), ("2026.2", "Choose 2026.1")] {
         expect(&mut world, &format!("{line} --yes --to {to} --install x"), 2, words);
     }
     expect(&mut world, &format!("{line} --yes {JUMP}"), 2, "--accept undocumented");
@@ -142,7 +142,7 @@ fn survivors_of_two_releases_keep_them_until_the_upgrade_goes_on() {
 fn survivors_of_two_older_series_are_sent_to_a_new_cluster() {
     let (mut world, line) = lost(Family::V6_2, Family::V2025);
     expect(&mut world, &format!("{line} --yes"), 2, "into a new cluster");
-    expect(&mut world, &format!("{line} --yes {JUMP}"), 2, "no way from 6.2.3");
+    expect(&mut world, &format!("{line} --yes {JUMP}"), 2, "no path from 6.2.3");
     assert_eq!(world.story.actions, 0);
 }
 

@@ -69,7 +69,7 @@ fn a_role_that_the_move_loses_holds_the_install_back() {
 fn the_comparison_waits_for_views_that_follow_the_topology() {
     let mut world = on_gossip(Family::V2025, Family::V2025);
     world.cluster.views_possible_at = Some(world.now + 90 * SECOND);
-    expect(&mut world, "upgrade --yes", 0, "build status of materialized views moves");
+    expect(&mut world, "upgrade --yes", 0, "build status of materialized views is upgraded");
     assert!(world.story.has_compared_views);
 }
 
@@ -79,8 +79,8 @@ fn views_that_an_install_moves_are_awaited_and_checked() {
         let mut world = on_gossip(Family::V6_1, Family::V6_2);
         let line = INSTALL.replace("2026.2", "6.2");
         (world.cluster.views_possible_at, world.story.loses_view) = (Some(86_400 * SECOND), true);
-        expect(&mut world, &format!("{line} --dry-run"), 0, "The new release moves it by itself");
-        expect(&mut world, &line, 2, "build status of materialized views moves");
+        expect(&mut world, &format!("{line} --dry-run"), 0, "The new release does that by itself");
+        expect(&mut world, &line, 2, "build status of materialized views is upgraded");
         world.cluster.views_possible_at = None;
         expect(&mut world, &line, 2, "view shop.by_item");
         world.story.loses_view = is_lost;

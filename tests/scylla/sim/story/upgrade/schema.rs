@@ -60,7 +60,7 @@ fn six_runs_lead_to_2026_2() {
 #[test]
 fn a_release_that_moves_the_schema_by_itself_is_announced_and_followed() {
     let (mut world, line) = (without_raft(), INSTALL.replace("2026.2", "6.0 --postpone-move"));
-    expect(&mut world, &format!("{line} --dry-run"), 0, "6.0 begins this move by itself");
+    expect(&mut world, &format!("{line} --dry-run"), 0, "6.0 begins this upgrade by itself");
     expect(&mut world, &line, 0, "db-2: group0_upgrade_state is use_post_raft_procedures");
     assert_eq!(world.story.stopped.len(), 3);
 }

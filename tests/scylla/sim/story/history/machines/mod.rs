@@ -292,7 +292,7 @@ impl World<Team> {
         }
 
         // No history has a patch level as its fix.
-        let text = text.split("If a patch level is the fix").next().unwrap_or(text);
+        let text = text.split("If a patch release is the fix").next().unwrap_or(text);
         if text.contains("If a setting is the fix") && !line.contains("--set") {
             return Some(self.roll_line());
         }
