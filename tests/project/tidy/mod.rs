@@ -23,6 +23,7 @@ mod shape;
 mod source;
 mod upgrade;
 mod versions;
+mod words;
 
 use source::{Source, Sources};
 
@@ -127,6 +128,12 @@ fn mutants_apply() {
 #[test]
 fn code_in_documents_ends_on_its_line() {
     each(Sources::read().documents(), prose::broken_spans);
+}
+
+#[test]
+fn the_manual_has_no_private_words() {
+    let sources = Sources::read();
+    each(sources.documents().filter(|file| words::is_for_users(&file.path)), words::private);
 }
 
 #[test]
