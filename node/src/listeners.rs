@@ -14,7 +14,7 @@ pub const CQL_KEYS: &str = "rpc_address and native_transport_port";
 /// The node cannot listen on an address.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "cannot listen on {address} ({keys}): {cause}. Check that the address belongs to this machine, \
+    "cannot listen on {address} ({keys}): {cause}. Check that the address belongs to this host, \
      and that no other process uses the port"
 )]
 pub struct ListenError {

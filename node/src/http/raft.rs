@@ -80,7 +80,7 @@ async fn trigger_snapshot(
     _: FromHere,
     Path(group): Path<String>,
 ) -> Result<(), Failed> {
-    let wrong = |_| Failed(StatusCode::BAD_REQUEST, format!("group '{group}' is no UUID"));
+    let wrong = |_| Failed(StatusCode::BAD_REQUEST, format!("group '{group}' is not a UUID"));
     let group: GroupId = group.parse().map_err(wrong)?;
     change(&sources, AdminRequest::TriggerSnapshot(group)).await
 }

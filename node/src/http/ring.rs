@@ -31,8 +31,8 @@ impl<S: Sync> FromRequestParts<S> for FromHere {
         if peer.is_some_and(|peer| peer.0.ip().to_canonical().is_loopback()) {
             return Ok(Self);
         }
-        let why = "this request is accepted only from the node's own machine; nothing was changed. \
-                   Send the request to localhost on that machine, or use kubectl port-forward. In \
+        let why = "this request is accepted only from localhost; nothing was changed. \
+                   Send the request on the server of the node, or use kubectl port-forward. In \
                    both cases, api_address must be 127.0.0.1, 0.0.0.0 or ::";
         Err(Failed(StatusCode::FORBIDDEN, why.into()))
     }
@@ -75,7 +75,7 @@ async fn remove_node(
         .host_id
         .filter(|host| !host.is_empty())
         .ok_or_else(|| invalid("Missing mandatory parameter 'host_id'".to_owned()))?;
-    let wrong = |_| Failed::invalid_argument(&format!("Invalid host_id {host}: it is no UUID"));
+    let wrong = |_| Failed::invalid_argument(&format!("Invalid host_id {host}: it is not a UUID"));
     let host = host.trim().parse().map_err(wrong)?;
     let others = asked.ignore_nodes.split(',').map(str::trim).filter(|part| !part.is_empty());
     let others: Vec<_> = others.collect();

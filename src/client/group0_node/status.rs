@@ -124,7 +124,7 @@ mod tests {
     fn an_invalid_status_field_is_named() {
         let status = v1::Status { host_id: "nobody".into(), ..v1::Status::default() };
         let why = observed_node(&status, SignedDuration::ZERO).unwrap_err();
-        assert_eq!(why, "its status cannot be read: host_id 'nobody' is no UUID");
+        assert_eq!(why, "its status cannot be read: host_id 'nobody' is not a UUID");
         let procedure = v1::Procedure { phase: 77, ..v1::Procedure::default() };
         let status = v1::Status {
             host_id: HostId::of(1).to_string(),

@@ -15,7 +15,7 @@ use std::{collections::BTreeSet, str::FromStr};
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidField {
     /// The field must be a UUID.
-    #[error("{field} '{value}' is no UUID")]
+    #[error("{field} '{value}' is not a UUID")]
     NotUuid {
         /// The field.
         field: &'static str,

@@ -145,7 +145,7 @@ mod tests {
         let right = v1::Evidence::from(&evidence(PlanState::Fenced));
         let error = |message: &v1::Evidence| Evidence::try_from(message).unwrap_err().to_string();
         let wrong = v1::Evidence { removed_host_ids: vec!["nobody".into()], ..right.clone() };
-        assert_eq!(error(&wrong), "removed_host_ids 'nobody' is no UUID");
+        assert_eq!(error(&wrong), "removed_host_ids 'nobody' is not a UUID");
         assert_eq!(
             error(&v1::Evidence { plan_state: 77, ..right }),
             "plan_state '77' is not known to this release"

@@ -68,7 +68,7 @@ fn certified_key(pem: &Pem<'_>, provider: &CryptoProvider) -> Result<CertifiedKe
     let chain = certificates(Part::Certificate, pem.certificate)?;
     let own = chain.first().and_then(|own| parse_x509_certificate(own).ok());
     let fault = match own.map(|(_, own)| own.version()) {
-        None => Some("is no X.509 certificate"),
+        None => Some("is not an X.509 certificate"),
         Some(X509Version::V3) => None,
         Some(_) => Some("is not of X.509 version 3. Issue it again, with a subjectAltName"),
     };

@@ -101,7 +101,7 @@ impl Computed {
     fn element(table: &TableData, column: &str, key: &Term) -> Result<Self, CqlError> {
         let position = table.position(column)?;
         let CqlType::Map(of_key, kind) = table.kind(position).without_frozen() else {
-            return Err(CqlError::Invalid(format!("Column {column} is no map")));
+            return Err(CqlError::Invalid(format!("Column {column} is not a map")));
         };
         let null = || CqlError::Invalid(format!("Invalid null value for a key of {column}"));
         let value = constant::value(column, key, of_key)?.ok_or_else(null)?;

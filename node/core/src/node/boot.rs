@@ -363,7 +363,7 @@ impl Node {
         };
         if self.now.elapsed < since + delay {
             self.report_progress(format!(
-                "{why}. If that does not change, this node founds a new ring {} s after its start",
+                "{why}. If that does not change, this node bootstraps a new cluster {} s after its start",
                 delay.as_secs()
             ));
         } else {

@@ -20,7 +20,7 @@ impl Node {
     pub(super) fn found_group(&mut self) {
         let id = GroupId(self.random.time_uuid(self.now.wall).0);
         let incarnation = self.next_incarnation();
-        tracing::info!(target: "raft_group0", group = %id, %incarnation, "founding group 0");
+        tracing::info!(target: "raft_group0", group = %id, %incarnation, "creating group 0");
         let stored = Group::founding(self.member());
         if self.start_group(id, incarnation, "founder", stored) {
             // If this host still has the log of a former group, it is the configured

@@ -43,7 +43,7 @@ impl Node {
         let down: Vec<_> = down.into_iter().map(|peer| peer.address.ip().to_string()).collect();
         match self.topology_has_moved() {
             None => AdminReply::Refused(
-                "this node has no topology that can move to Raft: it imitates ScyllaDB only if \
+                "this node has no topology to upgrade to Raft: it imitates ScyllaDB only if \
                  scylla_release is set"
                     .into(),
             ),

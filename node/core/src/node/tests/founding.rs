@@ -47,7 +47,9 @@ fn the_first_seed_founds_no_ring_while_hosts_are_restarting() {
     world.run(Duration::from_secs(2));
     let why = world.hosts[3].ready.clone().expect_err("nobody has answered");
     assert!(
-        why.ends_with("If that does not change, this node founds a new ring 4 s after its start"),
+        why.ends_with(
+            "If that does not change, this node bootstraps a new cluster 4 s after its start"
+        ),
         "{why}"
     );
     (0..3).for_each(|host| world.start(host));
