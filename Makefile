@@ -65,9 +65,10 @@ bench: ## measure the node beside etcd
 	$(if $(TABLES),--tables $(TABLES)) $(if $(SECONDS),--seconds $(SECONDS)) $(if $(DIR),--dir '$(DIR)')
 
 .PHONY: growth
-# How the cost of each command and statement grows with its input. Takes SEED=n, and ONLY=commands, statements or clusters. Needs GNU time.
+# How the cost of each command and statement grows with its input. Takes SEED=n, and ONLY=commands, live, pods, statements or clusters. Needs GNU time.
 growth: PROFILE = dist
 growth:
+	$(if $(filter-out pods,$(ONLY)),,@tests/support/needs operator)
 	$(COMPILE)
 	PYTHONPATH=tests python3 -B -m project.growth $(BUILT) $(if $(SEED),--seed $(SEED)) $(if $(ONLY),--only $(ONLY))
 

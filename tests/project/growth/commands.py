@@ -1,11 +1,10 @@
 """Measures the commands that read saved facts."""
 import json
-import subprocess
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 
-from project.growth import facts, table
+from project.growth import facts, process, table
 from project.growth.facts import Cluster, Shape
 
 USUAL = Shape()
@@ -36,19 +35,6 @@ def lines_for(cluster: Cluster) -> dict[str, list[str]]:
     }
 
 
-def measure(command: list[str], file: Path) -> table.Cost:
-    # A child of this process would begin with its peak memory, so a small program stands between.
-    usage = file.with_suffix(".usage")
-    timed = ["/usr/bin/time", "--quiet", "--format=%U %S %M", f"--output={usage}"]
-    ended = subprocess.run([*timed, *command, "--from", str(file)], capture_output=True, text=True, cwd=file.parent, timeout=600)
-    if ended.returncode not in VERDICTS or not ended.stdout:
-        raise SystemExit(f"{' '.join(command)[:200]} has failed with exit code {ended.returncode}:\n{ended.stdout}{ended.stderr}")
-
-    user, system, kilobytes = map(float, usage.read_text().split())
-    # The clock has steps of 10 ms.
-    return table.Cost(max(user + system, 0.01), kilobytes / 1024, file.stat().st_size, ended.stdout.count("\n"))
-
-
 def run(program: Path, folder: Path, seed: int) -> None:
     file = folder / "facts.json"
     for title, shape_at in SHAPES.items():
@@ -58,7 +44,8 @@ def run(program: Path, folder: Path, seed: int) -> None:
                 cluster = facts.draw(shape_at(factor), seed, has_majority)
                 file.write_text(json.dumps(cluster.facts, separators=(",", ":")))
                 for name, line in lines_for(cluster).items():
-                    costs.setdefault(name, []).append(measure([str(program), *line], file))
+                    command = [str(program), *line, "--from", str(file)]
+                    costs.setdefault(name, []).append(process.measure(command, folder, file.stat().st_size, VERDICTS))
 
         table.heading(f"more {title}")
         for name, row in costs.items():

@@ -8,7 +8,7 @@ FACTORS = 1, 10, 100
 class Cost:
     seconds: float
     megabytes: float
-    # The bytes of a file, or the factor of a schema.
+    # The size of the input, in a unit that all cells of a row share.
     input: float
     lines: int | None = None
 

@@ -12,7 +12,8 @@ FLUX = ["gitops", "sync"]
 
 class Git:
     def __init__(self, box: Sandbox, spec: Json, settings: str = "", tool: list[str] = FLUX, release: str = RELEASE) -> None:
-        self.release, self.gates, self.strategy = release, [], "OnDelete" if "rollout" in spec else "RollingUpdate"
+        self.release, self.strategy = release, "OnDelete" if "rollout" in spec else "RollingUpdate"
+        self.gates: list[Json] = []
         self.box, self.spec, self.settings, self.tool, self.replicas = box, spec, settings, tool, 3
         self.lock, self.follows_writes, self.reverts, self.began = threading.RLock(), False, 0, 0.0
         self.began_on, self.policy = release, "Parallel"

@@ -58,6 +58,9 @@ def select(statement: str, find_table: Callable[[str], Table | None]) -> cql.Ans
         if column not in types:
             return cql.error(cql.INVALID, f"Unrecognized name {column}")
 
+    if parts["limit"] and not conditions and not parts["distinct"]:
+        table = table | {"rows": table["rows"][:int(parts["limit"])]}
+
     rows = rows_of(table)
     for column, values in conditions:
         rows = [row for row in rows if literal(row[column]) in values]

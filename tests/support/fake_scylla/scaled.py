@@ -11,7 +11,7 @@ from typing import BinaryIO
 
 from support.fake_scylla import cql, rest
 from support.fake_scylla.query import Row, Table, with_rows
-from support.fake_scylla.recording import GOSSIP, Json, load, moved_to_now, path_of
+from support.fake_scylla.recording import GOSSIP, Json, Recording, load, moved_to_now, path_of
 from support.fake_scylla.replay import Replay, loopback_net, print_request
 from support.fake_scylla.server import Connection
 
@@ -24,28 +24,33 @@ def healthy(net: str, count: int, tablets: int) -> Json:
 
 def scaled(name: str, net: str, count: int, tablets: int, down: Sequence[int] = (), down_ports: str = "hangs") -> Json:
     """`down` numbers the unresponsive nodes from 0, and `down_ports` is the state of their ports."""
-    data = moved_to_now(load(path_of(name), net))
-    first = data["nodes"][0]
+    def member(number: int, address: str) -> Row:
+        tokens = [str(hash((address, token))) for token in range(256)]
+        return {"host_id": str(uuid.UUID(int=(number + 1) << 96, version=4)), "rack": f"r{number % 3}", "tokens": tokens}
+
     addresses = [f"{net}.{number + 1}" for number in range(count)]
-    hosts = {address: str(uuid.UUID(int=(number + 1) << 96, version=4)) for number, address in enumerate(addresses)}
-    silent = [addresses[number] for number in down]
+    members = {address: member(number, address) for number, address in enumerate(addresses)}
+    host_ids = [member["host_id"] for member in members.values()]
+    rows = {"system.tablets": [tablet(number, host_ids) for number in range(tablets)]}
+    return with_members(moved_to_now(load(path_of(name), net)), members, rows, [addresses[number] for number in down], down_ports)
+
+
+def with_members(data: Json, members: dict[str, Row], further_rows: dict[str, list[Row]], silent: Sequence[str], down_ports: str) -> Json:
+    """Replaces the nodes of a recording. `members` has the host id, rack and tokens for each address, and the first five vote."""
+    first = data["nodes"][0]
+    addresses = list(members)
+    hosts = {address: member["host_id"] for address, member in members.items()}
 
     def table_with(name: str, rows: list[Row]) -> Table:
         table: Table = data["tables"][name][first][1]
         return with_rows(table, rows) if table.get("rows") else table
 
-    def member(number: int, address: str) -> Row:
-        tokens = [str(hash((address, token))) for token in range(256)]
-        return {"host_id": hosts[address], "rack": f"r{number % 3}", "tokens": tokens}
-
-    members = {address: member(number, address) for number, address in enumerate(addresses)}
     host_ids = list(hosts.values())
-    shared_rows: dict[str, list[Row]] = {
+    shared_rows = further_rows | {
         "system.peers": [members[address] | {"peer": address, "rpc_address": address} for address in addresses],
         "system.cluster_status": [{"peer": address, "host_id": hosts[address], "up": address not in silent} for address in addresses],
         "system.topology": [{"host_id": host, "node_state": "normal"} for host in host_ids],
         "system.raft_state": [{"server_id": host, "can_vote": number < 5} for number, host in enumerate(host_ids)],
-        "system.tablets": [tablet(number, host_ids) for number in range(tablets)],
     }
     tables = {}
     for name, answers in data["tables"].items():
@@ -56,7 +61,7 @@ def scaled(name: str, net: str, count: int, tablets: int, down: Sequence[int] = 
     shared_bodies = {
         GOSSIP: [endpoint(address, host, address not in silent) for address, host in hosts.items()],
         "GET /raft/leader_host": host_ids[0],
-        "GET /gossiper/endpoint/down/": silent,
+        "GET /gossiper/endpoint/down/": list(silent),
         "GET /gossiper/endpoint/live/": [address for address in addresses if address not in silent],
     }
     routes = {}
@@ -95,6 +100,7 @@ class ScaledReplay(Replay):
         super().__init__(data)
         self.answers: dict[str, cql.Answer | None] = {}
         self.responses: dict[str, rest.Response | None] = {}
+        self.encoding = threading.Lock()
         self.requests = Counter[str]()
         self.logins = Counter[str]()
         self.bytes_sent = 0
@@ -106,6 +112,13 @@ class ScaledReplay(Replay):
         rates = {"application_state": 15, "value": "tenant_001.events_by_user_01:0.912345;" * tables}
         endpoints = self.recording.data["rest"][GOSSIP][first][1]["body"]
         self.responses[GOSSIP.rstrip("/")] = rest.ok([each | {"application_state": [*each["application_state"], rates]} for each in endpoints])
+
+    def change_liveness(self, data: Json) -> None:
+        """Serves the same cluster with other unresponsive nodes. The large tables stay encoded."""
+        self.recording = Recording(data)
+        self.answers = {statement: answer for statement, answer in self.answers.copy().items() if "cluster_status" not in statement}
+        self.responses = {}
+        self.update_ports()
 
     def replies(self, connection: Connection, file: BinaryIO) -> Iterator[bytes]:
         for reply in super().replies(connection, file):
@@ -122,7 +135,10 @@ class ScaledReplay(Replay):
             return super().query(connection, statement)
 
         if statement not in self.answers:
-            self.answers[statement] = super().query(connection, statement)
+            # All nodes get a statement at the same time, and a large table takes seconds.
+            with self.encoding:
+                if statement not in self.answers:
+                    self.answers[statement] = super().query(connection, statement)
         return self.answers[statement]
 
     def request(self, connection: Connection, request: rest.Request) -> rest.Response | None:
