@@ -11,6 +11,8 @@ class Cost:
     # The size of the input, in a unit that all cells of a row share.
     input: float
     lines: int | None = None
+    # How the command has ended, if that was not as expected.
+    failure: str | None = None
 
 
 def heading(title: str) -> None:
@@ -23,6 +25,8 @@ def row(name: str, costs: list[Cost]) -> None:
     cells = ""
     for cost in costs:
         lines = "" if cost.lines is None else f" {cost.lines:5} lines"
+        if cost.failure:
+            lines = f" {cost.failure:>11}"
         cells += f"{f'{cost.seconds * 1000:.2f} ms {cost.megabytes:4.0f} MB{lines}':>34}"
 
     before, last = costs[-2:]
