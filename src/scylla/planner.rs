@@ -191,7 +191,7 @@ fn progress_of(inventory: &Inventory<'_>) -> DefaultHasher {
         for node in inventory.answers() {
             let facts = &node.facts;
             let moved = (discriminant(&facts.schema), discriminant(&facts.topology));
-            (facts.group, facts.recovery_leader, &facts.in_topology).hash(hasher);
+            (facts.group, facts.recovery_leader, &*facts.in_topology).hash(hasher);
             (node.generation(), moved, facts.voters.len(), node.is_normal()).hash(hasher);
         }
     };

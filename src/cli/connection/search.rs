@@ -353,7 +353,7 @@ mod tests {
             peer(5, ip(5), ip(5)),
         ];
         let all = [1, 2, 3, 4];
-        let first = Facts { peers, ..facts(1, &all) };
+        let first = Facts { peers: peers.into(), ..facts(1, &all) };
         let network = [("1:1", first), ("2:1", facts(2, &all)), ("3:1", facts(3, &all))];
         assert_eq!(search(&["1:1"], &network), ["1 1", "2 2", "3 3", "4 4 Other"]);
     }

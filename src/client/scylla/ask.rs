@@ -472,7 +472,7 @@ fn enabled_features(answers: &Answers) -> Option<&str> {
 pub(super) fn forget_others(facts: &mut Facts) {
     let own = facts.host_id;
     facts.members = facts.members.iter().filter(|it| it.host_id == Some(own)).cloned().collect();
-    (facts.peers, facts.joiners, facts.lacks_gossip) = (Vec::new(), Vec::new(), true);
+    (facts.peers, facts.joiners, facts.lacks_gossip) = (Vec::new().into(), Vec::new(), true);
     // One host of each list shows that the node has a topology on Raft, and that it runs group 0.
     // Without a commit index, this configuration never counts.
     facts.in_topology = facts.in_topology.iter().copied().take(1).collect();

@@ -91,7 +91,7 @@ fn keeps_replicas(
         (view.locations(), limits.levels.contains(&Consistency::Quorum));
     let is_counted =
         |name: &str| placement.is_of_users(name) && limits.ignored.iter().all(|it| it != name);
-    placement.spreads(&locations, is_counted).all(|spread| {
+    placement.spreads(locations, is_counted).all(|spread| {
         let mut touched = spread
             .ranges
             .iter()

@@ -501,7 +501,7 @@ impl<'a> Classifier<'a> {
         let is_left_out = standing == Standing::Normal
             && facts.in_topology.contains(&host)
             && !facts.voters.is_empty()
-            && facts.in_group().all(|other| *other != host);
+            && !facts.has_in_group(host);
 
         is_left_out || (facts.excluded.contains(&host) && standing != Standing::Leaving)
     }

@@ -19,7 +19,8 @@ use crate::{
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
+    net::IpAddr,
     sync::{LazyLock, OnceLock},
 };
 use uuid::Uuid;
@@ -41,6 +42,9 @@ pub(crate) struct View<'a> {
     pub before: Option<&'a Vitals>,
     /// Which hosts have the replicas, or why that is not known. [`Self::with_placement`] sets it.
     pub placement: Result<&'a Placement, &'a str>,
+    /// The index of each host in `members`.
+    positions: BTreeMap<Uuid, usize>,
+    locations: OnceLock<BTreeMap<Uuid, Location>>,
     replicas: OnceLock<ReplicaIndex>,
 }
 
@@ -56,30 +60,41 @@ impl<'a> View<'a> {
         });
         let reference = *ranked.last()?;
 
-        // Some nodes were asked only for the addresses that they see down.
-        let mut views = Views::of(cluster_facts.facts());
+        // Some nodes were asked only for the addresses that they see down. Most give the same answer.
+        let mut by_answer = BTreeMap::<&BTreeSet<IpAddr>, Vec<Uuid>>::new();
         for (host, vitals) in &cluster_facts.vitals {
-            let Some(down) = &vitals.unreachable else { continue };
+            if let Some(down) = &vitals.unreachable {
+                by_answer.entry(down).or_default().push(*host);
+            }
+        }
+
+        let mut views = Views::of(cluster_facts.facts());
+        for (down, witnesses) in by_answer {
             let is_up =
                 |entry: &&Listed| !entry.peer.is_unspecified() && !down.contains(&entry.peer);
             let up = reference.members.iter().filter(is_up).filter_map(|entry| entry.host_id);
-            views.add(*host, &up.collect());
+            views.add_all(&witnesses, &up.collect());
         }
 
+        let mut lists: Vec<_> = ranked.iter().map(|facts| &facts.members).collect();
+        lists.dedup();
         let mut listed = BTreeMap::new();
-        for entry in ranked.iter().flat_map(|facts| &facts.members) {
+        for entry in lists.into_iter().flatten() {
             listed.insert(entry.host_id, entry);
         }
 
         let (furthest, now) = cluster_facts.furthest().unwrap_or((reference.host_id, &UNREAD));
+        let members = members::of(cluster_facts, reference, &views);
         Some(Self {
-            members: members::of(cluster_facts, reference, &views),
+            positions: members.iter().map(|member| member.host_id).zip(0..).collect(),
+            locations: OnceLock::new(),
             gossip: Gossip::of(cluster_facts.facts()),
             before: cluster_facts.earlier.get(&furthest),
             placement: Err("they were not read"),
             replicas: OnceLock::new(),
             cluster_facts,
             reference,
+            members,
             listed,
             views,
             now,
@@ -93,7 +108,7 @@ impl<'a> View<'a> {
     /// Returns the ranges of each host, if the placement is known. They are computed once.
     pub fn replicas(&self) -> Option<&ReplicaIndex> {
         let placement = self.placement.ok()?;
-        Some(self.replicas.get_or_init(|| ReplicaIndex::new(placement, &self.locations())))
+        Some(self.replicas.get_or_init(|| ReplicaIndex::new(placement, self.locations())))
     }
 
     pub fn facts(&self) -> impl Iterator<Item = &'a Facts> {
@@ -111,7 +126,7 @@ impl<'a> View<'a> {
     }
 
     pub fn member(&self, host: Uuid) -> Option<&Member> {
-        self.members.iter().find(|member| member.host_id == host)
+        self.members.get(*self.positions.get(&host)?)
     }
 
     pub fn member_named(&self, node: &str) -> Option<&Member> {
@@ -173,8 +188,10 @@ impl<'a> View<'a> {
         self.cluster_facts.activity.iter().any(|activity| activity.arbiters.contains(&host))
     }
 
-    pub fn locations(&self) -> BTreeMap<Uuid, Location> {
-        self.members.iter().map(|member| (member.host_id, member.location())).collect()
+    pub fn locations(&self) -> &BTreeMap<Uuid, Location> {
+        self.locations.get_or_init(|| {
+            self.members.iter().map(|member| (member.host_id, member.location())).collect()
+        })
     }
 
     /// Returns the name of a host's node, or else its address, or else its id.

@@ -145,7 +145,7 @@ impl Facts {
     /// Whether this host is in the node's topology, but not in its group 0. After a recovery, the
     /// lost hosts are.
     pub(crate) fn is_left_out(&self, host: Uuid) -> bool {
-        self.in_topology.contains(&host) && self.in_group().all(|member| *member != host)
+        self.in_topology.contains(&host) && !self.has_in_group(host)
     }
 
     /// Whether this host has neither been removed nor replaced, wherever the topology is stored.

@@ -15,6 +15,15 @@ fn ties(facts: &Facts) -> BTreeSet<Uuid> {
     facts.member_ids().chain(former).chain([facts.host_id]).chain(facts.group).collect()
 }
 
+/// Whether [`ties`] differ at most in the nodes' own ids.
+fn have_same_ties(first: &Facts, second: &Facts) -> bool {
+    first.group == second.group
+        && first.members == second.members
+        && first.voters == second.voters
+        && first.non_voters == second.non_voters
+        && first.removed == second.removed
+}
+
 /// Nodes that know a common host.
 struct Cluster {
     ids: BTreeSet<Uuid>,
@@ -34,7 +43,18 @@ pub(crate) fn main_cluster<'a>(
     own: &BTreeSet<Uuid>,
 ) -> BTreeSet<Uuid> {
     let mut clusters: Vec<Cluster> = Vec::new();
+    let mut previous = None;
     for facts in nodes {
+        // Most nodes know just what the previous one does, whose cluster is the last.
+        let is_repeated = previous.replace(facts).is_some_and(|other| have_same_ties(facts, other));
+        if is_repeated
+            && let Some(last) = clusters.last_mut()
+            && last.ids.contains(&facts.host_id)
+        {
+            last.nodes += 1;
+            continue;
+        }
+
         let mut cluster = Cluster { ids: ties(facts), members: facts.members.len(), nodes: 1 };
 
         let related: Vec<_> =

@@ -6,6 +6,7 @@
 pub(crate) mod addresses;
 pub(crate) mod answer;
 pub mod cluster;
+pub mod copy_on_write;
 pub(crate) mod details;
 pub(crate) mod disks;
 pub(crate) mod fact;

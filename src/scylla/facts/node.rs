@@ -6,6 +6,7 @@ pub use super::{
 };
 
 use super::{
+    copy_on_write::CopyOnWrite,
     hosts::{self, Hosts},
     rows::{self, HOSTS_MAX, Local, Server, Setting, TopologyNode, at_most, kept, one},
 };
@@ -100,16 +101,16 @@ pub struct Facts {
     /// The new and the former set of voters, while the voters change. Each needs a majority.
     pub joint: Option<[BTreeSet<Uuid>; 2]>,
     /// The members of that group that do not vote.
-    pub non_voters: BTreeSet<Uuid>,
+    pub non_voters: CopyOnWrite<BTreeSet<Uuid>>,
     /// The commit index that the node has stored for that group.
     pub commit_index: Option<i64>,
     /// The host ids in `system.topology`, without nodes that have left. Empty before the topology
     /// moves to Raft.
-    pub in_topology: BTreeSet<Uuid>,
+    pub in_topology: CopyOnWrite<BTreeSet<Uuid>>,
     /// The other nodes in `system.peers`.
-    pub peers: Vec<Peer>,
+    pub peers: CopyOnWrite<Vec<Peer>>,
     /// All members of the cluster as this node sees them, itself included.
-    pub members: Vec<Member>,
+    pub members: CopyOnWrite<Vec<Member>>,
     /// Whether the node has not said which members it sees up. `up` of `members` is then false.
     pub lacks_gossip: bool,
     /// The hosts that gossip with this node, but are not in its topology on Raft.
@@ -194,7 +195,7 @@ impl Facts {
             rack: local.rack,
             version,
             schema_version: local.schema_version,
-            peers: reader.rows(Table::Peers, HOSTS_MAX),
+            peers: reader.rows(Table::Peers, HOSTS_MAX).into(),
             ..Self::default()
         };
         facts.read_markers(&mut reader);
@@ -321,7 +322,7 @@ impl Facts {
             (Some(rows), _) | (_, Some(rows)) => hosts::of_gossip(rows),
             (None, None) => hosts::of_peers(own, &self.peers),
         };
-        (self.members, self.joiners, self.removed) = (members, joiners, removed);
+        (self.members, self.joiners, self.removed) = (members.into(), joiners, removed);
     }
 
     /// Whether the node's release has this behavior. A version that is no release has none.
@@ -374,7 +375,18 @@ impl Facts {
 
     /// Returns the members of the node's group 0, whether they vote or not.
     pub(crate) fn in_group(&self) -> impl Iterator<Item = &Uuid> {
-        self.voters.iter().chain(&self.non_voters)
+        self.voters.iter().chain(self.non_voters.iter())
+    }
+
+    pub(crate) fn has_in_group(&self, host: Uuid) -> bool {
+        self.voters.contains(&host) || self.non_voters.contains(&host)
+    }
+
+    /// Whether both nodes report the same of each host's gossip. Most do, so one can stand for many.
+    pub(crate) fn has_view_of(&self, other: &Self) -> bool {
+        self.lacks_gossip == other.lacks_gossip
+            && self.members == other.members
+            && self.joiners == other.joiners
     }
 
     /// Returns the host ids of the members.

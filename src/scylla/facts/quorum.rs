@@ -16,16 +16,25 @@ pub(crate) struct Gossip {
 impl Gossip {
     /// Counts a host as seen if it is up and has joined the cluster.
     pub fn of<'a>(nodes: impl Iterator<Item = &'a Facts>) -> Self {
+        let nodes: Vec<_> = nodes.filter(|facts| !facts.lacks_gossip).collect();
+
         let mut gossip = Self::default();
-        for facts in nodes.filter(|facts| !facts.lacks_gossip) {
-            let up = facts
+        for alike in nodes.chunk_by(|first, second| first.has_view_of(second)) {
+            let up = alike[0]
                 .members
                 .iter()
                 .filter(|member| member.up && member.standing() == Standing::Normal);
             let up: BTreeSet<_> = up.filter_map(|member| member.host_id).collect();
-            if gossip.reporters.insert(facts.host_id, up.contains(&facts.host_id)).is_none() {
+
+            let before = gossip.reporters.len();
+            for facts in alike {
+                gossip.reporters.insert(facts.host_id, up.contains(&facts.host_id));
+            }
+
+            let added = gossip.reporters.len() - before;
+            if added > 0 {
                 for host in up {
-                    *gossip.seen_up.entry(host).or_default() += 1;
+                    *gossip.seen_up.entry(host).or_default() += added;
                 }
             }
         }

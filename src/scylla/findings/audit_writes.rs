@@ -112,7 +112,7 @@ impl Cluster<'_> {
         let answers = |host: &&_| self.member(**host).is_some_and(Member::answers);
 
         let locations = self.locations();
-        let mut spreads = placement.spreads(&locations, |name| placement.is_of_users(name));
+        let mut spreads = placement.spreads(locations, |name| placement.is_of_users(name));
         spreads.any(|spread| {
             let mut replicas = spread.ranges.iter().map(|range| &range.replicas);
             replicas.any(|hosts| hosts.iter().filter(answers).count() * 2 <= hosts.len())

@@ -511,22 +511,26 @@ impl SafetyChecks<'_> {
         self.if_any(RefusalCode::AlreadyBegun, has_left, message)
     }
 
+    /// Returns the survivors that each witness sees up, and in the ring.
+    fn seen_by_all(&self) -> BTreeSet<Uuid> {
+        let is_seen = |member: &&Member| {
+            member.up && matches!(member.standing(), Standing::Normal | Standing::Leaving)
+        };
+
+        let mut hosts: BTreeSet<_> = self.survivors.iter().map(|node| node.facts.host_id).collect();
+        for facts in self.view.facts().filter(|facts| !facts.lacks_gossip) {
+            let seen: BTreeSet<_> =
+                facts.members.iter().filter(is_seen).filter_map(|member| member.host_id).collect();
+            hosts.retain(|host| seen.contains(host));
+        }
+        hosts
+    }
+
     fn survivors_in_order(&self, is_led: bool) -> Vec<RecoveryReason> {
         let apart = "At least one survivor does not see this node up. Try again in half a minute. \
                      If nothing has changed by then, repair the network between the survivors.";
-        let is_apart = |node: &Survivor<'_>| {
-            let host = Some(node.facts.host_id);
-            let mut witnesses = self.view.facts().filter(|facts| !facts.lacks_gossip);
-            witnesses.any(|facts| {
-                let is_in_ring = |member: &Member| {
-                    matches!(member.standing(), Standing::Normal | Standing::Leaving)
-                };
-                !facts
-                    .members
-                    .iter()
-                    .any(|member| member.host_id == host && member.up && is_in_ring(member))
-            })
-        };
+        let seen = self.seen_by_all();
+        let is_apart = |node: &Survivor<'_>| !seen.contains(&node.facts.host_id);
 
         let mut found = self.unsteady(is_led);
         if found.is_empty() {

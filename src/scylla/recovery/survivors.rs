@@ -124,31 +124,38 @@ fn reached(facts: &Facts, lost: &BTreeSet<Uuid>) -> RecoveryStage {
 
 /// Returns all members of the cluster that any survivor knows, the survivors included.
 pub fn members(survivors: &[Survivor<'_>]) -> BTreeMap<Uuid, Location> {
+    let mut lists: Vec<_> = survivors.iter().map(|node| &node.facts.members).collect();
+    lists.dedup();
+
+    let mut unplaced = BTreeMap::new();
+    for member in lists.into_iter().flatten() {
+        let Some(host) = member.host_id else { continue };
+        unplaced.entry(host).or_insert_with(|| Location {
+            address: member.peer.to_string(),
+            ..Location::default()
+        });
+    }
+
+    // The last survivor that knows the place of a host decides. Usually that one knows them all.
     let mut known = BTreeMap::new();
-    for Survivor { facts, .. } in survivors {
-        for member in &facts.members {
-            let Some(host) = member.host_id else { continue };
-            known.entry(host).or_insert_with(|| Location {
-                address: member.peer.to_string(),
-                ..Location::default()
-            });
+    for Survivor { facts, .. } in survivors.iter().rev() {
+        if unplaced.is_empty() {
+            break;
+        }
+
+        let own = (Some(facts.host_id), Some(&facts.data_center), &facts.rack);
+        let peers = facts.peers.iter().rev();
+        let places = peers.map(|peer| (peer.host_id, peer.data_center.as_ref(), &peer.rack));
+        for (host, data_center, rack) in std::iter::once(own).chain(places) {
+            if let Some((host, mut location)) = host.and_then(|host| unplaced.remove_entry(&host)) {
+                location.data_center = data_center.cloned();
+                location.rack.clone_from(rack);
+                known.insert(host, location);
+            }
         }
     }
 
-    for Survivor { facts, .. } in survivors {
-        for peer in &facts.peers {
-            let Some(location) = peer.host_id.and_then(|host| known.get_mut(&host)) else {
-                continue;
-            };
-            location.data_center.clone_from(&peer.data_center);
-            location.rack.clone_from(&peer.rack);
-        }
-        if let Some(location) = known.get_mut(&facts.host_id) {
-            location.data_center = Some(facts.data_center.clone());
-            location.rack.clone_from(&facts.rack);
-        }
-    }
-
+    known.append(&mut unplaced);
     known
 }
 

@@ -189,7 +189,7 @@ impl StopCheck<'_> {
 
         let locations = self.view.locations();
         let mut keyspaces = BTreeSet::new();
-        for spread in placement.spreads(&locations, |name| placement.is_of_users(name)) {
+        for spread in placement.spreads(locations, |name| placement.is_of_users(name)) {
             let mut replicas = spread.ranges.iter().map(|range| &range.replicas);
             if replicas.any(|replicas| replicas.iter().all(|host| hosts.contains(host))) {
                 keyspaces.extend(spread.keyspaces);

@@ -85,7 +85,7 @@ impl StopCheck<'_> {
         let up = view.those(|member| serves(member, hosts) && !member.has_full_disk());
         let staying = view.those(|member| !hosts.contains(&member.host_id));
         let with_clients = staying.iter().map(|member| member.data_center.as_str()).collect();
-        let outage = Outage::new(&locations, &up, hit, with_clients);
+        let outage = Outage::new(locations, &up, hit, with_clients);
 
         let mut caused = Failures::default();
         let mut earlier = Failures::default();

@@ -223,7 +223,7 @@ impl<'a> LeaderRecovery<'a> {
     fn has_joined(&self, node: &Survivor<'_>) -> bool {
         self.new_group().is_some()
             && node.facts.group == self.new_group()
-            && self.leader.facts.in_group().any(|host| *host == node.facts.host_id)
+            && self.leader.facts.has_in_group(node.facts.host_id)
     }
 
     fn unresponsive(&self) -> Vec<UnresponsiveMember> {
