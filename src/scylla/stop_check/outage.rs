@@ -11,7 +11,10 @@ use crate::{
         },
     },
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+};
 use uuid::Uuid;
 
 /// The hosts during a stop.
@@ -34,8 +37,9 @@ struct Host<'a> {
 pub(super) struct Ranges<'a> {
     outage: &'a Outage<'a>,
     layout: &'a Layout,
-    /// The replicas of each range, and its share of all tokens.
-    parts: Vec<(Vec<Host<'a>>, f64)>,
+    replicas: Vec<Host<'a>>,
+    /// The part of `replicas` that each range has, and its share of all tokens.
+    parts: Vec<(Range<usize>, f64)>,
 }
 
 /// The shares of the tokens for which a level fails.
@@ -86,13 +90,15 @@ impl<'a> Outage<'a> {
 
     /// Looks each replica up once, for all levels and data centres: there may be a million tablets.
     pub(super) fn ranges(&'a self, layout: &'a Layout, ranges: &[&SharedRange]) -> Ranges<'a> {
+        let mut replicas = Vec::new();
         let mut parts = Vec::with_capacity(ranges.len());
         for range in ranges {
-            let replicas = range.replicas.iter().map(|id| self.host(*id)).collect();
-            parts.push((replicas, range.share));
+            let start = replicas.len();
+            replicas.extend(range.replicas.iter().map(|id| self.host(*id)));
+            parts.push((start..replicas.len(), range.share));
         }
 
-        Ranges { outage: self, layout, parts }
+        Ranges { outage: self, layout, replicas, parts }
     }
 }
 
@@ -135,7 +141,8 @@ impl<'a> Ranges<'a> {
         }
 
         let mut shares = FailingShares::default();
-        for (replicas, share) in &self.parts {
+        for (part, share) in &self.parts {
+            let replicas = &self.replicas[part.clone()];
             let existing = replicas.iter().filter(|host| is_asked(host)).count();
             let up = replicas.iter().filter(|host| host.is_up && is_asked(host)).count();
             let quorum = Quorum { up, voters: existing.max(configured) };

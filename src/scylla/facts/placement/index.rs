@@ -22,7 +22,7 @@ pub(crate) struct Layout {
     ranges: Vec<SharedRange>,
 }
 
-/// The replicas of a range, and its share of all tokens.
+/// The replicas that some ranges have in common, and the share of these ranges in all tokens.
 pub(crate) struct SharedRange {
     pub replicas: Box<[Uuid]>,
     pub share: f64,
@@ -75,12 +75,19 @@ fn data_center(members: &BTreeMap<Uuid, Location>, host: Uuid) -> Option<&str> {
 
 impl Layout {
     fn new(spread: &Spread<'_>, members: &BTreeMap<Uuid, Location>) -> Self {
-        let mut data_centers = BTreeSet::new();
-        let mut ranges = Vec::with_capacity(spread.ranges.len());
+        // A stop has the same effect on all ranges with the same replicas, so these become one.
+        let mut shares = BTreeMap::<Box<[Uuid]>, f64>::new();
         for (_, range, share) in spread.parts() {
-            data_centers
-                .extend(range.replicas.iter().filter_map(|host| data_center(members, *host)));
-            ranges.push(SharedRange { replicas: range.replicas.as_slice().into(), share });
+            let mut replicas: Box<[Uuid]> = range.replicas.as_slice().into();
+            replicas.sort_unstable();
+            *shares.entry(replicas).or_default() += share;
+        }
+
+        let mut data_centers = BTreeSet::new();
+        let mut ranges = Vec::with_capacity(shares.len());
+        for (replicas, share) in shares {
+            data_centers.extend(replicas.iter().filter_map(|host| data_center(members, *host)));
+            ranges.push(SharedRange { replicas, share });
         }
 
         Self {
