@@ -1,6 +1,6 @@
 //! Shortens the long lists of a plan, so that its first step stays on the first screen.
 
-use super::outline::{Entry, Section};
+use super::outline::{Entry, Line, Section};
 
 /// A list with more items is folded.
 const ITEMS_MAX: usize = 12;
@@ -38,6 +38,67 @@ pub(crate) fn folded(plan: Vec<Section>, way: &str) -> Folded {
     }
 
     folded
+}
+
+/// Folds a long list of lines. Its last line stays, because that may say that the list is incomplete.
+pub(crate) fn folded_list(list: &[Line], way: &str) -> Vec<Line> {
+    let mut lines = list.to_vec();
+    if list.len() > ITEMS_MAX {
+        let hidden = ITEMS_KEPT..list.len() - 1;
+        let remark = Line::Item(format!("… and {} more. {way}", hidden.len()));
+        lines.splice(hidden, [remark]);
+    }
+    lines
+}
+
+/// Folds each long list of items among these lines.
+pub(crate) fn folded_lines(lines: &[Line], way: &str) -> Vec<Line> {
+    let are_items =
+        |first: &Line, second: &Line| matches!((first, second), (Line::Item(_), Line::Item(_)));
+    lines.chunk_by(are_items).flat_map(|list| folded_list(list, way)).collect()
+}
+
+/// Cuts the longest sections until the plan has at most so many lines. Every title stays.
+pub(crate) fn fitted_into(plan: &[Section], lines_max: usize, way: &str) -> Vec<Section> {
+    let fits = |entries_max: &usize| {
+        let lengths = plan.iter().map(|section| 1 + section.entries.len().min(*entries_max));
+        lengths.sum::<usize>() <= lines_max
+    };
+    let entries_max = (1..=lines_max).rev().find(fits).unwrap_or(1);
+
+    let mut sections = plan.to_vec();
+    for Section { entries, .. } in &mut sections {
+        if entries.len() > entries_max {
+            let hidden = entries.split_off(entries_max - 1).len();
+            entries.push(Entry::Item(format!("… and {hidden} more. {way}")));
+        }
+    }
+    sections
+}
+
+#[test]
+fn a_folded_list_of_lines_keeps_both_ends() {
+    let items = |count| (0..count).map(|number| Line::Item(format!("t{number}")));
+    let lines: Vec<_> = items(12).chain([Line::Text("Then:".into())]).chain(items(13)).collect();
+
+    let short = folded_lines(&lines, "See there.");
+    assert_eq!(short[..16], lines[..16]);
+    assert_eq!(short[16..], ["… and 9 more. See there.", "t12"].map(|it| Line::Item(it.into())));
+}
+
+#[test]
+fn a_plan_that_is_too_long_keeps_its_last_step() {
+    let list = |count| Section::new("Tables:", (0..count).map(|it| Entry::Item(format!("t{it}"))));
+    let plan = [list(500), list(3), list(40), Section::text("In short: all is lost.")];
+    assert_eq!(fitted_into(&plan[1..], 46, "See there."), plan[1..]);
+
+    let short = fitted_into(&plan, 27, "See there.");
+    assert_eq!(Section::lines(&short).len(), 27);
+    assert_eq!(
+        short[0].entries[8..],
+        [Entry::item("t8"), Entry::item("… and 491 more. See there.")]
+    );
+    assert_eq!((&short[1], &short[3]), (&plan[1], &plan[3]));
 }
 
 #[test]

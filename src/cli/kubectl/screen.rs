@@ -27,6 +27,11 @@ const LABEL: usize = 11;
 /// The most nodes whose diagnostics are shown. JSON has all.
 const DIAGNOSED_MAX: usize = 3;
 
+/// In a table with more nodes, rows that are alike become one. JSON has each node.
+const ROWS_MAX: usize = 24;
+/// So many rows that are alike keep their names.
+const REPEATS_MAX: usize = 3;
+
 /// One upgrade on one screen.
 pub fn text(view: &View, now: Timestamp, layout: Layout) -> String {
     let phase = if view.lacks_operator {
@@ -90,7 +95,7 @@ pub fn text(view: &View, now: Timestamp, layout: Layout) -> String {
 
     match &view.rollout {
         Some(rollout) => {
-            text + "\n" + &lines(&Rollout::HEADING, pod_rows(rollout, view, now).into_iter())
+            text + "\n" + &lines(&Rollout::HEADING, summarized(pod_rows(rollout, view, now)))
         }
         None => text + &nodes(view, now),
     }
@@ -234,5 +239,35 @@ fn nodes(view: &View, now: Timestamp) -> String {
         cells.extend([or_dash(node.role.map(str::to_owned)), or_dash(node.waits_for.clone())]);
         cells
     };
-    format!("\n{}", lines(&heading, view.nodes.iter().map(row)))
+    format!("\n{}", lines(&heading, summarized(view.nodes.iter().map(row).collect())))
+}
+
+/// Replaces the rows that differ only in their first cell by one, which counts them.
+fn summarized(rows: Vec<Vec<String>>) -> impl Iterator<Item = Vec<String>> {
+    if rows.len() <= ROWS_MAX {
+        return rows.into_iter();
+    }
+
+    let mut short = Vec::new();
+    for (index, row) in rows.iter().enumerate() {
+        let is_alike = |other: &&Vec<String>| other[1..] == row[1..];
+        let count = rows.iter().filter(is_alike).count();
+        if count <= REPEATS_MAX {
+            short.push(row.clone());
+        } else if !rows[..index].iter().any(|other| is_alike(&other)) {
+            let mut summary = row.clone();
+            summary[0] = format!("{count} nodes");
+            short.push(summary);
+        }
+    }
+    short.into_iter()
+}
+
+#[test]
+fn a_large_table_names_only_the_unusual_nodes() {
+    let row = |number| vec![format!("db-{number}"), (number == 7).to_string()];
+    let texts = |count| summarized((0..count).map(row).collect()).map(|cells| cells.join(" "));
+
+    assert_eq!(texts(24).count(), 24);
+    assert_eq!(texts(100).collect::<Vec<_>>(), ["99 nodes false", "db-7 true"]);
 }

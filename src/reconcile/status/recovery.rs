@@ -6,6 +6,7 @@ use crate::{
     plan::{Plan, blocker::Blocker, report::ClusterReport},
     stored::journal::{Advance, Journal},
     text::{
+        fold::fitted_into,
         outline::{Line, Section},
         printable,
     },
@@ -30,7 +31,9 @@ pub(super) fn shown(
     let recovery = cluster.recovery.as_ref()?;
     let refusals = plan.report.blockers.iter().filter(|blocker| blocker.refuses_recovery());
     let text = |blocker: &Blocker| pieces(blocker.reason(), &blocker.to_string());
-    let mut lines: Vec<_> = Section::lines(&recovery.sections).iter().map(fitted).collect();
+    let way = "For ScyllaDB, group0-operator recovery-plan prints all.";
+    let sections = fitted_into(&recovery.sections, MAX_LINES, way);
+    let mut lines: Vec<_> = Section::lines(&sections).iter().map(fitted).collect();
     if lines.len() > MAX_LINES {
         lines.truncate(MAX_LINES - 1);
         lines.push(
