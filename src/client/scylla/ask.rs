@@ -368,7 +368,7 @@ impl Session {
                     return Err(ReadFailure::NoRights(self.user.clone()));
                 }
                 (Table::Versions, CqlFailure::Refused { code: ErrorType::Invalid, message }) => {
-                    let why = format!("it speaks CQL but is no ScyllaDB ({message})");
+                    let why = format!("it speaks CQL but is not ScyllaDB ({message})");
                     return Err(ReadFailure::Refused(why));
                 }
                 (Table::Versions | Table::Local, failure) => return Err(unanswered(failure)),

@@ -51,7 +51,10 @@ pub(in crate::scylla) fn stop(
         .map_or(std::slice::from_ref(&view.reference.voters), |sets| sets);
     let any_serves = !racks.is_empty();
     let broken = [
-        (!hosts.iter().all(is_open), "to stop a node that is down, has had its turn, or has none"),
+        (
+            !hosts.iter().all(is_open),
+            "to stop a node that is down, has restarted already, or is not part of the run",
+        ),
         (!those(TurnStage::Failed).is_empty(), "to stop a node although another has failed"),
         (
             any_serves && !away.is_empty() && !hosts.is_subset(&away),

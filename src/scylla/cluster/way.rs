@@ -102,7 +102,7 @@ pub(crate) fn objection(target: Target, nodes: &[&Facts]) -> Option<String> {
     let releases = releases(nodes);
     let runs_series = releases.iter().any(|release| release.series() == target.series);
     if target.series < FIRST_TARGET.series && !runs_series {
-        return Some(format!("A recovery installs no series before {FIRST_TARGET}."));
+        return Some(format!("A recovery installs no release before {FIRST_TARGET}."));
     }
     if target.release() < Behavior::RecoveryLeader.since() || has_defects(target.release()) {
         return Some(format!("{target} cannot recover group 0 safely with recovery_leader."));

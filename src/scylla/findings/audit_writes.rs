@@ -79,7 +79,7 @@ impl Cluster<'_> {
             "Requests at QUORUM fail meanwhile, so kill and start each of these nodes, one after \
              the other."
         } else {
-            "Wait. To go on sooner, kill and start each of these nodes, one after the other."
+            "Wait. To continue sooner, kill and start each of these nodes, one after the other."
         };
         Some(finding.remedy(remedy).on_each(&Remedy::AnnouncedKill).fixed_by(Fix::Interrupt))
     }

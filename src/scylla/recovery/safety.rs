@@ -26,8 +26,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// How nodes return from recovery mode to their group 0.
-const ROLLBACK: &str = "These nodes are in recovery mode, or will enter it at their next start. \
-                        If the cluster has never finished moving its schema to Raft, follow \
+const ROLLBACK: &str = "These nodes are in recovery mode, or will enter it at their next start. If \
+                        the cluster has never finished upgrading its schema to Raft, follow \
                         ScyllaDB's manual. Otherwise, to return them to their group 0, run this \
                         statement on each node: UPDATE system.scylla_local SET value = \
                         'use_post_raft_procedures' WHERE key = 'group0_upgrade_state' IF value = \
@@ -259,8 +259,8 @@ impl SafetyChecks<'_> {
             let message = format!(
                 "These members do not answer{why}, but they may be alive or able to restart.{} Try \
                  to bring them back: group 0 works again as soon as a majority of its voters is \
-                 up. Declare them lost only if their disks or machines are permanently gone. To \
-                 do so, add their host ids to --lost, or to spec.recovery.confirmDead in the \
+                 up. Declare them lost only if their disks or servers are permanently gone. To do \
+                 so, add their host ids to --lost, or to spec.recovery.confirmDead in the \
                  Group0Upgrade: {}",
                 self.start_warning(),
                 ids.join(",")

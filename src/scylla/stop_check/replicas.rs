@@ -248,8 +248,8 @@ impl StopCheck<'_> {
 
         let ids: Vec<_> = former.iter().map(ToString::to_string).collect();
         Some(format!(
-            "Tablets have a replica on host {}, which is no member. Wait until they are rebuilt. If \
-             no operation does that, ask ScyllaDB's support",
+            "Tablets have a replica on host {}, which is not a member. Wait until they are \
+             rebuilt. If no operation does that, ask ScyllaDB's support",
             listed(&ids)
         ))
     }

@@ -34,8 +34,8 @@ use uuid::Uuid;
 
 /// The advice for a survivor that only this program misses.
 const NOT_SEEN_DOWN: &str = "The recovery needs this survivor, which does not answer here. The \
-                             others do not see it down, so it is not lost. If that lasts, check its \
-                             load, its log and the way to it.";
+                             others do not see it down, so it is not lost. If that lasts, check \
+                             its load, its log and the network path to it.";
 
 /// Returns the survivor that must lead: the one with the highest commit index and the newest
 /// history. `None` if no survivor has both, because a node is still applying its log.
