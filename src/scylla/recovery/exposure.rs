@@ -120,7 +120,7 @@ fn exposures(
 }
 
 /// Adds the loss by a further host to an earlier one. The nodes may no longer show the earlier.
-pub(super) fn merged(mut earlier: Vec<TableLoss>, now: Vec<TableLoss>) -> Vec<TableLoss> {
+pub(super) fn merged(earlier: Vec<TableLoss>, now: Vec<TableLoss>) -> Vec<TableLoss> {
     let width = |after: i64, last: i64| last.wrapping_sub(after).wrapping_sub(1).cast_unsigned();
     let contains = |outer: &LostRange, inner: &LostRange| {
         let end = width(outer.after, inner.last);
@@ -129,23 +129,29 @@ pub(super) fn merged(mut earlier: Vec<TableLoss>, now: Vec<TableLoss>) -> Vec<Ta
                 || (end <= width(outer.after, outer.last) && width(inner.after, inner.last) <= end))
     };
     let covers = |outer: &TableLoss, inner: &TableLoss| {
-        outer.tables == inner.tables
-            && !inner.ranges.is_empty()
+        !inner.ranges.is_empty()
             && inner
                 .ranges
                 .iter()
                 .all(|range| outer.ranges.iter().any(|other| contains(other, range)))
     };
 
-    for loss in now {
-        if !earlier.iter().any(|former| covers(former, &loss)) {
-            earlier.retain(|former| !covers(&loss, former));
-            earlier.push(loss);
+    // Only losses of the same tables are compared, because there may be thousands of tables.
+    let earlier_count = earlier.len();
+    let mut by_tables = BTreeMap::<_, Vec<(usize, TableLoss)>>::new();
+    for (position, loss) in earlier.into_iter().chain(now).enumerate() {
+        let kept = by_tables.entry(loss.tables.clone()).or_default();
+        if position < earlier_count {
+            kept.push((position, loss));
+        } else if !kept.iter().any(|(_, former)| covers(former, &loss)) {
+            kept.retain(|(_, former)| !covers(&loss, former));
+            kept.push((position, loss));
         }
     }
 
-    earlier.sort_by_key(|loss| loss.billionths.keys().next().copied());
-    earlier
+    let mut losses: Vec<_> = by_tables.into_values().flatten().collect();
+    losses.sort_by_key(|(position, loss)| (loss.billionths.keys().next().copied(), *position));
+    losses.into_iter().map(|(_, loss)| loss).collect()
 }
 
 /// Returns the loss with at most so many entries and ranges, for a journal. One further entry names the
