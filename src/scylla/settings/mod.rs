@@ -176,6 +176,11 @@ mod tests {
     }
 
     #[test]
+    fn an_empty_text_with_a_tag_stays_empty() {
+        assert_eq!(written("k:\n- !\n- !!str\n", "k").unwrap(), "[! '', !!str '']");
+    }
+
+    #[test]
     fn a_file_that_the_change_would_break_is_refused() {
         for text in ["{\"a\": 1}", "--- {a: 1}\n", "a: 1\rb: 2\r", "a\0:\0", "k: &x 1\na: *x\n"] {
             assert!(edited_bytes(text.as_bytes(), "k", Some("v")).is_err(), "{text}");

@@ -136,10 +136,13 @@ impl Reader<'_> {
                 return Some(Node { place, is_alias: true, kind });
             }
             Event::Scalar { value: text, style, anchor_id: anchor, tag, .. } => {
-                let mut spelling = spelling(self.source.get(place.clone())?, &text, style);
-                if let Some(tag) = span.tag_span().and_then(|tag| tag.slice(self.source)) {
-                    spelling = format!("{tag} {spelling}");
-                }
+                let source = self.source.get(place.clone())?;
+                let spelling = match span.tag_span().and_then(|tag| tag.slice(self.source)) {
+                    // After a tag, `~` would be a text of its own.
+                    Some(tag) if source.is_empty() => format!("{tag} ''"),
+                    Some(tag) => format!("{tag} {}", spelling(source, &text, style)),
+                    None => spelling(source, &text, style),
+                };
                 let is_null = matches!(style, ScalarStyle::Plain { .. })
                     && tag.is_none()
                     && matches!(&*text, "" | "~" | "null" | "Null" | "NULL");
