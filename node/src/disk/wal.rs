@@ -33,6 +33,9 @@ pub const SEGMENT_BYTES: usize = 4 << 20;
 const HEADER_BYTES: usize = 4_096;
 /// The file is filled in parts of this size, which bounds the units in which Linux caches it.
 const FOLIO_BYTES_MAX: usize = 64 << 10;
+/// An idle node leaves fewer bytes than this in its log. A few of them can delete many rows, whose
+/// space becomes free only after a checkpoint.
+const IDLE_BYTES_MAX: usize = 64 << 10;
 const RECORD_HEADER_BYTES: usize = 32;
 /// The maximum number of bytes that the encoding adds to a write: its kind, its table, two lengths.
 const CHANGE_OVERHEAD_BYTES: usize = 12;
@@ -229,8 +232,8 @@ impl Wal {
     }
 
     /// Whether the records take enough space that an idle node makes a checkpoint.
-    pub const fn is_worth_a_checkpoint(&self) -> bool {
-        self.used >= self.segment_bytes / 16
+    pub fn is_worth_a_checkpoint(&self) -> bool {
+        self.used >= IDLE_BYTES_MAX.min(self.segment_bytes / 16)
     }
 
     /// Continues in the other segment, whose transactions must be durable in the database. Returns
