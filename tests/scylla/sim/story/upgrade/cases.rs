@@ -99,7 +99,7 @@ fn a_series_that_is_newer_than_the_table_needs_a_consent() {
     let mut world = on_raft(3);
     let line = "upgrade --to 2027.1 --install $RELEASE --dry-run";
 
-    expect(&mut world, line, 1, "First install a newer group0");
+    expect(&mut world, line, 1, "from 2026.1.11 to 2027.1. First install a newer");
     expect(&mut world, &format!("{line} --accept newer-release"), 0, "2027.1");
 }
 
