@@ -43,7 +43,7 @@ pub struct Sync {
     held: Vec<(Rows, RequestId)>,
 }
 
-/// What a merge means for the store and for clients.
+/// The writes to the store and the events for clients that a merge causes.
 pub struct SchemaEffects {
     writes: Vec<Write>,
     events: Vec<SchemaEvent>,
