@@ -81,11 +81,16 @@ pub struct Kubelet {
     scylla: Vec<Ipv4Addr>,
     machines: usize,
     gone: Machines,
-    /// The location of each volume, by the UID of its PersistentVolumeClaim. The value is the
-    /// number of a Kubernetes node, or `None` if every Kubernetes node can use the volume.
-    volumes: BTreeMap<String, Option<usize>>,
+    /// The volumes, by the UID of their PersistentVolumeClaim.
+    volumes: BTreeMap<String, Volume>,
     running: BTreeMap<String, Running>,
     beaten: Option<Instant>,
+}
+
+struct Volume {
+    /// The number of the Kubernetes node that has it now.
+    machine: usize,
+    moves: bool,
 }
 
 struct Running {
@@ -246,10 +251,8 @@ impl Kubelet {
         claims.get_opt(name).await.ok()??.uid()
     }
 
-    /// Creates the volume for a pod's PersistentVolumeClaim. Returns the number of the Kubernetes
-    /// node to which the volume is bound, or `Some(None)` if every Kubernetes node can use the
-    /// volume. Returns `None` if a request failed.
-    async fn provision(&self, pod: &Pod, uid: &str, machine: usize) -> Option<Option<usize>> {
+    /// Creates the volume for a pod's PersistentVolumeClaim. Returns `None` if a request failed.
+    async fn provision(&self, pod: &Pod, uid: &str, machine: usize) -> Option<Volume> {
         let volumes = pod.spec.as_ref()?.volumes.as_ref()?;
         let claim = volumes
             .iter()
@@ -283,7 +286,7 @@ impl Kubelet {
             .ok()?;
         let bound = json!({"spec": {"volumeName": format!("pv-{uid}")}});
         claims.patch(claim, &PatchParams::default(), &Patch::Merge(bound)).await.ok()?;
-        Some((!moves).then_some(machine))
+        Some(Volume { machine, moves })
     }
 
     /// Binds the pod to a Kubernetes node that works and can use the pod's volume.
@@ -291,20 +294,20 @@ impl Kubelet {
         let name = pod.name_any();
         let Some(mut machine) = self.machines_from(ordinal(&name)).next() else { return };
         if let Some(claim) = self.claim(pod).await {
-            let has_moved = self.volumes.get(&claim).is_some_and(Option::is_none);
-            let since = pod
-                .metadata
-                .creation_timestamp
-                .as_ref()
-                .map(|created| Timestamp::now().duration_since(created.0));
-            if has_moved && since.is_some_and(|since| since < MOVES_IN) {
-                return;
-            }
             if !self.volumes.contains_key(&claim) {
-                let Some(place) = self.provision(pod, &claim, machine).await else { return };
-                self.volumes.insert(claim.clone(), place);
+                let Some(volume) = self.provision(pod, &claim, machine).await else { return };
+                self.volumes.insert(claim.clone(), volume);
             }
-            machine = self.volumes.get(&claim).copied().flatten().unwrap_or(machine);
+
+            let Some(volume) = self.volumes.get_mut(&claim) else { return };
+            if volume.moves && volume.machine != machine {
+                let created = pod.creation_timestamp().map(|time| time.0);
+                if created.is_some_and(|at| Timestamp::now().duration_since(at) < MOVES_IN) {
+                    return;
+                }
+                volume.machine = machine;
+            }
+            machine = volume.machine;
         }
         if self.gone.lost().contains(&machine) {
             return;

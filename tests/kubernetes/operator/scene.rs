@@ -338,11 +338,11 @@ impl Scene {
             if let Some(status) = status.as_ref().filter(|status| holds(status)) {
                 return status.clone();
             }
-            assert!(
-                begin.elapsed() < LIMIT,
-                "not {what}: {status:#?}\n{}",
-                operator::tail(&self.log())
-            );
+            if begin.elapsed() > LIMIT {
+                // It names the evictions that it still counts.
+                let budget = self.api::<PodDisruptionBudget>().get(SET).await.map(|it| it.status);
+                panic!("not {what}: {budget:?}\n{status:#?}\n{}", operator::tail(&self.log()));
+            }
             sleep(Duration::from_millis(50)).await;
         }
     }
