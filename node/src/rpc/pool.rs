@@ -139,3 +139,17 @@ pub fn is_broken(status: &Status) -> bool {
 fn unavailable(error: tonic::transport::Error) -> Status {
     Status::from_error(Box::new(error))
 }
+
+/// Loopback loses no packets, but the kernel applies the same limit to data that a peer does not take.
+#[cfg(test)]
+#[tokio::test]
+async fn a_connection_breaks_if_its_peer_takes_no_data() {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let mut stream = open(listener.local_addr().unwrap(), None).await.unwrap();
+    let _peer = listener.accept().await.unwrap();
+
+    let mut endless = tokio::io::repeat(0);
+    let sending = tokio::io::copy(&mut endless, &mut stream);
+    let ended = tokio::time::timeout(15 * UNACKNOWLEDGED_MAX, sending).await;
+    assert_eq!(ended.unwrap().unwrap_err().kind(), io::ErrorKind::TimedOut);
+}

@@ -96,3 +96,29 @@ impl Node {
         Some(batch.commands.into_iter().map(|(_, command)| command).collect())
     }
 }
+
+#[test]
+fn the_leader_builds_no_own_command_on_a_merge_of_rows() {
+    use crate::{
+        group0::PreviousState,
+        ids::{HostId, Micros},
+        schema::Rows,
+    };
+
+    let mut batch = Batch::after(Tip { schema: Schema::default(), last: None });
+    let mut offers_base_after = |at, is_merge: bool| {
+        let command = Command {
+            rows: Rows::default(),
+            previous: (!is_merge).then_some(PreviousState(batch.tip().last)),
+            state: TimeUuid::new(Micros(at), 0),
+            creator: HostId(Uuid::nil()),
+            description: String::new(),
+        };
+        batch.push(Bytes::new(), command, &History::default());
+        batch.base_for_own_change().is_some()
+    };
+
+    assert!(offers_base_after(1, false));
+    assert!(!offers_base_after(2, true));
+    assert!(!offers_base_after(3, false));
+}
