@@ -6,6 +6,7 @@ use super::{
     change::{Change, ChangeRefusal, Request, decide, is_early},
     place::Cluster,
     presence,
+    status_plan::{self, SEE_STORED},
 };
 use crate::{
     cli::{
@@ -45,7 +46,7 @@ pub async fn run(
         Ok(change) => change,
         Err(refusal) => return refused(refusal),
     };
-    terminal::write(&announcement(&object, &change, text_width()));
+    terminal::write(&announcement(&object, &change, SEE_STORED, text_width()));
     if let Some(doubt) = presence::doubt(cluster, &object).await {
         eprintln!("warning: {doubt}");
     }
@@ -92,8 +93,8 @@ fn refused(refusal: ChangeRefusal) -> Result<u8, Error> {
     }
 }
 
-/// Describes the change and what follows.
-pub fn announcement(object: &Group0Upgrade, change: &Change, width: usize) -> String {
+/// Describes the change and what follows. `way` says where the rest of a long list is.
+pub fn announcement(object: &Group0Upgrade, change: &Change, way: &str, width: usize) -> String {
     let mut summary = change.summary.clone();
     if let Some(first) = summary.get_mut(..1) {
         first.make_ascii_uppercase();
@@ -102,7 +103,7 @@ pub fn announcement(object: &Group0Upgrade, change: &Change, width: usize) -> St
     let mut text = wrapped(&format!("{summary} ({place})"), "", "", width);
     if !change.shown.is_empty() {
         text += "\nThe plan:\n";
-        text += &terminal::plan(&change.shown, "  ", width);
+        text += &terminal::plan(&status_plan::folded(object, &change.shown, way), "  ", width);
         text += "\nWhat follows:\n";
     }
     text.extend(change.follows.iter().map(|line| wrapped(line, "  - ", "    ", width)));
@@ -150,7 +151,7 @@ async fn write(
         change = match decide(&object, request, Timestamp::now()) {
             Ok(change) if change.subject == shown.subject => change,
             Ok(change) => {
-                let new = announcement(&object, &change, text_width());
+                let new = announcement(&object, &change, SEE_STORED, text_width());
                 terminal::write(&format!(
                     "\nThe upgrade has changed meanwhile. Now it is:\n\n{new}"
                 ));

@@ -87,6 +87,20 @@ fn the_recovery_of_a_database_is_approved_only_if_the_operator_carries_it_out() 
 }
 
 #[test]
+fn an_approval_shows_the_first_step_of_a_large_recovery_on_the_first_screen() {
+    let tables = (0..200).map(|number| format!("  shop.t{number}"));
+    let lines = ["The data that they stored:".to_owned()].into_iter().chain(tables);
+    let plan: Vec<_> = lines.chain(["1. Cut the lost nodes off".to_owned()]).collect();
+    let spec = json!({"clusterRef": {"statefulSets": ["db"], "dialect": "ScyllaDB"}, "recovery": {"carryOut": true}});
+    let object = awaiting(spec, json!({"recovery": {"step": "", "planHash": "abc", "plan": plan}}));
+
+    let change = decide(&object, &Request::Approve, now()).unwrap();
+    let screen = crate::cli::kubectl::write::announcement(&object, &change, "See there.", 100);
+    assert!(screen.contains("… and 196 more. See there."), "{screen}");
+    assert!(screen.lines().take(12).any(|line| line.contains("1. Cut")), "{screen}");
+}
+
+#[test]
 fn a_pause_is_set_and_unset_once() {
     let (running, paused) = (
         upgrade(json!({}), json!({})),

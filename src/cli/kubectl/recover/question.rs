@@ -5,8 +5,9 @@ use crate::{
     cli::{
         kubectl::{
             args::RecoverArguments,
-            change::{Change, Request, decide, declarations},
+            change::{Change, Request, decide},
             place::Cluster,
+            status_plan::SEE_STORED,
             write,
         },
         options::recover::LITTLE_SPACE,
@@ -15,10 +16,7 @@ use crate::{
     },
     crd::{Dialect, Group0Upgrade},
     scylla::{procedure::pods::is_isolation, recovery::text},
-    text::{
-        fold::{folded_lines, folded_list},
-        outline::{Line, Section},
-    },
+    text::outline::{Line, Section},
 };
 use k8s_openapi::jiff::Timestamp;
 use std::io::{self, IsTerminal as _};
@@ -49,9 +47,14 @@ impl Dialogue for Question<'_> {
         });
 
         keep_only_changes(&mut change.shown);
-        change.shown = self.folded(&change.shown);
 
-        terminal::write(&write::announcement(self.object, &change, text_width()));
+        // A dry run stores no plan.
+        let way = if self.arguments.dry_run {
+            "`group0-operator recovery-plan` lists them."
+        } else {
+            SEE_STORED
+        };
+        terminal::write(&write::announcement(self.object, &change, way, text_width()));
         self.change = Some(change);
         Ok(())
     }
@@ -73,23 +76,6 @@ impl Dialogue for Question<'_> {
 }
 
 impl Question<'_> {
-    /// Folds the long lists of a plan. Its differences from an approved one stay whole.
-    fn folded(&self, lines: &[Line]) -> Vec<Line> {
-        let is_of_scylla = self.object.spec.cluster_ref.dialect == Dialect::ScyllaDb;
-        if !is_of_scylla || lines.iter().any(|line| line.text() == text::CHANGED) {
-            return lines.to_vec();
-        }
-
-        // A dry run stores no plan.
-        let way = if self.arguments.dry_run {
-            "`group0-operator recovery-plan` lists them."
-        } else {
-            "`kubectl group0 plan` lists them."
-        };
-        let (declared, plan) = lines.split_at(declarations(self.object).count().min(lines.len()));
-        [folded_list(declared, way), folded_lines(plan, way)].concat()
-    }
-
     async fn consequences(&self) -> Result<Vec<String>, String> {
         let recovery = self.object.status.as_ref().and_then(|status| status.recovery.as_ref());
         let spec = &self.object.spec.recovery;
