@@ -8,7 +8,7 @@ pub(crate) mod admission;
 pub(crate) mod faults;
 
 use crate::{
-    crd::{MAX_NODES, MemberStatus},
+    crd::MemberStatus,
     observation::{HostId, Neighbour, NodeFacts, NodeView, Observation, Part, Places, PodState},
     plan::report::ClusterReport,
 };
@@ -16,9 +16,7 @@ use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
-/// The limit of `status.members`.
-const MEMBERS_MAX: usize = 2 * MAX_NODES;
-/// The limit of a member's volumes in that list.
+/// The limit of a member's volumes in `status.members`.
 pub(crate) const VOLUMES_MAX: usize = 4;
 
 /// The members at one moment.
@@ -61,7 +59,7 @@ impl<'a, N: NodeFacts> Census<'a, N> {
             hosts.clone_from(&places.last_members);
         }
 
-        let hosts = hosts.difference(removed).take(MEMBERS_MAX);
+        let hosts = hosts.difference(removed);
         let mut members: BTreeMap<_, _> = hosts.map(|host| (*host, places.silent(*host))).collect();
         for (pod, view) in &observed.nodes {
             let Some(member) = view.node.known().and_then(|node| members.get_mut(&node.host()))
@@ -103,7 +101,6 @@ impl<'a, N: NodeFacts> Census<'a, N> {
 
         gone.map(|(host, _)| self.places.silent(*host))
             .filter(move |former| former.volumes.iter().all(|volume| !used.contains(&volume.uid)))
-            .take(MEMBERS_MAX)
     }
 
     /// Returns the StatefulSets that run members, although the object does not list them.

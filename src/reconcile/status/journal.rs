@@ -5,7 +5,7 @@
 //! If the operator is downgraded to release 0.1.0, it can finish the run from these separate fields
 //! alone.
 
-use super::{bounded, release_0_1};
+use super::{bounded, bounded_hosts, release_0_1};
 use crate::{
     crd::{Group0UpgradeStatus, HaltStatus, IntentStatus, NodeStatus, UnresponsiveHostStatus},
     observation::{HostId, NodeName},
@@ -47,7 +47,9 @@ pub fn write(journal: &Journal, status: &mut Group0UpgradeStatus) {
     status.taken = journal.last_restart.as_ref().map(intent);
     status.last_progress_at = journal.progress.as_ref().map(|progress| Time(progress.since));
     status.overridden.clone_from(&journal.overridden);
-    status.silent = journal.unresponsive.iter().map(unresponsive).collect();
+    status.silent = bounded_hosts(journal.unresponsive.iter().map(unresponsive), |host| {
+        !host.pod_name.is_empty()
+    });
     let in_force =
         journal.declarations.iter().filter(|declared| declared.state == DeclarationState::InForce);
     status.declared_lost = in_force.map(|declared| declared.host.to_string()).collect();

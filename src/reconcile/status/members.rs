@@ -1,6 +1,6 @@
 //! Adds the members to the status, and their faults to its conditions.
 
-use super::{bounded, faults::Conditions};
+use super::{bounded, bounded_hosts, faults::Conditions};
 use crate::{
     crd::{Group0UpgradeStatus, MemberStatus},
     members::{Census, admission::Losses, faults::MemberFinding},
@@ -28,8 +28,9 @@ pub(super) fn add(
         ..member.clone()
     });
 
-    status.members = members.collect();
-    status.former_members = census.former_members().collect();
+    let has_pod = |member: &MemberStatus| member.pod_name.is_some();
+    status.members = bounded_hosts(members, has_pod);
+    status.former_members = bounded_hosts(census.former_members(), has_pod);
     status.unlisted_stateful_sets =
         census.unlisted_sets().into_iter().take(UNLISTED_MAX).map(String::from).collect();
 

@@ -36,6 +36,8 @@ const MAX_LINE_CHARS: usize = 256;
 const MAX_FINDINGS: usize = 16;
 /// The maximum number of entries in `status.protection`, as in the CRD.
 const MAX_PROTECTIONS: usize = 32;
+/// The maximum length of each list of hosts, as in the CRD.
+const MAX_HOSTS: usize = 200;
 /// The number of runs in the history.
 const MAX_RUNS: usize = 10;
 /// The maximum number of characters of an approver's name or a revision, as in the CRD.
@@ -265,6 +267,17 @@ fn step(plan: &Plan) -> String {
 /// Returns the text of `status.step` while the run only waits for this reason.
 pub fn waiting_for(reason: &str) -> String {
     format!("waiting: {reason}")
+}
+
+/// Cuts a list of hosts to the limit of the CRD. A cluster can have many more members in other
+/// places, so the hosts of our own pods stay.
+fn bounded_hosts<T>(hosts: impl Iterator<Item = T>, has_pod: impl Fn(&T) -> bool) -> Vec<T> {
+    let mut hosts: Vec<_> = hosts.collect();
+    if hosts.len() > MAX_HOSTS {
+        hosts.sort_by_key(|host| !has_pod(host));
+        hosts.truncate(MAX_HOSTS);
+    }
+    hosts
 }
 
 /// The text, cut to the maximum length of a message.

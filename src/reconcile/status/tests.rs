@@ -133,6 +133,43 @@ fn the_history_records_who_approved_a_run() {
 }
 
 #[test]
+fn a_host_of_our_pods_stays_in_the_status_among_many_other_members() {
+    use crate::{
+        crd::MemberStatus,
+        observation::{HostId, Places},
+        stored::journal::UnresponsiveHost,
+    };
+
+    let hosts = || (1..=600).map(HostId::of);
+    let (own, pod) = (HostId::of(600), NodeName::new(0, "db", 0));
+    let member = MemberStatus {
+        host_id: own.to_string(),
+        pod_name: Some(pod.name.clone()),
+        ..MemberStatus::default()
+    };
+    let places = Places {
+        last_members: hosts().collect(),
+        remembered: [(own, member.clone())].into(),
+        claimed: [own].into(),
+        ..Places::default()
+    };
+    let mut observed = silent(1);
+    observed.environment.places = Some(places.into());
+
+    let mut plan = observed.plan(&spec(), &Journal::begin("run".into(), at(0)), at(1));
+    let record = |host| UnresponsiveHost {
+        pod: (host == own).then(|| pod.clone()),
+        ..UnresponsiveHost::default()
+    };
+    plan.journal.unresponsive = hosts().map(|host| (host, record(host))).collect();
+
+    let status = render(&plan, &observed, &Group0UpgradeStatus::default(), at(1));
+    assert_eq!((status.members.len(), status.silent.len()), (MAX_HOSTS, MAX_HOSTS));
+    assert!(status.members.contains(&member) && status.former_members.is_empty());
+    assert!(status.silent.iter().any(|host| host.pod_name == pod.name));
+}
+
+#[test]
 fn the_journal_is_restored_from_the_status() {
     let observed = silent(2);
     let name = NodeName::new(0, "db", 1);
