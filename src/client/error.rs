@@ -22,7 +22,7 @@ pub(crate) enum Error {
     #[error("{path}: the request failed: {why}")]
     Broken { path: String, why: String },
     /// The request may have taken effect, or may still do so.
-    #[error("{path}: no answer within {} s (--timeout of a command)", limit.as_secs_f32())]
+    #[error("{path}: no answer within {} s (--timeout, or spec.deadlines.rpc)", limit.as_secs_f32())]
     Timeout { path: String, limit: Duration },
     /// The server has refused the request. `message` is its own text.
     #[error("{path}: status {status}")]

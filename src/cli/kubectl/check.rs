@@ -24,7 +24,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use std::{fmt::Write as _, time::Duration};
 
-/// How long one answer of a node may take.
+/// How long one answer of a node may take, unless `spec.deadlines.rpc` allows more.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
 
 /// Checks the cluster. Returns the exit code of `group0-operator check`.
@@ -68,13 +68,15 @@ pub(super) async fn source(
     object: Option<&Group0Upgrade>,
 ) -> Result<Source, Error> {
     let reference = object.map(|object| &object.spec.cluster_ref);
+    let limit = object.map_or(ANSWER_MAX, |it| ANSWER_MAX.max(it.spec.deadlines.rpc.into()));
+
     // The certificate of a `group0-node` is that of its Admin service.
     let mut access = match reference.filter(|it| !profile(it.dialect).has_guards) {
         Some(named) => {
             let stored = Stored::read(&cluster.client, &cluster.namespace, named).await;
-            stored.and_then(|it| it.access(named, ANSWER_MAX)).map_err(Error::failure)?
+            stored.and_then(|it| it.access(named, limit)).map_err(Error::failure)?
         }
-        None => plain_access(),
+        None => Access { limit, ..plain_access() },
     };
     let sets = reference.map(|reference| reference.stateful_sets.clone());
     if access.login.is_none() {

@@ -374,7 +374,7 @@ impl Session {
                 (Table::Versions | Table::Local, failure) => return Err(unanswered(failure)),
                 (_, failure) => {
                     let limit = if matches!(failure, CqlFailure::Unreachable(_)) {
-                        " (--timeout of a command)"
+                        " (--timeout, or spec.deadlines.rpc)"
                     } else {
                         ""
                     };
