@@ -39,7 +39,8 @@ enum Verdict {
 struct Report {
     verdict: Verdict,
     text: String,
-    json: Value,
+    /// That of a large plan needs hundreds of megabytes, so it is made only on request.
+    json: Option<Value>,
 }
 
 /// Prints the plan. Returns the exit code: 0 if there is a plan, 1 if no recovery is needed, 2 if a
@@ -56,7 +57,7 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
 
         let commands = &source.commands(cluster);
         reports.push(match situation.plan() {
-            Ok(plan) => planned(cluster, &situation, &plan, commands),
+            Ok(plan) => planned(cluster, &situation, &plan, commands, arguments.cluster.output),
             Err(objections) => refused(cluster, &situation, &objections, commands),
         });
     }
@@ -80,6 +81,7 @@ fn planned(
     situation: &Situation<'_>,
     plan: &RecoveryPlan,
     commands: &Commands,
+    output: Output,
 ) -> Report {
     let remarks = Vec::from_iter(forecast::of(situation, plan));
 
@@ -111,7 +113,9 @@ fn planned(
             heading.trim_end(),
             terminal::plan(&Section::lines(&sections), "", WIDTH)
         ),
-        json: serde_json::json!({ "cluster": cluster.name(), "plan": plan, "remarks": Section::lines(&remarks) }),
+        json: matches!(output, Output::Json).then(|| {
+            serde_json::json!({ "cluster": cluster.name(), "plan": plan, "remarks": Section::lines(&remarks) })
+        }),
     }
 }
 
@@ -142,5 +146,5 @@ fn refused(
     }
 
     let json = serde_json::json!({ "cluster": cluster.name(), "refusals": refusals, "afterwards": afterwards });
-    Report { verdict, text, json }
+    Report { verdict, text, json: Some(json) }
 }

@@ -96,13 +96,17 @@ fn exposures(
     members: &BTreeMap<Uuid, Location>,
     lost: &BTreeSet<Uuid>,
 ) -> Vec<Exposure> {
-    let place = |host: &Uuid| members.get(host).and_then(|at| at.data_center.as_deref());
     // Tablets name a replaced host until they are rebuilt.
-    let is_gone = |host: &Uuid| lost.contains(host) || !members.contains_key(host);
-    let gone = |counts: &dyn Fn(&Uuid) -> bool| Quorum {
-        up: replicas.iter().filter(|host| counts(host) && is_gone(host)).count(),
-        voters: replicas.iter().filter(|host| counts(host)).count(),
+    let describe = |host| match members.get(host) {
+        Some(at) => (at.data_center.as_deref(), lost.contains(host)),
+        None => (None, true),
     };
+    let replicas: Vec<_> = replicas.iter().map(describe).collect();
+    let gone = |counts: &dyn Fn(Option<&str>) -> bool| Quorum {
+        up: replicas.iter().filter(|(place, is_gone)| counts(*place) && *is_gone).count(),
+        voters: replicas.iter().filter(|(place, _)| counts(*place)).count(),
+    };
+
     let all = gone(&|_| true);
     if all.up == 0 {
         return Vec::new();
@@ -110,7 +114,7 @@ fn exposures(
         return vec![Exposure::Lost];
     }
 
-    let is_local = replicas.iter().any(|own| gone(&|host| place(host) == place(own)).is_majority());
+    let is_local = replicas.iter().any(|(own, _)| gone(&|place| place == *own).is_majority());
     let levels = [
         (Exposure::Quorum, all.is_majority()),
         (Exposure::LocalQuorum, is_local),

@@ -9,10 +9,11 @@ use crate::{
         recovery::RecoveryPlan,
     },
     stored::{
-        journal::{Exposure, TableLoss, approval_hash},
+        journal::{Exposure, LostRange, TableLoss, approval_hash},
         request::Target,
     },
 };
+use serde_json::json;
 use std::collections::BTreeSet;
 
 /// Returns the mark of the consent, and SHA-256 in hexadecimal. It covers the former group 0 and the lost hosts. With a leader it
@@ -30,13 +31,14 @@ pub(super) fn of(
 
     let choices = match (&plan.led, &plan.completion) {
         (Some(led), _) if plan.keeps_group() => {
-            format!(" kept {}", serde_json::json!([led, plan.data.as_deref().map(with_lost_rows)]))
+            format!(" kept {}", json!([led, plan.data.as_deref().map(with_lost_rows)]))
         }
         (Some(led), _) => {
-            format!(" led {}", serde_json::json!([led, plan.data.as_deref().map(covered)]))
+            let losses = plan.data.as_deref().map_or_else(|| "null".into(), covered);
+            format!(" led [{},{losses}]", json!(led))
         }
         (None, Some(work)) if work.adds_nodes() => {
-            format!(" adds {}", serde_json::json!([work.pods, work.nodes]))
+            format!(" adds {}", json!([work.pods, work.nodes]))
         }
         (None, _) => String::new(),
     };
@@ -46,11 +48,26 @@ pub(super) fn of(
     consent.plan_hash(&approval_hash(&text))
 }
 
-/// Release 0.2 knew neither views nor the loss of `audit`.
-fn covered(losses: &[TableLoss]) -> Vec<TableLoss> {
+/// Returns the losses as JSON with sorted keys. Release 0.2 knew neither views nor the loss of `audit`.
+///
+/// There can be a million ranges, and a `serde_json::Value` would need 700 bytes for each.
+fn covered(losses: &[TableLoss]) -> String {
+    let of_range = |LostRange { after, last, exposure }: &LostRange| {
+        format!(r#"{{"after":{after},"exposure":{},"last":{last}}}"#, json!(exposure))
+    };
+    let of_loss = |loss: &TableLoss| {
+        let (billionths, tables) = (json!(loss.billionths), json!(loss.tables));
+        let ranges = array(loss.ranges.iter().map(of_range));
+        format!(r#"{{"billionths":{billionths},"ranges":{ranges},"tables":{tables}}}"#)
+    };
+
     let of_users =
         losses.iter().filter(|loss| loss.tables.iter().any(|table| keyspace_of(table) != AUDIT));
-    of_users.map(|loss| TableLoss { views: Vec::new(), ..loss.clone() }).collect()
+    array(of_users.map(of_loss))
+}
+
+fn array(items: impl Iterator<Item = String>) -> String {
+    format!("[{}]", items.collect::<Vec<_>>().join(","))
 }
 
 /// A group that works splits and moves tablets, and creates tables. So its plan covers no ranges.
@@ -82,6 +99,22 @@ mod tests {
             new_release,
             Consent::ByField,
         )
+    }
+
+    #[test]
+    fn several_losses_are_hashed_as_their_json_with_sorted_keys() {
+        let mut loss = from_str::<Vec<TableLoss>>(LOSSES).unwrap().remove(0);
+        loss.views.clear();
+        loss.tables.push("shop.\"b\"".into());
+        loss.ranges.push(LostRange {
+            after: i64::MAX,
+            last: i64::MIN,
+            exposure: Exposure::LocalQuorum,
+        });
+
+        for losses in [vec![], vec![loss.clone(), loss]] {
+            assert_eq!(covered(&losses), json!(losses).to_string());
+        }
     }
 
     /// Release 0.5 has given these hashes to people.
