@@ -44,9 +44,10 @@ evictionWebhook:
 # The groups that may read the operator's Lease. `kubectl group0` sees by it whether an operator runs.
 leaseReaders: ["system:authenticated"]
 
+# A usual cluster needs less than the request. The limit leaves room for the recovery of a large one.
 resources:
   requests: {cpu: 50m, memory: 64Mi}
-  limits: {memory: 256Mi}
+  limits: {memory: 1Gi}
 
 # The address that serves /live, /ready and /metrics, on port 8080. On Kubernetes clusters with only
 # IPv6, set "::".
