@@ -31,7 +31,9 @@ class Cluster:
 
         kubelet = Kubelet(box, ReplayedServers())
         self.release = Release(box)
-        git = Git(box, {"dryRun": True}, tool=["kubectl", "apply", "--server-side", "-f", "-"])
+        # One Python process answers for all nodes.
+        spec = {"dryRun": True, "deadlines": {"rpc": "1m"}}
+        git = Git(box, spec, tool=["kubectl", "apply", "--server-side", "-f", "-"])
         git.replicas = self.pods = min(len(nodes.addresses), PODS_MAX)
         # Each pod lists all nodes, and the other sizes grow as the tables do.
         self.size = self.pods * shape.nodes * shape.tables
@@ -47,6 +49,18 @@ class Cluster:
 
     def await_condition(self, kind: str, value: str) -> None:
         self.box.until(f"{kind}={value}", lambda: condition(self.status(), kind) == value, WAIT_SECONDS)
+
+    def declare_loss(self) -> None:
+        """Returns once the operator plans the recovery in each reconcile."""
+        declared = [{"hostID": host, "reason": "benchmark"} for host in self.nodes.lost.values()]
+        self.box.call("PATCH", "group0upgrades/db", {"spec": {"recovery": {"confirmDead": declared}}})
+
+        def is_judged() -> bool:
+            status = self.status()
+            recovery = status.get("recovery", {})
+            return len(status.get("declaredLost", [])) == len(declared) and bool(recovery.get("planHash") or recovery.get("blockedBy"))
+
+        self.box.until("a plan or a refusal", is_judged, WAIT_SECONDS)
 
     def note(self, name: str, replica: Replica, seconds: float) -> None:
         self.costs[name] = table.Cost(seconds, peak_megabytes(replica.process.pid), self.size)
@@ -132,9 +146,12 @@ def measure_outage(cluster: Cluster) -> None:
     cluster.plugin("confirm-alive --dry-run", DONE + REFUSED, lost[0])
     cluster.plugin("recover --dry-run", DONE + REFUSED, "--lost", ",".join(lost))
 
-    # Without --confirm, this only declares the loss. The operator then plans the recovery in each reconcile.
+    # The command ends before the approval, and withdraws its declaration.
     cluster.plugin("recover", REFUSED, "--lost", ",".join(lost))
+
+    cluster.declare_loss()
     cluster.plugin("plan, of a recovery", DONE)
+    cluster.plugin("approve --dry-run, of a recovery", DONE + REFUSED)
     cluster.polls("operator, a second of a recovery")
     cluster.reconcile("a reconcile of a recovery")
 
