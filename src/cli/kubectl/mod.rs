@@ -12,6 +12,7 @@ pub mod check;
 pub mod complete;
 mod decommission;
 pub mod explain;
+mod folded_plan;
 mod health;
 mod place;
 mod presence;

@@ -4,9 +4,9 @@
 use super::{
     args::{ChangeArguments, REFUSED},
     change::{Change, ChangeRefusal, Request, decide, is_early},
+    folded_plan::{SEE_STORED, folded},
     place::Cluster,
     presence,
-    status_plan::{self, SEE_STORED},
 };
 use crate::{
     cli::{
@@ -103,7 +103,7 @@ pub fn announcement(object: &Group0Upgrade, change: &Change, way: &str, width: u
     let mut text = wrapped(&format!("{summary} ({place})"), "", "", width);
     if !change.shown.is_empty() {
         text += "\nThe plan:\n";
-        text += &terminal::plan(&status_plan::folded(object, &change.shown, way), "  ", width);
+        text += &terminal::plan(&folded(object, &change.shown, way), "  ", width);
         text += "\nWhat follows:\n";
     }
     text.extend(change.follows.iter().map(|line| wrapped(line, "  - ", "    ", width)));

@@ -6,8 +6,8 @@ use crate::{
         kubectl::{
             args::RecoverArguments,
             change::{Change, Request, decide},
+            folded_plan::SEE_STORED,
             place::Cluster,
-            status_plan::SEE_STORED,
             write,
         },
         options::recover::LITTLE_SPACE,
