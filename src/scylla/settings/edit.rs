@@ -13,9 +13,11 @@ const NOT_PLAIN: &str = "it is not plain YAML with one key a line; write it in t
 const REPEATS_MAX: usize = 16;
 
 fn is_content(line: &str) -> bool {
+    let begins_document = line.split(char::is_whitespace).next() == Some("---");
+
     !matches!(line.trim().chars().next(), None | Some('#'))
         && !line.starts_with('%')
-        && !line.starts_with("---")
+        && !begins_document
 }
 
 fn margin(line: &str) -> &str {

@@ -177,7 +177,11 @@ mod tests {
 
     #[test]
     fn an_empty_text_with_a_tag_stays_empty() {
-        assert_eq!(written("k:\n- !\n- !!str\n", "k").unwrap(), "[! '', !!str '']");
+        let text = "k:\n- !\n- !!str\n- !!other\n";
+        let line = written(text, "k").unwrap();
+
+        assert_eq!(line, "[! , !!str , !!other ]");
+        assert_eq!(values::keys(&edited(text, "k", Some(&line)).unwrap()), values::keys(text));
     }
 
     #[test]
@@ -185,5 +189,20 @@ mod tests {
         for text in ["{\"a\": 1}", "--- {a: 1}\n", "a: 1\rb: 2\r", "a\0:\0", "k: &x 1\na: *x\n"] {
             assert!(edited_bytes(text.as_bytes(), "k", Some("v")).is_err(), "{text}");
         }
+    }
+
+    #[test]
+    fn a_key_that_begins_with_three_dashes_begins_no_document() {
+        let changed = edited("---:\n  a\nm:\nb:\n", "m.k", Some("v")).unwrap();
+
+        assert_eq!(changed, "---:\n  a\nm:\n  k: v\nb:\n");
+        assert_eq!(edited(&changed, "m.k", Some("v")), Ok(changed));
+    }
+
+    #[test]
+    fn the_last_value_of_a_key_counts_also_after_a_numeric_key() {
+        let keys = values::keys("k: a\n0:\nk: b\nk:\n").unwrap();
+
+        assert_eq!(keys["k"], "b");
     }
 }

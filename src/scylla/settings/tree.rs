@@ -138,8 +138,8 @@ impl Reader<'_> {
             Event::Scalar { value: text, style, anchor_id: anchor, tag, .. } => {
                 let source = self.source.get(place.clone())?;
                 let spelling = match span.tag_span().and_then(|tag| tag.slice(self.source)) {
-                    // After a tag, `~` would be a text of its own.
-                    Some(tag) if source.is_empty() => format!("{tag} ''"),
+                    // After a tag, `~` would be a text of its own. The blank ends the tag.
+                    Some(tag) if source.is_empty() => format!("{tag} "),
                     Some(tag) => format!("{tag} {}", spelling(source, &text, style)),
                     None => spelling(source, &text, style),
                 };

@@ -36,7 +36,8 @@ impl<'de> Deserialize<'de> for Document {
 /// Fails with the number of the line. The parser's own message would quote the file, which may have passwords.
 pub(crate) fn keys(text: &str) -> Result<Keys, u64> {
     let options = serde_saphyr::options! {
-        duplicate_keys: DuplicateKeyPolicy::LastWins,
+        // With `LastWins`, the parser would sometimes drop a value for a later key without one.
+        duplicate_keys: DuplicateKeyPolicy::PassThrough,
         strict_booleans: true,
         leading_zero_numbers_as_strings: true,
         allow_numeric_underscores: false,
