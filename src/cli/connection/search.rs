@@ -34,6 +34,10 @@ pub(super) struct Search {
     /// The addresses at which each member is sought, the most likely first.
     wanted: BTreeMap<Uuid, Vec<Address>>,
     found: BTreeSet<Uuid>,
+    /// The wanted members that are not found yet.
+    missing: BTreeSet<Uuid>,
+    /// Those of them that may have an address that was not asked. Each answer looks only at these.
+    unasked: BTreeSet<Uuid>,
 }
 
 impl Search {
@@ -53,6 +57,9 @@ impl Search {
     /// Seeks the members that this node lists. `port` is its CQL port.
     pub fn follow(&mut self, facts: &Facts, at: Option<&Address>) {
         self.found.insert(facts.host_id);
+        self.missing.remove(&facts.host_id);
+        self.unasked.remove(&facts.host_id);
+
         let listed = addresses(facts);
         // A node that was reached at another address than its own is behind a mapped port, which
         // says little about the ports of the others.
@@ -75,6 +82,10 @@ impl Search {
                         known.push(address);
                     }
                 }
+                if !self.found.contains(&host) {
+                    self.missing.insert(host);
+                    self.unasked.insert(host);
+                }
             }
         }
     }
@@ -89,19 +100,25 @@ impl Search {
     }
 
     fn missing(&self) -> impl Iterator<Item = (&Uuid, &Vec<Address>)> {
-        self.wanted.iter().filter(|(host, _)| !self.found.contains(*host))
+        self.missing.iter().filter_map(|host| self.wanted.get_key_value(host))
     }
 
     /// Returns the addresses to ask now: for each missing member the most likely one, and all others
     /// once that has failed.
     pub fn due(&mut self) -> Vec<Address> {
-        let of_members = self.missing().flat_map(|(_, all)| {
-            let has_failed = all.first().is_some_and(|first| self.is_answered(first));
-            all.iter().take(if has_failed { all.len() } else { 1 })
-        });
+        let of_members =
+            self.unasked.iter().filter_map(|host| self.wanted.get(host)).flat_map(|all| {
+                let has_failed = all.first().is_some_and(|first| self.is_answered(first));
+                all.iter().take(if has_failed { all.len() } else { 1 })
+            });
         let new = self.given.iter().chain(of_members).filter(|it| !self.answers.contains_key(it));
         let new: BTreeSet<_> = new.cloned().collect();
         self.answers.extend(new.iter().map(|address| (address.clone(), None)));
+
+        self.unasked.retain(|host| {
+            let mut all = self.wanted.get(host).into_iter().flatten();
+            all.any(|address| !self.answers.contains_key(address))
+        });
         new.into_iter().collect()
     }
 

@@ -177,6 +177,20 @@ fn places<'a>(
     places
 }
 
+/// Returns when the peers last heard of each host that is down. The earliest report counts, because
+/// a peer that has restarted since reports its own start.
+fn last_heard(cluster_facts: &ClusterFacts) -> BTreeMap<Uuid, Timestamp> {
+    let mut earliest = BTreeMap::new();
+    for peer in cluster_facts.vitals.values() {
+        let unannounced = peer.heard.iter().filter(|(host, _)| !peer.stopped.contains_key(host));
+        for (&host, &at) in peer.stopped.iter().chain(unannounced) {
+            let known = earliest.entry(host).or_insert(at);
+            *known = at.min(*known);
+        }
+    }
+    earliest
+}
+
 /// The facts that the states of all members depend on.
 struct Classifier<'a> {
     cluster_facts: &'a ClusterFacts,
@@ -192,6 +206,7 @@ struct Classifier<'a> {
     /// The newest change of the reference's group that a node had applied in the first sample.
     applied_before: Option<Timestamp>,
     committed: Option<i64>,
+    last_heard: BTreeMap<Uuid, Timestamp>,
 }
 
 impl<'a> Classifier<'a> {
@@ -230,6 +245,7 @@ impl<'a> Classifier<'a> {
             leader,
             applied_before: before.filter_map(Vitals::changed).max(),
             committed: now.filter_map(|vitals| vitals.commit_index).max(),
+            last_heard: last_heard(cluster_facts),
         }
     }
 
@@ -270,7 +286,7 @@ impl<'a> Classifier<'a> {
             mode: node.and_then(|node| self.mode(node)),
             is_witness: self.views.is_witness(host),
             has_failed_to_join: false,
-            heard: self.last_heard(host),
+            heard: self.last_heard.get(&host).copied(),
             disk: cluster_facts.disks.known().and_then(|disks| disks.get(&host).copied()),
             failure,
         };
@@ -301,12 +317,6 @@ impl<'a> Classifier<'a> {
             (None, Some(Probe::Container { .. })) => Some(Mode::Starting),
             (mode, _) => mode,
         }
-    }
-
-    /// The earliest report counts, because a peer that has restarted since reports its own start.
-    fn last_heard(&self, host: Uuid) -> Option<Timestamp> {
-        let peers = self.cluster_facts.vitals.values();
-        peers.filter_map(|peer| peer.stopped.get(&host).or(peer.heard.get(&host))).min().copied()
     }
 
     fn has_failed(&self, joiner: &Member) -> bool {

@@ -12,14 +12,14 @@ use crate::{
     },
 };
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, HashMap},
     ops::Range,
 };
 use uuid::Uuid;
 
 /// The hosts during a stop.
 pub(super) struct Outage<'a> {
-    hosts: BTreeMap<Uuid, Host<'a>>,
+    hosts: HashMap<Uuid, Host<'a>>,
     /// The data centres that keep a node, and so their clients.
     with_clients: BTreeSet<&'a str>,
 }
@@ -57,7 +57,7 @@ impl<'a> Outage<'a> {
         hit: &BTreeSet<Uuid>,
         with_clients: BTreeSet<&'a str>,
     ) -> Self {
-        let mut hosts = BTreeMap::<Uuid, Host<'_>>::new();
+        let mut hosts = HashMap::<Uuid, Host<'_>>::new();
         for (host, location) in locations {
             hosts.entry(*host).or_default().data_center = location.data_center.as_deref();
         }

@@ -1,14 +1,14 @@
 //! Finds the ranges of a host without a search, so that a plan can ask about each node in turn.
 
 use super::{AUTH, Location, Placement, Replication, Spread, WHOLE_CLUSTER};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use uuid::Uuid;
 
 /// The replicas of the keyspaces of users, and of `system_auth`.
 pub(crate) struct ReplicaIndex {
     layouts: Vec<Layout>,
     /// The positions of each layout and each of its ranges in which a host has a replica.
-    by_host: BTreeMap<Uuid, Vec<(usize, usize)>>,
+    by_host: HashMap<Uuid, Vec<(usize, usize)>>,
     /// The layouts with a range that has fewer replicas than its keyspace asks for.
     incomplete: Vec<usize>,
 }
@@ -31,17 +31,21 @@ pub(crate) struct SharedRange {
 impl ReplicaIndex {
     pub fn new(placement: &Placement, members: &BTreeMap<Uuid, Location>) -> Self {
         let mut index =
-            Self { layouts: Vec::new(), by_host: BTreeMap::new(), incomplete: Vec::new() };
+            Self { layouts: Vec::new(), by_host: HashMap::new(), incomplete: Vec::new() };
+        let places: DataCenters<'_> = members
+            .iter()
+            .filter_map(|(host, at)| Some((*host, at.data_center.as_deref()?)))
+            .collect();
 
         for spread in placement.spreads(members, |name| name == AUTH || placement.is_of_users(name))
         {
-            let (layout, position) = (Layout::new(&spread, members), index.layouts.len());
+            let (layout, position) = (Layout::new(&spread, &places), index.layouts.len());
             for (number, range) in layout.ranges.iter().enumerate() {
                 for host in &range.replicas {
                     index.by_host.entry(*host).or_default().push((position, number));
                 }
             }
-            if !layout.ranges.iter().all(|range| layout.is_complete(range, members)) {
+            if !layout.ranges.iter().all(|range| layout.is_complete(range, &places)) {
                 index.incomplete.push(position);
             }
             index.layouts.push(layout);
@@ -69,37 +73,38 @@ impl ReplicaIndex {
     }
 }
 
-fn data_center(members: &BTreeMap<Uuid, Location>, host: Uuid) -> Option<&str> {
-    members.get(&host)?.data_center.as_deref()
-}
+/// The data centre of each member that has one.
+type DataCenters<'a> = HashMap<Uuid, &'a str>;
 
 impl Layout {
-    fn new(spread: &Spread<'_>, members: &BTreeMap<Uuid, Location>) -> Self {
+    fn new(spread: &Spread<'_>, places: &DataCenters<'_>) -> Self {
         // A stop has the same effect on all ranges with the same replicas, so these become one.
-        let mut shares = BTreeMap::<Box<[Uuid]>, f64>::new();
+        let mut positions = HashMap::new();
+        let mut ranges = Vec::new();
         for (_, range, share) in spread.parts() {
             let mut replicas: Box<[Uuid]> = range.replicas.as_slice().into();
             replicas.sort_unstable();
-            *shares.entry(replicas).or_default() += share;
+
+            let position = *positions.entry(replicas).or_insert_with_key(|replicas| {
+                ranges.push(SharedRange { replicas: replicas.clone(), share: 0.0 });
+                ranges.len() - 1
+            });
+            ranges[position].share += share;
         }
 
-        let mut data_centers = BTreeSet::new();
-        let mut ranges = Vec::with_capacity(shares.len());
-        for (replicas, share) in shares {
-            data_centers.extend(replicas.iter().filter_map(|host| data_center(members, *host)));
-            ranges.push(SharedRange { replicas, share });
-        }
+        let hosts: HashSet<_> = ranges.iter().flat_map(|range| &range.replicas).collect();
+        let data_centers = hosts.into_iter().filter_map(|host| places.get(host));
 
         Self {
             keyspaces: spread.keyspaces.iter().map(ToString::to_string).collect(),
             replication: spread.replication.clone(),
-            data_centers: data_centers.into_iter().map(ToString::to_string).collect(),
+            data_centers: data_centers.map(ToString::to_string).collect(),
             ranges,
         }
     }
 
     /// Whether each client finds as many replicas as the server demands, while all hosts are up.
-    fn is_complete(&self, range: &SharedRange, members: &BTreeMap<Uuid, Location>) -> bool {
+    fn is_complete(&self, range: &SharedRange, places: &DataCenters<'_>) -> bool {
         let counts = &self.replication.0;
         if range.replicas.is_empty() {
             return false;
@@ -110,8 +115,7 @@ impl Layout {
 
         counts.iter().all(|(place, copies)| {
             let is_there = |host: &&Uuid| {
-                data_center(members, **host)
-                    .is_some_and(|name| place == WHOLE_CLUSTER || place == name)
+                places.get(*host).is_some_and(|name| place == WHOLE_CLUSTER || place == name)
             };
             range.replicas.iter().filter(is_there).count() >= *copies
         })
