@@ -1,4 +1,4 @@
-"""One Group0Upgrade with spec.rollout, beside Flux and an application. The person commits, approves and reverts."""
+"""One Group0Upgrade with default values, beside Flux and an application. The person commits, approves and reverts."""
 import json
 import time
 
@@ -8,6 +8,7 @@ from scylla.real.harness.cluster import until
 from scylla.real.harness.settings import WITHOUT_RAFT, changed
 from support.paths import ROOT
 
+# For tests in which no application runs during a rollout.
 SPEC = {"rollout": {"enabled": True, "requireClients": False}, "pacing": {"bakeSeconds": 15}}
 RAFT_KEY = "consistent_cluster_management"
 
@@ -64,7 +65,7 @@ def fail(database, words, pods, **commit):
 
 
 def jump(database, image, crashing):
-    with writes.application(database) as errors, synced.flux(database, has_set=True, **SPEC):
+    with writes.application(database) as errors, synced.flux(database, has_set=True):
         if f"\n{RAFT_KEY}: false" in database.settings:
             database.status(lambda it: it.get("blockedBy") == "AwaitingApproval")
             database.settings = changed(database.settings, {RAFT_KEY: True})

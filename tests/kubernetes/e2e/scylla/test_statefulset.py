@@ -102,7 +102,7 @@ class TestWithoutRaft:
 @needs_next
 @pytest.mark.layout("lasting")
 def test_rollout(new_database, options):
-    """One object with spec.rollout makes the upgrades to Raft, and that to --next-image. With --crashing-image, five bad commits come first."""
+    """One object with default values makes the upgrades to Raft, and that to --next-image. With --crashing-image, five bad commits come first."""
     lasting.create(new_database)
     lasting.jump(new_database, options.next_image, options.crashing_image)
 
