@@ -224,7 +224,10 @@ fn finding(judged: &Judged<'_>, finding: &Finding, follows: bool, layout: Layout
     // A command is never wrapped, because people copy it.
     for same in judged.commands(finding).chunk_by(|a, b| a.1 == b.1).take(COMMANDS_MAX) {
         let (nodes, command) = (same.iter().map(|it| it.0), printable(&same[0].1));
-        if same.len() > REPEATS_MAX {
+        // kubectl runs where the user is, and its arguments name the pod.
+        if command.starts_with("kubectl ") {
+            let _ = writeln!(text, "{indent}  {command}");
+        } else if same.len() > REPEATS_MAX {
             text += &wrapped(
                 &format!("On {}:", nodes.collect::<Vec<_>>().join(", ")),
                 indent,

@@ -17,6 +17,7 @@ use crate::{
         timing::signed,
     },
     scylla::cluster::absence,
+    stored::request::Risk,
     text::{kubectl, listed},
 };
 use k8s_openapi::jiff::Timestamp;
@@ -89,6 +90,9 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
             Advice { text: text.into(), command: None }
         } else if reason == "DryRun" && requires_action(&status) {
             offer("the cluster needs manual intervention", command(object, "health"))
+        } else if lacks_clients(&status) {
+            let text = "start the clients, or give your consent with the command in the reason";
+            Advice { text: text.into(), command: None }
         } else {
             instead_of_waiting(object, &status, ends, now).unwrap_or_else(|| wait(ends, reason))
         });
@@ -126,6 +130,12 @@ fn unsafe_to_start(status: &Group0UpgradeStatus) -> impl Iterator<Item = &String
 pub(super) fn start_warning(status: &Group0UpgradeStatus) -> String {
     let hosts: Vec<_> = unsafe_to_start(status).collect();
     if hosts.is_empty() { String::new() } else { absence::start_warning(&listed(&hosts)) }
+}
+
+/// On an idle cluster, this refusal never ends by itself. Only its message sets it apart from the others.
+fn lacks_clients(status: &Group0UpgradeStatus) -> bool {
+    BlockerKind::of(&status.blocked_by) == Some(BlockerKind::StopRefused)
+        && status.message.contains(&format!("{}@", Risk::Unwatched.name()))
 }
 
 fn requires_action(status: &Group0UpgradeStatus) -> bool {

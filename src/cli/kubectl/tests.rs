@@ -79,6 +79,28 @@ fn a_wait_for_approval_shows_the_command() {
 }
 
 #[test]
+fn a_wait_for_clients_asks_for_them() {
+    let status = json!({
+        "observedGeneration": 1, "phase": "Preflight", "progress": "0/3", "runID": "r",
+        "blockedBy": "StopRefused", "lastProgressAt": "2026-07-01T11:00:00Z",
+        "message": "Start the clients, or add unwatched@r to spec.rollout.accept",
+    });
+    shows(
+        &json!({"clusterRef": {"statefulSets": ["db"], "dialect": "ScyllaDB"}}),
+        &status,
+        &expect![[r"
+            default/demo  Preflight, unchanged for 1 h 0 min (since 2026-07-01T11:00:00Z)
+            cluster    ScyllaDB, StatefulSet db
+            progress   [------------------------] 0 of 3 nodes report that they are on Raft
+
+            waits for  StopRefused: Start the clients, or add unwatched@r to spec.rollout.accept
+            to do      start the clients, or give your consent with the command in the reason
+                       see the manual: kubectl group0 explain StopRefused
+        "]],
+    );
+}
+
+#[test]
 fn an_upgrade_without_operator_says_so() {
     shows(
         &json!({"clusterRef": {"statefulSets": ["db"]}}),

@@ -94,8 +94,8 @@ fn of_stateful_sets(input: &PlanInput<'_>) -> Vec<String> {
             input.inventory.each_instance().filter_map(|instance| instance.seed_argument.as_ref());
         if arguments.any(|(_, seeds)| seeds.rsplit('=').next() == Some(&service)) {
             tasks.push(format!(
-                "The seed {service} may lead to one pod only, without which no new node joins. \
-                 Give that Service the selector of the StatefulSet {}.",
+                "If the Service {service} still selects only one pod, give it the selector of the \
+                 StatefulSet {}. Otherwise no new node can join while that pod is down.",
                 set.name
             ));
         }

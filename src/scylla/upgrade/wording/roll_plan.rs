@@ -69,11 +69,11 @@ pub(crate) fn outlook(active: ActiveRoll<'_>) -> String {
             return format!("evict these pods one at a time, and halt if one fails: {pods}");
         }
         Goal::WithRaftSchema => "",
-        Goal::WithoutForcedGossip => ", the leader last",
+        Goal::WithoutForcedGossip => ". Their order can differ, to restart the leader last",
     };
     let change = active.context.gossip_key().change("the ConfigMap");
 
-    format!("{change} unless that is done, and evict these pods one at a time{leader}: {pods}")
+    format!("{change} unless that is done, and evict these pods one at a time: {pods}{leader}")
 }
 
 fn title(job: &Job, order: &[Batch]) -> String {
