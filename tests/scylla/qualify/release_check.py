@@ -48,13 +48,24 @@ SCENARIOS = [
     Scenario("recovery", "2026.1", "`recovery_leader`", ONE_OF_THREE, 210),
     Scenario("recovery", "2026.2", "`recovery_leader`", ONE_OF_THREE, 180),
 
-    Scenario("upgrade", "5.4 6.0", "a rollout, with schema and topology to Raft", f"{KIND}::test_rollout", 930),
-    Scenario("upgrade", "2026.1 2026.2", "a rollout, with the topology to Raft", f"{KIND}::test_rollout", 360),
+    # Three pods each wait the default two minutes, of which the recorded runs had 15 s.
+    Scenario("upgrade", "5.4 6.0", "a rollout, with schema and topology to Raft", f"{KIND}::test_rollout", 930 + 315),
+    Scenario("upgrade", "2026.1 2026.2", "a rollout, with the topology to Raft", f"{KIND}::test_rollout", 360 + 315),
     Scenario("health, recovery", "6.0", "a crash, and the state `recovery`", f"{KIND}::TestEntryPoint", 710),
     Scenario("health, recovery", "2026.1", "a crash, and `recovery_leader`", f"{KIND}::TestEntryPoint", 600),
     Scenario("recovery", "2025.1 2026.1", "a newer image for the survivors", f"{KIND}::test_rejoin_with_next_image[three]", 410),
     Scenario("recovery", "2026.2", "a lost seed, and a crash of the leader", f"{KIND}::test_lost_seed", 370),
 ]
+
+
+def estimated_seconds() -> int:
+    """Two scenarios on servers run at once, which needs 10 GiB. Those in kind follow one at a time."""
+    lanes = [0, 0]
+    for scenario in SCENARIOS:
+        if scenario.place == "servers":
+            lanes = [max(lanes), min(lanes) + scenario.seconds]
+
+    return max(lanes) + sum(it.seconds for it in SCENARIOS if it.place == "kind")
 
 
 def choose(runs: list[Run]) -> tuple[list[Run], list[Scenario]]:
