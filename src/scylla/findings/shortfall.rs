@@ -9,7 +9,7 @@ use crate::{
     plan::finding::Code,
     scylla::{
         cluster::{
-            members::UNKNOWN_PLACE,
+            members::{State, UNKNOWN_PLACE},
             replication::{Counts, alter, possible, usual},
         },
         facts::{
@@ -33,7 +33,9 @@ impl Cluster<'_> {
             return Vec::new();
         }
 
-        let data_centers = self.members.iter().map(|member| {
+        // A node serves no read before it has joined.
+        let joined = self.members.iter().filter(|member| member.state != State::Joining);
+        let data_centers = joined.map(|member| {
             (member.data_center != UNKNOWN_PLACE).then_some(member.data_center.as_str())
         });
         of(&activity.keyspaces, data_centers)

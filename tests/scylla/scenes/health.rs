@@ -104,6 +104,25 @@ fn text_of_a_server_stays_text() {
     assert!(replay.run("health", 1, &["-o", "prometheus"]).1.contains(metric));
 }
 
+/// Adds the keyspace `orders` to a scene.
+fn with_orders(scene: &str, replication: &Value) -> Scene {
+    Scene::load(scene).answer("system_schema.keyspaces", &[1, 2, 3, 4, 5], |answer| {
+        let mut columns = answer["columns"].as_array().unwrap().iter();
+        let place = columns.position(|it| it[0] == "replication").unwrap();
+        let mut row = answer["rows"][0].clone();
+        row[0] = json!("orders");
+        row[place] = replication.clone();
+        answer["rows"].as_array_mut().unwrap().push(row);
+    })
+}
+
+#[test]
+fn a_joining_node_does_not_count_towards_a_quorum() {
+    let replication = json!({"class": "NetworkTopologyStrategy", "dc1": "6"});
+    let replay = with_orders("2026.1.11/busy-join-a", &replication).serve_both();
+    replay.expect("health", '1', &["NodeJoining", "problem TooFewNodes", "6 replicas but 3 nodes"]);
+}
+
 #[test]
 fn replicas_in_a_data_center_without_nodes_are_a_problem_if_quorum_fails() {
     for (name, gone, code) in [
@@ -111,16 +130,8 @@ fn replicas_in_a_data_center_without_nodes_are_a_problem_if_quorum_fails() {
         ("5.4.9/without-raft", "3", '1'),
         ("2026.2.5/healthy", "1", '0'),
     ] {
-        let scene =
-            Scene::load(name).answer("system_schema.keyspaces", &[1, 2, 3, 4, 5], |answer| {
-                let mut columns = answer["columns"].as_array().unwrap().iter();
-                let place = columns.position(|it| it[0] == "replication").unwrap();
-                let mut row = answer["rows"][0].clone();
-                row[0] = json!("orders");
-                row[place] = json!({"class": "NetworkTopologyStrategy", "dc1": "3", "gone": gone});
-                answer["rows"].as_array_mut().unwrap().push(row);
-            });
-        let replay = scene.serve_both();
+        let replication = json!({"class": "NetworkTopologyStrategy", "dc1": "3", "gone": gone});
+        let replay = with_orders(name, &replication).serve_both();
         replay.expect(
             "health",
             code,
@@ -156,4 +167,14 @@ fn health_lists_only_our_snapshots() {
     ];
 
     Scene::load(HEALTHY).with_snapshots(&snapshots).serve().expect("health", '0', &words);
+}
+
+#[test]
+fn a_refused_login_comes_before_the_silent_nodes() {
+    let replay = Scene::load(HEALTHY).with_login().closed(&[1], "refused").serve();
+    let (_, text) = replay.run("health", 1, &["--hosts", &replay.address(3), "-o", "json"]);
+    let report: Value = serde_json::from_str(&text).unwrap();
+    let codes: Vec<_> =
+        report["findings"].as_array().unwrap().iter().map(|it| &it["code"]).collect();
+    assert_eq!(codes, ["AccessRefused", "NoAnswer"]);
 }
