@@ -54,7 +54,7 @@ pub(super) fn text(judged: &Judged<'_>, is_on_machines: bool, layout: Layout) ->
         text +=
             &field("voters", &health.voters.as_ref().map_or("there is no group 0".into(), voters));
         if let Some(way) = judged.way() {
-            text += &field("recovery", &way.to_string());
+            text += &field("recovery", &format!("would be done {way}"));
         }
         for (number, operation) in health.operations.iter().enumerate() {
             let age = operation.since.map(|since| format!(", for {}", span(since, at)));
