@@ -8,7 +8,7 @@ mod tests;
 
 pub use super::error::CqlFailure;
 use super::{route::Stream, tls, wire};
-use crate::scylla::facts::node::Row;
+use crate::{scylla::facts::node::Row, text::manual};
 use cassandra_protocol::{
     authenticators::{SaslAuthenticatorProvider as _, StaticPasswordAuthenticatorProvider},
     compression::Compression,
@@ -174,10 +174,13 @@ impl Connection {
             Err(CqlFailure::Refused { code: ErrorType::Authentication, message }) => {
                 // The server has one code for both causes.
                 let remedy = if message.contains("Cannot achieve consistency") {
-                    "The replicas of the role in system_auth are down: start their nodes, and then \
-                     give that keyspace more replicas"
+                    format!(
+                        "The replicas of the role in system_auth are down: start their nodes, and \
+                         then give that keyspace more replicas. If they are permanently lost, see {}",
+                        manual::link("scylladb/recover-by-hand")
+                    )
                 } else {
-                    "Check the role and its password"
+                    "Check the role and its password".into()
                 };
                 Err(CqlFailure::Login(format!(
                     "the login of '{user}' was refused: {message}. {remedy}"

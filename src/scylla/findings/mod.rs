@@ -137,6 +137,9 @@ pub(crate) fn of_unread(cluster_facts: &ClusterFacts) -> Vec<Finding> {
         findings.push(Finding::new(Code::NoAnswer, "The cluster has no node."));
     }
 
+    // A node that refuses is alive, so its cause leads further than those of the silent nodes.
+    findings.sort_by_key(|finding| finding.code == Code::NoAnswer);
+
     diagnostics::attach(cluster_facts, &mut findings);
     findings.into_iter().map(|finding| finding.graded(Grade::Doubt)).collect()
 }
