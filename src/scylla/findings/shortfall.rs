@@ -9,7 +9,7 @@ use crate::{
     plan::finding::Code,
     scylla::{
         cluster::{
-            members::{State, UNKNOWN_PLACE},
+            members::{Member, State, UNKNOWN_PLACE},
             replication::{Counts, alter, possible, usual},
         },
         facts::{
@@ -34,12 +34,20 @@ impl Cluster<'_> {
         }
 
         // A node serves no read before it has joined.
-        let joined = self.members.iter().filter(|member| member.state != State::Joining);
-        let data_centers = joined.map(|member| {
-            (member.data_center != UNKNOWN_PLACE).then_some(member.data_center.as_str())
-        });
-        of(&activity.keyspaces, data_centers)
+        let joined = self.those(|member| member.state != State::Joining);
+        let findings = of(&activity.keyspaces, joined.into_iter().map(data_center));
+        if self.living_joiners().is_empty() {
+            return findings;
+        }
+
+        // Fewer replicas would be the wrong advice for a cluster that grows.
+        let remedy = "A node is joining. Wait until it has joined, and check again.";
+        findings.into_iter().map(|finding| finding.remedy(remedy)).collect()
     }
+}
+
+fn data_center(member: &Member) -> Option<&str> {
+    (member.data_center != UNKNOWN_PLACE).then_some(member.data_center.as_str())
 }
 
 /// Returns the worst keyspaces. `members` has the data centre of each member, whether it is up or

@@ -120,7 +120,8 @@ fn with_orders(scene: &str, replication: &Value) -> Scene {
 fn a_joining_node_does_not_count_towards_a_quorum() {
     let replication = json!({"class": "NetworkTopologyStrategy", "dc1": "6"});
     let replay = with_orders("2026.1.11/busy-join-a", &replication).serve_both();
-    replay.expect("health", '1', &["NodeJoining", "problem TooFewNodes", "6 replicas but 3 nodes"]);
+    let words = ["problem TooFewNodes", "6 replicas but 3 nodes", "Next: A node is joining. Wait"];
+    replay.expect("health", '1', &words);
 }
 
 #[test]
