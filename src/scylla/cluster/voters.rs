@@ -47,7 +47,7 @@ impl Member {
     }
 
     /// Whether it has shown that itself. Its peers see a frozen or dead node up for another 20 s.
-    fn is_seen_to_take_part(&self) -> bool {
+    pub fn is_seen_to_take_part(&self) -> bool {
         self.takes_part() && (self.failure.is_none() || self.state == State::Closed)
     }
 

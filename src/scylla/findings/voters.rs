@@ -64,7 +64,7 @@ impl Cluster<'_> {
         Finding::new(Code::QuorumLost, message).about(&away).remedy(remedy)
     }
 
-    /// Returns a finding if group 0 does not work, although enough voters run.
+    /// Returns a finding if group 0 does not work, although enough voters may run.
     fn without_leader(&self) -> Option<Finding> {
         if self.has_read_barrier(&Barrier::Passed) {
             return None;
@@ -88,10 +88,20 @@ impl Cluster<'_> {
             return Some(Finding::new(Code::QuorumLost, message).graded(Grade::Once));
         };
 
-        let message = "A majority of the voters runs, but group 0 does not work. Schema and \
-                       topology cannot change.";
-        let remedy =
-            "Check the network between the voters, and their logs. Do not recover group 0.";
+        let (message, remedy) = if self.count(Member::is_seen_to_take_part).is_majority() {
+            (
+                "A majority of the voters runs, but group 0 does not work. Schema and topology \
+                 cannot change.",
+                "Check the network between the voters, and their logs. Do not recover group 0.",
+            )
+        } else {
+            (
+                "Group 0 does not work, so schema and topology cannot change. Too few voters \
+                 answer to tell whether a majority runs.",
+                "Check again in a minute, when the others have noticed any voter that has died. \
+                 If this stays, check the network between the voters, and their logs.",
+            )
+        };
         Some(Finding::new(Code::QuorumLost, message).shown_by(evidence).remedy(remedy))
     }
 
@@ -157,5 +167,31 @@ impl Cluster<'_> {
             counted(members.len(), "member")
         );
         Some(Finding::new(Code::NonVoters, message))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scylla::{facts::cluster::ClusterFacts, findings::STUCK_AFTER, health::assess};
+
+    #[test]
+    fn voters_that_only_their_peers_see_up_are_not_said_to_run() {
+        let text = include_str!("../../../tests/scylla/facts/lowered-rf-quorum-lost.json");
+        let file: serde_json::Value = serde_json::from_str(text).unwrap();
+        let mut cluster_facts: ClusterFacts =
+            serde_json::from_value(file["clusters"][0]["survey"].clone()).unwrap();
+
+        // The survivor has not noticed the loss yet.
+        let survivor = cluster_facts.nodes[0].answer.as_mut().unwrap();
+        survivor.add_view(&survivor.member_ids().collect());
+        for vitals in cluster_facts.vitals.values_mut().chain(cluster_facts.earlier.values_mut()) {
+            vitals.down = Some(BTreeSet::new());
+        }
+
+        let findings = assess(&cluster_facts, None, STUCK_AFTER).findings;
+        let lost = findings.iter().find(|finding| finding.code == Code::QuorumLost).unwrap();
+        assert!(lost.message.contains("Too few voters answer"), "{}", lost.message);
+        assert!(lost.remedy.starts_with("Check again"), "{}", lost.remedy);
     }
 }
