@@ -216,11 +216,13 @@ impl Run<'_> {
             Next::Unseen if self.is_new() => self.say("waiting for an operator"),
             Next::Unseen => {}
             Next::Refused(why) => {
-                self.say(&why);
-
                 let is_reverted =
                     BlockerKind::of(&status.blocked_by) == Some(BlockerKind::ChangeReverted);
-                if waited > if is_reverted { STATUS_LAG } else { PATIENCE } {
+                let patience = if is_reverted { STATUS_LAG } else { PATIENCE };
+
+                let seconds = patience.as_secs();
+                self.say(&format!("{why}\nWaiting up to {seconds} s to see whether this changes."));
+                if waited > patience {
                     return Ok(self.end("Remove that cause, and run this command again.", REFUSED));
                 }
             }
