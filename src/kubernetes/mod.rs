@@ -22,7 +22,7 @@ use controller::{
 };
 use kube::Client;
 use metrics::Metrics;
-use std::{net::SocketAddr, time::Duration};
+use std::net::SocketAddr;
 use tokio::{
     sync::{oneshot, watch},
     task::JoinSet,
@@ -62,7 +62,7 @@ pub const FIELD_MANAGER: &str = "group0-operator";
 /// Waits until this process is elected, then performs the upgrades, until a signal ends it.
 pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
     let mut signals = Signals::new()?;
-    let (client, watches) = (connect().await?, connect_with(None).await?);
+    let client = connect().await?;
     let home =
         arguments.lease_namespace.clone().unwrap_or_else(|| client.default_namespace().to_owned());
     let identity =
@@ -71,8 +71,8 @@ pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
     let (mut candidate, leads) = Candidate::new(&client, &home, &arguments.lease, &identity);
     let leader = leader::Leader {
         client,
-        watches,
-        forwards: connect_with(Some(FORWARD_SILENCE_MAX)).await?,
+        watches: api_server().await?.watches().map_err(|why| unreachable(&why))?,
+        forwards: api_server().await?.forwards().map_err(|why| unreachable(&why))?,
         namespaces: arguments.namespaces.clone(),
         identity,
         lease: format!("{home}/{}", arguments.lease),
@@ -109,19 +109,11 @@ pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
     released
 }
 
-/// The longest wait for an answer through a port-forward. A node answers a snapshot, a drain or a removal only at its end. Each
-/// other request to a node has a short limit of its own.
-const FORWARD_SILENCE_MAX: Duration = Duration::from_hours(1);
-
 /// Connects to the API server with the settings of `KUBECONFIG`, or with those of the pod in which
 /// this process runs. The returned client has a timeout for each response, so it cannot be used for
 /// watches.
 pub async fn connect() -> Result<Client, Error> {
     api_server().await?.client().map_err(|why| unreachable(&why))
-}
-
-async fn connect_with(answer_max: Option<Duration>) -> Result<Client, Error> {
-    api_server().await?.client_with(answer_max).map_err(|why| unreachable(&why))
 }
 
 async fn api_server() -> Result<ApiServer, Error> {

@@ -60,6 +60,8 @@ use uuid::Uuid;
 /// The Kubernetes namespace to check.
 pub struct Namespace {
     client: Client,
+    /// The client for the routes to its pods.
+    forwards: Client,
     name: String,
     /// The StatefulSets to check, all of which run a database. `None` means those that seem to.
     sets: Option<Vec<String>>,
@@ -129,8 +131,9 @@ impl Namespace {
     pub(crate) async fn chosen(choice: &Choice, name: &str) -> Result<Self, Error> {
         Kubectl { options: choice.words(), namespace: Some(name.into()) }.choose();
 
-        let client = ApiServer::chosen(choice).await.and_then(|server| server.client());
-        Ok(Self::new(client.map_err(|why| kubeconfig::missing(&why))?, name, None).by(choice))
+        let server = ApiServer::chosen(choice).await.map_err(|why| kubeconfig::missing(&why))?;
+        let client = server.client().map_err(|why| kubeconfig::missing(&why))?;
+        Ok(Self::new(&server, client, name, None)?.by(choice))
     }
 
     /// Makes printed commands repeat the options by which the client was chosen.
@@ -138,16 +141,22 @@ impl Namespace {
         Self { options: choice.words(), ..self }
     }
 
-    /// Creates a handle for the given namespace in the Kubernetes cluster that `client` connects
-    /// to. If `sets` is given, only the StatefulSets with these names are checked.
-    pub fn new(client: Client, name: &str, sets: Option<Vec<String>>) -> Self {
-        Self {
+    /// Takes the caller's client of `server`, because each new one runs the exec plugin. If `sets` is given, only the
+    /// StatefulSets with these names are checked.
+    pub(crate) fn new(
+        server: &ApiServer,
+        client: Client,
+        name: &str,
+        sets: Option<Vec<String>>,
+    ) -> Result<Self, Error> {
+        Ok(Self {
             client,
+            forwards: server.forwards().map_err(|why| kubeconfig::missing(&why))?,
             name: name.to_owned(),
             sets,
             container: String::new(),
             options: String::new(),
-        }
+        })
     }
 
     /// Prefers this container to the signs by which the server is found.
@@ -435,7 +444,7 @@ impl Namespace {
 
     /// Returns the way to a pod of this namespace.
     pub fn route(&self, pod: &str) -> Route {
-        let pods = Api::<Pod>::namespaced(self.client.clone(), &self.name);
+        let pods = Api::<Pod>::namespaced(self.forwards.clone(), &self.name);
         Route::Pod { pods, name: pod.to_owned(), address: None }
     }
 }

@@ -84,7 +84,8 @@ pub(super) async fn source(
         access.login = login.await.map_err(Error::failure)?;
     }
 
-    let mut namespace = Namespace::new(cluster.client.clone(), &cluster.namespace, sets);
+    let mut namespace =
+        Namespace::new(&cluster.api_server, cluster.client.clone(), &cluster.namespace, sets)?;
     if let Some(reference) = reference {
         namespace = namespace.with_container(reference.container.clone());
     }

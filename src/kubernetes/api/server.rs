@@ -17,6 +17,9 @@ use tower::service_fn;
 /// The longest wait for an answer of the API server. Without a limit, a request would hang forever
 /// if the API server's machine failed.
 const REQUEST_MAX: Duration = Duration::from_secs(15);
+/// The longest silence of a port-forward or a command. A node answers a snapshot, a drain or a removal only at its end. Each
+/// other request to a node has a short limit of its own.
+const FORWARD_SILENCE_MAX: Duration = Duration::from_hours(1);
 /// The shortest time between two renewals of one client. An exec plugin may be slow, or open a browser.
 const RENEW_EVERY: Duration = Duration::from_secs(5);
 /// How often a read is repeated at the server's request. kubectl has the same limit.
@@ -52,7 +55,17 @@ impl ApiServer {
         self.client_with(Some(REQUEST_MAX))
     }
 
-    pub fn client_with(&self, answer_max: Option<Duration>) -> Result<Client, String> {
+    /// Returns a client for watches, which may stay silent forever.
+    pub fn watches(&self) -> Result<Client, String> {
+        self.client_with(None)
+    }
+
+    /// Returns a client for port-forwards and commands in pods. The timeout of a client also ends these when they are idle.
+    pub fn forwards(&self) -> Result<Client, String> {
+        self.client_with(Some(FORWARD_SILENCE_MAX))
+    }
+
+    fn client_with(&self, answer_max: Option<Duration>) -> Result<Client, String> {
         let mut server = self.clone();
         // A budget refuses an eviction with code 429. By default the client would repeat the request
         // for minutes.

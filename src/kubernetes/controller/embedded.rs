@@ -12,7 +12,7 @@ use super::{
 use crate::{
     crd::Group0Upgrade,
     kubernetes::{
-        FIELD_MANAGER, FORWARD_SILENCE_MAX,
+        FIELD_MANAGER,
         api::{objects::namespace_of, presence::embedded_lease, server::ApiServer},
         observe::caches::{Caches, ClusterCaches},
     },
@@ -90,8 +90,8 @@ pub(crate) fn platform(
     object: &Group0Upgrade,
 ) -> Result<(KubernetesPlatform, watch::Receiver<u64>), String> {
     let requests = server.client()?;
-    let watches = server.client_with(None)?;
-    let forwards = server.client_with(Some(FORWARD_SILENCE_MAX))?;
+    let watches = server.watches()?;
+    let forwards = server.forwards()?;
 
     let namespace = namespace_of(object);
     let caches = Arc::new(Caches::watch(&watches, namespace));

@@ -40,14 +40,14 @@ def printed(screen):
     return re.findall(r"(?:: |^    )(kubectl (?!group0).*)", last, re.MULTILINE)
 
 
-def lose_nodes(database):
+def lose_nodes(database, seconds=30):
     """The machines of the pods 0 and 1 are lost, and no Group0Upgrade exists."""
     database.fill()
     machines = [database.get(f"pod/{pod}")["spec"]["nodeName"] for pod in database.pods]
     assert len(set(machines)) == 3, machines
     for machine in machines[:2]:
         worker("lose", machine)
-    time.sleep(30)
+    time.sleep(seconds)
     return machines[:2]
 
 

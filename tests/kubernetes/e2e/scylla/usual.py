@@ -88,7 +88,11 @@ def read(database):
 
 def recover(database):
     """The machines of the pods 0 and 1 are lost. The administrator runs only what is printed."""
-    outages.lose_nodes(database)
+    outages.lose_nodes(database, seconds=0)
+    # A survivor that audits logins gets none before it has noticed the loss, so the connection to it is idle for 20 s.
+    say(screen := health(database))
+    assert "db-2 up" in screen and "A majority of the voters runs" not in screen
+    until("the lost majority", lambda: "Only 1 of 3 voters" in health(database), 120)
     obey(database)
     verify(database)
 
