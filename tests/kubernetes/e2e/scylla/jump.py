@@ -43,7 +43,7 @@ def recover(database, image):
             break
 
         if not options:
-            options = ["--to", re.findall(r"recover --to (\S+)`", words)[-1], "--accept", "undocumented"]
+            options = ["--to", re.findall(r"`kubectl group0 recover -n \S+ --to (\S+)`", words)[-1], "--accept", "undocumented"]
             commit(database, image)
         for command in outages.printed(text) + re.findall(r"`(kubectl patch [^`]+)`", text)[-1:]:
             say(f"person: {command}")
