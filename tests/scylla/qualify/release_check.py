@@ -2,6 +2,7 @@
 from dataclasses import dataclass
 
 from scylla.qualify.catalogue import Release, Run
+from scylla.qualify.results import Result
 
 REAL, KIND = "tests/scylla/real", "tests/kubernetes/e2e/scylla/test_statefulset.py"
 # The scenarios must leave 20 minutes of the three hours for the builds, and for the start of kind.
@@ -15,8 +16,6 @@ class Scenario:
     releases: str
     subject: str
     test: str
-    # An estimate, from the duration in results.tsv.
-    seconds: int
 
     @property
     def place(self) -> str:
@@ -32,40 +31,44 @@ class Scenario:
     def run_among(self, runs: list[Run]) -> Run | None:
         return next((it for it in runs if self.matches(it.entry.test, it.chain)), None)
 
+    def last_seconds(self, results: list[Result]) -> int:
+        durations = [it.seconds for it in results if self.matches(it.test, it.releases)]
+        if not durations:
+            raise LookupError(f"{self.test} has no result on {self.releases}. Run the release check, and commit its results.")
+        return durations[-1]
+
 
 THREE_NODES = f"{REAL}/health/test_ok_to_stop.py::test_three_nodes"
 ONE_OF_THREE = f"{REAL}/recovery/test_majority.py::test_one_of_three"
 
 SCENARIOS = [
     Scenario("upgrade, recovery", "5.4 6.0", "schema and topology to Raft, a rollback, and the state `recovery`",
-             f"{REAL}/upgrade/test_runbooks.py::test_runbooks", 1710),
-    # Six nodes each wait the default two minutes, which the recorded run has left out.
-    Scenario("upgrade", "2026.1 2026.2", "topology to Raft, and the next release", f"{REAL}/upgrade/test_next_release.py::test_from_gossip", 2330 + 720),
-    Scenario("health", "6.0", "`ok-to-stop` agrees with real stops", THREE_NODES, 80),
-    Scenario("health", "2025.1", "`ok-to-stop` agrees with real stops", THREE_NODES, 190),
-    Scenario("health", "2026.2", "`ok-to-stop` agrees with real stops", THREE_NODES, 80),
-    Scenario("recovery", "2025.1 2026.1", "a newer release for the survivors", f"{REAL}/recovery/test_newer_release.py::test_rejoin", 420),
-    Scenario("recovery", "2026.1", "`recovery_leader`", ONE_OF_THREE, 210),
-    Scenario("recovery", "2026.2", "`recovery_leader`", ONE_OF_THREE, 180),
+             f"{REAL}/upgrade/test_runbooks.py::test_runbooks"),
+    Scenario("upgrade", "2026.1 2026.2", "topology to Raft, and the next release", f"{REAL}/upgrade/test_next_release.py::test_from_gossip"),
+    Scenario("health", "6.0", "`ok-to-stop` agrees with real stops", THREE_NODES),
+    Scenario("health", "2025.1", "`ok-to-stop` agrees with real stops", THREE_NODES),
+    Scenario("health", "2026.2", "`ok-to-stop` agrees with real stops", THREE_NODES),
+    Scenario("recovery", "2025.1 2026.1", "a newer release for the survivors", f"{REAL}/recovery/test_newer_release.py::test_rejoin"),
+    Scenario("recovery", "2026.1", "`recovery_leader`", ONE_OF_THREE),
+    Scenario("recovery", "2026.2", "`recovery_leader`", ONE_OF_THREE),
 
-    # Three pods each wait the default two minutes, of which the recorded runs had 15 s.
-    Scenario("upgrade", "5.4 6.0", "a rollout, with schema and topology to Raft", f"{KIND}::test_rollout", 930 + 315),
-    Scenario("upgrade", "2026.1 2026.2", "a rollout, with the topology to Raft", f"{KIND}::test_rollout", 360 + 315),
-    Scenario("health, recovery", "6.0", "a crash, and the state `recovery`", f"{KIND}::TestEntryPoint", 710),
-    Scenario("health, recovery", "2026.1", "a crash, and `recovery_leader`", f"{KIND}::TestEntryPoint", 600),
-    Scenario("recovery", "2025.1 2026.1", "a newer image for the survivors", f"{KIND}::test_rejoin_with_next_image[three]", 410),
-    Scenario("recovery", "2026.2", "a lost seed, and a crash of the leader", f"{KIND}::test_lost_seed", 370),
+    Scenario("upgrade", "5.4 6.0", "a rollout, with schema and topology to Raft", f"{KIND}::test_rollout"),
+    Scenario("upgrade", "2026.1 2026.2", "a rollout, with the topology to Raft", f"{KIND}::test_rollout"),
+    Scenario("health, recovery", "6.0", "a crash, and the state `recovery`", f"{KIND}::TestEntryPoint"),
+    Scenario("health, recovery", "2026.1", "a crash, and `recovery_leader`", f"{KIND}::TestEntryPoint"),
+    Scenario("recovery", "2025.1 2026.1", "a newer image for the survivors", f"{KIND}::test_rejoin_with_next_image[three]"),
+    Scenario("recovery", "2026.2", "a lost seed, and a crash of the leader", f"{KIND}::test_lost_seed"),
 ]
 
 
-def estimated_seconds() -> int:
+def estimated_seconds(results: list[Result]) -> int:
     """Two scenarios on servers run at once, which needs 10 GiB. Those in kind follow one at a time."""
     lanes = [0, 0]
     for scenario in SCENARIOS:
         if scenario.place == "servers":
-            lanes = [max(lanes), min(lanes) + scenario.seconds]
+            lanes = [max(lanes), min(lanes) + scenario.last_seconds(results)]
 
-    return max(lanes) + sum(it.seconds for it in SCENARIOS if it.place == "kind")
+    return max(lanes) + sum(it.last_seconds(results) for it in SCENARIOS if it.place == "kind")
 
 
 def choose(runs: list[Run]) -> tuple[list[Run], list[Scenario]]:

@@ -105,7 +105,7 @@ def test_the_release_check_has_each_job_and_each_release(place):
 
 
 def test_the_estimates_of_the_release_check_fit_its_time():
-    assert release_check.estimated_seconds() <= release_check.SECONDS_MAX
+    assert release_check.estimated_seconds(results.load(results.FILE)) <= release_check.SECONDS_MAX
 
 
 def test_the_table_counts_only_the_release_check_on_this_code():
