@@ -11,12 +11,13 @@ use serde_json::Value;
 use std::{fs::File, iter::repeat};
 
 /// Each folder with the release that its upgrade installs. Real servers gave the first, and [`super::record`] the others.
-const FOLDERS: [(&str, &str); 5] = [
+const FOLDERS: [(&str, &str); 6] = [
     ("45e9e290/machines", "2026.2.5"),
     ("12507bff/simulated", "2026.2"),
     ("d858af8a/simulated", "2026.2"),
     ("0363b222/simulated", "2026.2"),
     ("8fab561a/simulated", "2026.2"),
+    ("53720928/simulated", "2026.2"),
 ];
 
 fn journals(folder: &str, name: &str) -> Vec<Value> {
