@@ -16,7 +16,7 @@ spec:
   securityContext: {runAsNonRoot: true, runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532, seccompProfile: {type: RuntimeDefault}}
   containers:
     - name: client
-      image: group0-e2e-client:0.6.0
+      image: group0-e2e-client:0.7.0
       imagePullPolicy: IfNotPresent
       args: [work, --nodes, "NODES"]
       # A release that an earlier chart has installed has no such Secret, and asks for no password.
