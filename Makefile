@@ -146,6 +146,11 @@ generate: build
 	cp crds/group0upgrades.yaml charts/group0-operator/crd.yaml
 	UPDATE=1 $(CARGO) test --quiet --workspace --lib --test plan the_manual
 
+.PHONY: knowledge
+# Regenerate the catalog of ScyllaDB's releases from the clone in SCYLLA, and list the rules to check. UP_TO=RELEASE ignores later tags.
+knowledge:
+	PYTHONPATH=tests python3 -B -m scylla.knowledge "$(or $(SCYLLA),$(error name a clone of ScyllaDB in SCYLLA))" $(if $(UP_TO),--up-to $(UP_TO))
+
 .PHONY: clients
 # Cqlsh (two kinds) and the drivers for Python, Go, Java, Node.js and Rust against an upgrading cluster.
 clients:

@@ -79,6 +79,7 @@ JOBS = [
     computes("tidy", CI, Tests("project", ["tidy::"]), "build-project"),
     computes("lint-scripts", CI, "make --keep-going format shellcheck python"),
     computes("runner", CI, Pytest("tests/support/runner")),
+    computes("knowledge", CI, Pytest("tests/scylla/knowledge")),
     computes("qualify", CI, Pytest("tests/scylla/qualify")),
     computes("charts", CI, "make charts"),
     replace(computes("deny", CI, "make deny"), needs="deny", is_optional=True),
