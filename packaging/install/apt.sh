@@ -1,10 +1,10 @@
 #!/bin/sh
 # Installs another release of ScyllaDB with apt. It keeps scylla.yaml, starts no service, and trusts no new key.
-#   RELEASE=2026.2.5 apt.sh plan        prints what an install would do, one fact a line
-#   RELEASE=2026.2.5 apt.sh keep        stores the installed packages for a rollback
-#   RELEASE=2026.2.5 apt.sh download    while the node serves; writes only to /var/cache/group0
-#   RELEASE=2026.2.5 apt.sh install     while the node is stopped; a stored release needs no repository
-# RELEASE=2026.2 means the newest patch. PRODUCT is scylla or scylla-enterprise, by default the installed one.
+#   RELEASE=2026.4.2 apt.sh plan        prints what an install would do, one fact a line
+#   RELEASE=2026.4.2 apt.sh keep        stores the installed packages for a rollback
+#   RELEASE=2026.4.2 apt.sh download    while the node serves; writes only to /var/cache/group0
+#   RELEASE=2026.4.2 apt.sh install     while the node is stopped; a stored release needs no repository
+# RELEASE=2026.4 means the newest patch. PRODUCT is scylla or scylla-enterprise, by default the installed one.
 # shellcheck disable=SC2046,SC2086
 set -eu
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
@@ -104,7 +104,8 @@ keep() {
 
 is_whole() { installed | diff list - && ! flaws | grep -vxFf former-flaws && xargs -rd '\n' ls -d <files >/dev/null; }
 restore() {
-  force='--force-confold,hold,depends,breaks,conflicts,overwrite,remove-reinstreq'
+  # A newer package may have deleted a configuration file of a stored one. Only confmiss brings such a file back.
+  force='--force-confold,confmiss,hold,depends,breaks,conflicts,overwrite,remove-reinstreq'
   # Only apt can wait for the lock of dpkg.
   apt-get check -o DPkg::Lock::Timeout=600 >/dev/null 2>&1 || true
   installed | awk 'NR == FNR { had[$1]; next } !($1 in had) { print $1 }' list - | xargs -r dpkg $force --remove

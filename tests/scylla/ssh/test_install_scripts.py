@@ -9,8 +9,8 @@ from support.hosts.hosts import Machine
 from support.paths import ROOT
 
 TABLE = ROOT / "src/scylla/release/version_upgrade.rs"
-# cqlsh moves, nodetool moves, the packages are renamed without any relation, and renamed with relations.
-KINDS = [("5.2", "5.4"), ("5.4", "6.0"), ("5.4", "2024.1"), ("2024.1", "2025.1")]
+# cqlsh moves, nodetool moves, the packages are renamed without any relation, and renamed with relations, and a configuration file is deleted.
+KINDS = [("5.2", "5.4"), ("5.4", "6.0"), ("5.4", "2024.1"), ("2024.1", "2025.1"), ("2026.1", "2026.4")]
 
 
 def upgrades_of_the_table():

@@ -15,6 +15,8 @@ from pathlib import Path
 
 BUILD = "0.20260101.abc"
 PROGRAMS, SETTINGS = "var/opt/scylladb", "etc/scylla/scylla.yaml"
+# The server's package has this configuration file before 2026.4, and deletes it in an upgrade from then on.
+HOUSEKEEPING = "etc/default/scylla-housekeeping"
 KEYRING = "/etc/apt/keyrings/scylladb.gpg"
 DERIVED = {(2023, 1): (5, 2), (2024, 1): (5, 4), (2024, 2): (6, 0)}
 # These keep an empty package under their former name.
@@ -65,6 +67,8 @@ def parts(release: str, settings: str, server: dict[str, str]) -> dict[str, Part
     found = {"": Part(["-server", "-kernel-conf", "-node-exporter"]), "-conf": Part(files={SETTINGS: settings}), "-python3": Part(),
              "-server": Part(["-conf", "-python3"], files=dict(server)), "-server-dbg": Part(["-server"]), "-kernel-conf": Part(),
              "-node-exporter": Part(), "-machine-image": Part()}
+    if shape < (2026, 4):
+        found["-server"].files[HOUSEKEEPING] = "# empty\n"
     if shape <= (2025, 1):
         found |= {"-tools": Part(loose=["-conf", "-tools-core"]), "-tools-core": Part()}
     if shape <= (6, 1):
@@ -97,8 +101,12 @@ def publish_deb(root: Path, release: str, settings: str, server: dict[str, str])
         fields = {"Package": [name], "Version": [version], "Architecture": ["all"], "Maintainer": ["none"], "Description": ["for tests"],
                   "Depends": needs, "Replaces": replaced, "Breaks": replaced}
         control = "".join(f"{it}: {', '.join(values)}\n" for it, values in fields.items() if values)
+        metadata = {"DEBIAN/control": control, "DEBIAN/conffiles": "".join(f"/{path}\n" for path in (SETTINGS, HOUSEKEEPING) if path in part.files)}
+        if name == "scylla-server" and HOUSEKEEPING not in part.files:
+            metadata["DEBIAN/postinst"] = f"#!/bin/sh\nrm -f /{HOUSEKEEPING}\n"
+
         with tempfile.TemporaryDirectory() as work:
-            write(Path(work, "tree"), part.files | {"DEBIAN/control": control, "DEBIAN/conffiles": f"/{SETTINGS}\n" * (SETTINGS in part.files)})
+            write(Path(work, "tree"), part.files | metadata)
             run(folder, f"dpkg-deb -Znone --build '{work}/tree' .")
 
     is_unified = series(release) >= (2025, 1)
@@ -124,7 +132,7 @@ def publish_rpm(root: Path, release: str, settings: str, server: dict[str, str])
             lines += [f"Requires: {own}{it} = {release}-{BUILD}" for it in part.exact] + [f"Requires: {own}{it}" for it in part.loose]
             if series(release) >= (2025, 1):
                 lines += [f"Provides: scylla-enterprise{end} = {release}-{BUILD}", f"Obsoletes: scylla-enterprise{end} < 2025.1.0"]
-            lines += [f"%description {end[1:]}", f"%files {end[1:]}", *("%config(noreplace) " * (it == SETTINGS) + f"/{it}" for it in part.files)]
+            lines += [f"%description {end[1:]}", f"%files {end[1:]}", *("%config(noreplace) " * (it in (SETTINGS, HOUSEKEEPING)) + f"/{it}" for it in part.files)]
         Path(work, "spec").write_text("\n".join([*lines, "%install", f"cp -a {work}/tree/. %{{buildroot}}", ""]))
         rpm = f"-D '_topdir {work}' -D '_dbpath {work}' -D '__gpg /usr/bin/gpg' -D '_gpg_path {root}/gpg' -D '_gpg_name {key(root, release).name}'"
         run(folder, f"rpmbuild -bb {rpm} {work}/spec; rpmsign --addsign {rpm} {work}/RPMS/*/*; mv {work}/RPMS/*/* .; createrepo_c .")
