@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     crd::Group0Upgrade,
-    plan::timing::RESERVED_FOR,
+    plan::{finding::Code, timing::RESERVED_FOR},
     stored::{
         journal::{Action, Journal, TurnStage},
         request::Goal,
@@ -77,6 +77,8 @@ pub(crate) struct Stops<'a> {
     /// The UID of each pod, by its name.
     pub uids: &'a BTreeMap<String, String>,
     pub grants: &'a [Grant],
+    /// Whether scylla-operator replaces the node of the evicted pod, whose volume is then meant to go.
+    pub is_discarded: bool,
 }
 
 impl Eviction<'_> {
@@ -189,8 +191,10 @@ impl Eviction<'_> {
         let deleted =
             view.members.iter().filter(|it| stops.deleted.contains(&it.node)).map(|it| it.host_id);
         let hosts: BTreeSet<_> = granted.chain(deleted).chain([member.host_id]).collect();
-        let reasons =
-            self.terms().stop_check(view, &findings::of(view, STUCK_AFTER)).stop(&hosts).reasons;
+
+        let mut terms = self.terms();
+        terms.allowed.extend(stops.is_discarded.then_some(Code::DataNotKept));
+        let reasons = terms.stop_check(view, &findings::of(view, STUCK_AFTER)).stop(&hosts).reasons;
         if reasons.is_empty() {
             return Ok(Some(Grant {
                 host: member.host_id,

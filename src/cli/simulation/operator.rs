@@ -97,8 +97,13 @@ impl Webhook {
             }
         }
 
-        let stops =
-            Stops { began: input.now, deleted: &deleted, uids: &uids, grants: &self.grants };
+        let stops = Stops {
+            began: input.now,
+            deleted: &deleted,
+            uids: &uids,
+            grants: &self.grants,
+            is_discarded: false,
+        };
         if let Some(grant) = eviction.judge(&view, &stops)? {
             self.grants.retain(|earlier| earlier.host != grant.host);
             self.grants.push(grant);

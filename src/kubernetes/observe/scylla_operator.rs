@@ -2,7 +2,9 @@
 
 use super::{template, writers};
 use crate::{
-    error::api_error_text, kubernetes::api::objects::namespace_of, observation::Writer,
+    error::api_error_text,
+    kubernetes::api::objects::{find, namespace_of},
+    observation::Writer,
     scylla::procedure::pods::REPLACING_LABEL,
 };
 use k8s_openapi::{
@@ -144,6 +146,22 @@ pub(crate) fn leftover_label<'a>(
         namespace_of(set),
         names.join(" ")
     ))
+}
+
+/// Whether scylla-operator is about to replace the node of this pod. It deletes the PVC, evicts the
+/// pod, and only then marks the Service for the next pod. If the Service cannot be read, the answer
+/// is no, which protects the volume.
+pub(crate) async fn discards(client: &Client, pod: &Pod) -> bool {
+    if !pod.labels().contains_key(CLUSTER_LABEL) {
+        return false;
+    }
+
+    let services = Api::<Service>::namespaced(client.clone(), namespace_of(pod));
+    let Ok(Some(service)) = find(services, &pod.name_any()).await else { return false };
+
+    owner(service.owner_references()).is_some()
+        && service.labels().contains_key(REPLACE_LABEL)
+        && !service.labels().contains_key(REPLACING_LABEL)
 }
 
 /// Returns the pods of this StatefulSet's cluster that belong to a job, such as a cleanup.

@@ -27,7 +27,7 @@ use super::{
     metrics::Metrics,
     observe::{
         next_pod::{self, Stop},
-        pod,
+        pod, scylla_operator,
         server_container::container_of,
     },
 };
@@ -162,10 +162,19 @@ impl Webhook {
         objects::check_rollout(&self.client, eviction, pod).await?;
 
         let object = eviction.object;
+        let is_discarded = scylla_operator::discards(&self.client, pod).await;
+        let check_volumes = async || {
+            if is_discarded {
+                Ok(())
+            } else {
+                objects::check_volumes(&self.client, object, pod).await
+            }
+        };
+
         let is_running = pod::is_running(pod, &container_of(pod, &object.spec.cluster_ref));
         if let Some(answer) = eviction.at_once(is_running, Timestamp::now()) {
             answer?;
-            return objects::check_volumes(&self.client, object, pod).await;
+            return check_volumes().await;
         }
 
         let reading = self.readers.read(&self.client, object, asked_at).await?;
@@ -180,9 +189,10 @@ impl Webhook {
                 deleted: &reading.deleted,
                 uids: &reading.uids,
                 grants: &page.grants,
+                is_discarded,
             };
             let Some(grant) = eviction.judge(&view, &stops)? else {
-                return objects::check_volumes(&self.client, object, pod).await;
+                return check_volumes().await;
             };
 
             objects::check_budget(&self.client, pod).await?;

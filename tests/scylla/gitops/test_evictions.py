@@ -180,3 +180,19 @@ def test_deleted_claim_keeps_its_pod(box):
     for other in "BadConfiguration", "StopHook":
         assert "--allow" not in world.plugin("ok-to-stop", "db-1", "--allow", other, code=1)
     world.plugin("ok-to-stop", "db-1", "--allow", "DataNotKept", "--wait", "30s")
+
+
+def test_scylla_operator_may_evict_the_pod_that_it_replaces(box):
+    """It deletes the PVC first. Once it has marked the Service for the next pod, that pod is protected again."""
+    world = watched(box)
+    owner = {"apiVersion": "scylla.scylladb.com/v1alpha1", "kind": "ScyllaDBDatacenter", "name": "db", "uid": "1"}
+    box.call("POST", "services", {"metadata": {"name": "db-1", "ownerReferences": [owner]}, "spec": {"clusterIP": "None"}})
+    box.call("PATCH", "pods/db-1", {"metadata": {"labels": {"scylla/cluster": "db"}}})
+    box.call("DELETE", "persistentvolumeclaims/data-db-1")
+    expect_no(world, "db-1", "data-db-1 is being deleted")
+
+    box.call("PATCH", "services/db-1", {"metadata": {"labels": {"scylla/replace": ""}}})
+    await_yes(world, "db-1")
+
+    box.call("PATCH", "services/db-1", {"metadata": {"labels": {"internal.scylla-operator.scylladb.com/replacing-node-hostid": "1"}}})
+    expect_no(world, "db-1", "data-db-1 is being deleted")
