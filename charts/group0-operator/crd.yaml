@@ -374,8 +374,13 @@ spec:
                     type: boolean
                   allowNewerRelease:
                     description: |-
-                      For ScyllaDB clusters only: carry the plan out on a release that is newer than this operator
-                      knows. Compare it with the manual of that release first.
+                      For ScyllaDB clusters only: create a new group 0 on a release that is newer than this operator
+                      knows. Compare the plan with the manual of that release first.
+                    type: boolean
+                  allowUntestedFeatures:
+                    description: |-
+                      For ScyllaDB clusters only: recover a cluster that uses an experimental feature or a keyspace option
+                      with which no recovery has been tested. Try the recovery on a copy of the cluster first.
                     type: boolean
                   approvedPlanHash:
                     description: |-

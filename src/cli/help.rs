@@ -12,7 +12,7 @@ const OPERATOR: [Entry; 14] = [
     ("ok-to-stop", "tasks/check-health", &["10.0.0.2 --hosts 10.0.0.1 --ssh", "--rack r1 --context prod --wait 10m"]),
     ("ok-to-remove", "tasks/check-health", &["10.0.0.3 --hosts 10.0.0.1 --ssh"]),
     ("explain", "README", &["QuorumLost", "upgrade", "scylladb/rollback"]),
-    ("upgrade", "scylladb/upgrade", &["--hosts 10.0.0.1 --ssh --dry-run", "--context prod --to 2026.2 --install apt", "--context prod --rollback"]),
+    ("upgrade", "scylladb/upgrade", &["--hosts 10.0.0.1 --ssh --dry-run", "--context prod --to 2026.4 --install apt", "--context prod --rollback"]),
     ("check", "scylladb/upgrade", &["--hosts 10.0.0.1 --ssh", "--namespace scylla --credentials-secret db-ops"]),
     ("roll", "scylladb/roll", &["--hosts 10.0.0.1 --ssh", "--context prod --set compaction_static_shares=100", "--context prod --rollback"]),
     ("recover", "scylladb/recover", &["--hosts 10.0.0.1 --ssh", "--context prod --lost HOST_ID,HOST_ID --dry-run"]),

@@ -360,10 +360,14 @@ pub struct Recovery {
     /// drops during the recovery is then lost. With toRelease, the snapshot is still taken.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub skip_snapshot: bool,
-    /// For ScyllaDB clusters only: carry the plan out on a release that is newer than this operator
-    /// knows. Compare it with the manual of that release first.
+    /// For ScyllaDB clusters only: create a new group 0 on a release that is newer than this operator
+    /// knows. Compare the plan with the manual of that release first.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub allow_newer_release: bool,
+    /// For ScyllaDB clusters only: recover a cluster that uses an experimental feature or a keyspace option
+    /// with which no recovery has been tested. Try the recovery on a copy of the cluster first.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allow_untested_features: bool,
     /// For ScyllaDB clusters only: the release with which the survivors rejoin, such as 2026.1. The pod
     /// template must have its image. ScyllaDB does not document this procedure, and this field is your consent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -404,6 +408,7 @@ impl Default for Recovery {
             skip_snapshot: false,
             add_nodes: None,
             allow_newer_release: false,
+            allow_untested_features: false,
             despite_dry_run: None,
             to_release: None,
             replace_minority: None,

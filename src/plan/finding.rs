@@ -116,6 +116,7 @@ codes! {
         JoinFailed,
         LoginsAudited,
         AuditWritesPending,
+        SettingFor2027,
     }
 }
 
@@ -126,7 +127,7 @@ codes! {
         MissingRights, SurvivorStarting, SurvivorUnstable, SurvivorsApart, UnknownRelease,
         MixedReleases, TopologyDiffers, Tablets, GroupsDiffer, TemplatePending, OrderedPods,
         NodesReplaced, SurvivorUnreadable, NoLeader, UnknownState, NoView,
-        WouldNotStart, NoSeed, WriteRefused, MigratingToTablets,
+        WouldNotStart, NoSeed, WriteRefused, MigratingToTablets, UntestedFeature,
     }
 }
 

@@ -5,7 +5,7 @@ use super::{
     instance::{Configuration, InEffect, SnitchFile},
     release::{
         Release,
-        ignored_keys::{is_ignored, real_name},
+        catalog::{is_ignored, real_name},
     },
     settings::{
         edited_bytes, has_same_digits,

@@ -110,7 +110,7 @@ spec:
         variables.spec.?recovery.?mode.orValue('') == 'Automatic' &&
         duration(variables.spec.recovery.deadAfter) < duration(variables.old.?recovery.?deadAfter.orValue('0s'))
         ? 'recovery.deadAfter' : '',
-        {{- range $field := list "skipRepair" "skipSnapshot" "allowNewerRelease" }}
+        {{- range $field := list "skipRepair" "skipSnapshot" "allowNewerRelease" "allowUntestedFeatures" }}
         variables.spec.?recovery.?{{ $field }}.orValue(false) && !variables.old.?recovery.?{{ $field }}.orValue(false)
         ? 'recovery.{{ $field }}' : '',
         {{- end }}

@@ -11,7 +11,7 @@ use crate::{
         quorum::Quorum,
     },
     scylla::{
-        cluster::upgrade_path::{self, Leg, USUAL_END},
+        cluster::upgrade_path::{self, Leg, usual_end},
         facts::{
             answer::{Node, ReadFailure},
             node::{Facts, Migration},
@@ -45,7 +45,7 @@ pub struct CheckReport {
     command: Option<String>,
     /// The request that moves the topology by hand, if nothing prevents it.
     next: Option<String>,
-    /// The jumps that lead to 2026.2.
+    /// The version upgrades that lead to the newest feature release.
     route: Vec<Leg>,
     /// The command that shows the plan of the first jump.
     route_command: Option<String>,
@@ -110,7 +110,7 @@ impl CheckReport {
             findings: verdict.findings,
             notes: verdict.notes,
             next,
-            route: upgrade_path::of(answers, USUAL_END, !matches!(shell, Shell::Machine)),
+            route: upgrade_path::of(answers, usual_end(), !matches!(shell, Shell::Machine)),
             route_command: None,
             protection: Vec::new(),
             command: is_curable.then(|| format!("group0-operator explain {page}")),
@@ -153,7 +153,7 @@ impl CheckReport {
         }
         // The summary names a single jump.
         if self.route.len() > 1 {
-            let _ = writeln!(text, "\nThe upgrade path to {USUAL_END}:");
+            let _ = writeln!(text, "\nThe upgrade path to {}:", usual_end());
             text.extend(
                 self.route
                     .iter()

@@ -15,6 +15,7 @@ pub(in crate::cli) const LITTLE_SPACE: &str = "little-space";
 pub(in crate::cli) const NEWER_RELEASE: &str = "newer-release";
 pub(in crate::cli) const NO_SNAPSHOT: &str = "no-snapshot";
 pub(in crate::cli) const UNDOCUMENTED: &str = "undocumented";
+pub(in crate::cli) const UNTESTED_FEATURES: &str = "untested-features";
 
 /// Arguments of `recover`.
 #[derive(Args, Debug)]
@@ -110,7 +111,8 @@ impl RecoverArguments {
 
 /// Returns the values of `--accept`. Scripts for release 0.5 pass `living-majority`, which has no effect.
 pub(in crate::cli) fn risks() -> PossibleValuesParser {
-    let shown = [LITTLE_SPACE, NEWER_RELEASE, NO_SNAPSHOT, UNDOCUMENTED].map(PossibleValue::new);
+    let shown = [LITTLE_SPACE, NEWER_RELEASE, NO_SNAPSHOT, UNDOCUMENTED, UNTESTED_FEATURES]
+        .map(PossibleValue::new);
     PossibleValuesParser::new(
         shown.into_iter().chain([PossibleValue::new("living-majority").hide(true)]),
     )

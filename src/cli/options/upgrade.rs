@@ -17,7 +17,7 @@ use clap::{Arg, Args, Command};
 #[command(override_usage = "group0-operator upgrade [OPTIONS] --hosts <HOST> --ssh")]
 #[command(about = None, long_about = None, mut_args = beside_only_topology, after_help = AFTER_HELP)]
 pub struct UpgradeArguments {
-    /// Upgrade to this release, such as 2026.2 or 2026.2.5.
+    /// Upgrade to this release, such as 2026.4 or 2026.4.2.
     #[arg(long, value_name = "RELEASE", group = "direction", conflicts_with_all = OF_THE_JOURNAL)]
     pub(crate) to: Option<Target>,
     /// Installs $RELEASE: apt, dnf, a command, or a local script as @FILE. It runs as root on each server, while

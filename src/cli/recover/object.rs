@@ -1,7 +1,7 @@
 //! Opens the journal of `recover`, and writes the options into it.
 
 use crate::{
-    cli::options::recover::{NEWER_RELEASE, NO_SNAPSHOT, RecoverArguments},
+    cli::options::recover::{NEWER_RELEASE, NO_SNAPSHOT, RecoverArguments, UNTESTED_FEATURES},
     crd::ConfirmedDead,
     error::Error,
     servers::journal::{
@@ -43,6 +43,7 @@ pub(in crate::cli) fn declared(
     request.skip_repair = arguments.skip_repair;
     request.skip_snapshot = arguments.accepts(NO_SNAPSHOT);
     request.allow_newer_release |= arguments.accepts(NEWER_RELEASE);
+    request.allow_untested_features |= arguments.accepts(UNTESTED_FEATURES);
     // An approved choice stays until an option changes it.
     if arguments.replaces_none() {
         request.replace_lost_nodes = false;

@@ -9,7 +9,7 @@ use crate::{
     cli::{
         connection::source::{ClusterReading, Source},
         driver::end::{NOT_NEEDED, RECOVERY_REFUSED},
-        options::recover::{LITTLE_SPACE, Lost, NO_SNAPSHOT, RecoverArguments},
+        options::recover::{LITTLE_SPACE, Lost, NO_SNAPSHOT, RecoverArguments, UNTESTED_FEATURES},
     },
     error::Error,
     observation::HostId,
@@ -137,6 +137,10 @@ impl Review<'_> {
         situation.options.release = arguments.to.or(approved_release);
         situation.options.skips_repair = arguments.skip_repair;
         situation.options.skips_snapshots = arguments.accepts(NO_SNAPSHOT);
+        situation.options.allows_untested_features = arguments.accepts(UNTESTED_FEATURES)
+            || self.stored.is_some_and(|object| {
+                situation.begun.is_some() && object.recovery.allow_untested_features
+            });
         situation.options.replaces_minority = !arguments.lost.is_empty();
         situation.options.to_replace = self.to_replace(&situation)?;
 

@@ -20,11 +20,11 @@ use crate::{
             former_addresses,
             heartbeats::Heartbeats,
             node::{Answers, Facts, Migration, Query, Table, Unread},
-            questions::{CLUSTER_STATUS, harmless, version, without_lists},
+            questions::{CLUSTER_STATUS, harmless, sample_of_group0, version, without_lists},
             rows::kept,
             safe_reading::may_read_cluster_status,
         },
-        release::Behavior,
+        release::{Behavior, Release, catalog},
     },
     text::shortened,
 };
@@ -39,6 +39,9 @@ use uuid::Uuid;
 
 /// The rows of each table that are enough to decide what else to read.
 const FIRST_ROWS: usize = 64;
+
+/// Patch releases add only a few features, so this limit only bounds the answer of a faulty server.
+const UNCOMMON_FEATURES_MAX: usize = 64;
 
 /// The time in which the API server reports that a forwarded port is closed.
 const FORWARD_ENDS_WITHIN: Duration = Duration::from_secs(1);
@@ -77,6 +80,8 @@ pub struct Session {
     pub(super) features: Option<usize>,
     /// Those of them that an option can switch off.
     pub(super) optional_features: BTreeSet<String>,
+    /// Those of them that some release of the node's series, or of a later one, lacks.
+    pub(super) uncommon_features: BTreeSet<String>,
     /// The addresses without a member that kept it from enabling the feature for Raft.
     pub(super) former_addresses: BTreeSet<IpAddr>,
     /// The hosts that gossip knew when it was last read.
@@ -129,6 +134,7 @@ impl Access {
             commit_index: None,
             features: None,
             optional_features: BTreeSet::new(),
+            uncommon_features: BTreeSet::new(),
             former_addresses: BTreeSet::new(),
             gossip: Vec::new(),
             heard_at: None,
@@ -290,6 +296,20 @@ impl Session {
         let names = enabled_features(answers).map(|list| list.split(','));
         self.features = names.clone().map(Iterator::count);
 
+        // The catalog cannot name the features of a release without public source.
+        let release = version(answers).and_then(|version| version.parse::<Release>().ok());
+        self.uncommon_features.clear();
+        if let Some(release) =
+            release.filter(|release| release.lineage() == release.series() && release.can_recover())
+        {
+            let uncommon = names
+                .clone()
+                .into_iter()
+                .flatten()
+                .filter(|name| !name.is_empty() && !catalog::is_common_feature(release, name));
+            self.uncommon_features.extend(uncommon.take(UNCOMMON_FEATURES_MAX).map(kept));
+        }
+
         let optional = names.into_iter().flatten().filter(|name| is_optional_feature(name));
         self.optional_features = optional.map(str::to_owned).collect();
 
@@ -314,7 +334,14 @@ impl Session {
     pub(crate) async fn own_facts(&mut self) -> Result<Facts, ReadFailure> {
         let questions = without_lists();
         let results = self.send(&questions).await;
-        let (answers, unread) = self.sort(&questions, &results, FIRST_ROWS)?;
+        let (mut answers, unread) = self.sort(&questions, &results, FIRST_ROWS)?;
+
+        // The one row of `system.raft_state` may belong to the Raft group of a tablet.
+        if let Some(statement) = sample_of_group0(&answers) {
+            let rows = self.cql.select(&statement).await.map_err(unanswered)?;
+            answers.insert(Table::RaftState, rows);
+        }
+
         let mut facts = Facts::read_partly(&answers, unread).map_err(ReadFailure::Refused)?;
         self.commit_index = facts.commit_index;
         self.note_features(&answers);

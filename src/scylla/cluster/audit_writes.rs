@@ -1,11 +1,11 @@
 //! Finds the nodes whose audit writes block the topology.
 //!
-//! ScyllaDB writes the audit row of a login with a timeout of one hour. If a replica vanishes without closing its
+//! The releases with [`Behavior::AuditWritesBlockTopology`] write the audit row of a login with a timeout of one hour. If a replica vanishes without closing its
 //! connections, each login before the failure detector notices that leaves a pending write. Every topology barrier
 //! waits for those writes, and only their timeout or a restart of their coordinator ends them.
 
 use super::{members::Member, view::View};
-use crate::scylla::facts::cluster::Vitals;
+use crate::scylla::{facts::cluster::Vitals, release::Behavior};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 
 /// The timeout of such a write, and a minute for the failure detector.
@@ -27,7 +27,16 @@ impl Vitals {
 impl View<'_> {
     /// Returns the members whose metrics show pending audit writes.
     pub fn audit_write_holders(&self) -> Vec<&Member> {
-        self.those(|member| self.vitals(member).and_then(Vitals::pending_audit_writes) > Some(0))
+        self.those(|member| {
+            self.vitals(member).and_then(Vitals::pending_audit_writes) > Some(0)
+                && self.has_slow_audit_writes(member)
+        })
+    }
+
+    /// Whether this member's release lets an audit write wait for an hour.
+    pub fn has_slow_audit_writes(&self, member: &Member) -> bool {
+        let mut answers = self.facts().filter(|facts| facts.host_id == member.host_id);
+        answers.any(|facts| facts.has(Behavior::AuditWritesBlockTopology))
     }
 
     /// Returns the time by which the writes of these members have timed out, if a failure in the last hour is known.

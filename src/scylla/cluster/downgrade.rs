@@ -1,7 +1,8 @@
 //! The one rule for a return to an earlier release, once every node has started with a later one.
 //!
 //! A node does not start if its cluster has enabled a feature that it does not know. A cluster never
-//! disables a feature, so the number of its features shows whether it has gained one.
+//! disables a feature, so the number of its features shows whether it has gained one. For a release in the catalog,
+//! their names show that, too.
 
 use super::view::View;
 use crate::{scylla::release::Release, stored::request::Target, text::counted};
@@ -32,6 +33,13 @@ impl Downgrade {
         }
         if target.series != oldest.series() {
             return Some(Self::OtherSeries);
+        }
+
+        let vitals = view.cluster_facts.vitals.values();
+        let missing =
+            vitals.map(|vitals| vitals.features_missing_in(target.release()).count()).max();
+        if let Some(count @ 1..) = missing {
+            return Some(Self::NewFeatures(count));
         }
 
         let features =

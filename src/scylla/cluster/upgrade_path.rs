@@ -4,9 +4,9 @@ use crate::{
     scylla::{
         facts::node::{Facts, Migration},
         release::{
-            Behavior, Release,
+            Release, catalog,
             version_upgrade::{operators, signing_key, successors},
-            warnings,
+            warnings::{self, ReleaseWarning},
         },
     },
     stored::request::Target,
@@ -26,9 +26,10 @@ pub(crate) struct Leg {
     pub sources: Vec<String>,
 }
 
-/// The first release that needs everything on Raft.
-pub(crate) const USUAL_END: Target =
-    Target { series: Behavior::StartConditions.since().series(), patch: None };
+/// Returns the newest feature release, at which the suggested path ends. ScyllaDB always supports that one.
+pub(crate) fn usual_end() -> Target {
+    Target { series: catalog::newest().series(), patch: None }
+}
 
 fn as_text<S: Serializer>(target: &Target, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.collect_str(target)
@@ -121,7 +122,11 @@ fn legs(mut from: Release, mut is_on_gossip: bool, end: Target, in_pods: bool) -
             is_on_gossip = false;
         }
 
-        legs.push(Leg { to, notes, sources: known.iter().map(|note| note.source()).collect() });
+        legs.push(Leg {
+            to,
+            notes,
+            sources: known.into_iter().map(ReleaseWarning::source).collect(),
+        });
         from = to.release();
     }
 
@@ -154,6 +159,8 @@ fn a_route_has_the_fewest_jumps_and_patches_before_the_move() {
         ("2025.1.5", false, "2026.2", "2026.1 2026.2"),
         ("2025.2.0", true, "2026.1", "2026.1+roles"),
         ("2026.1.4", false, "2026.3", "2026.1.5 2026.3"),
+        ("2025.1.17", false, "2026.4", "2026.1 2026.4"),
+        ("2026.2.5", false, "2026.4", "2026.4"),
         ("2026.2.5", false, "2026.1", ""),
     ] {
         let brief = |leg: &Leg| {

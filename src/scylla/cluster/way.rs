@@ -104,7 +104,7 @@ pub(crate) fn objection(target: Target, nodes: &[&Facts]) -> Option<String> {
     if target.series < FIRST_TARGET.series && !runs_series {
         return Some(format!("A recovery installs no release before {FIRST_TARGET}."));
     }
-    if target.release() < Behavior::RecoveryLeader.since() || has_defects(target.release()) {
+    if !Behavior::RecoveryLeader.holds(target.release()) || has_defects(target.release()) {
         return Some(format!("{target} cannot recover group 0 safely with recovery_leader."));
     }
 
@@ -130,15 +130,9 @@ pub(crate) fn is_left_to_person(facts: &Facts) -> bool {
     facts.version.parse().is_ok_and(has_defects)
 }
 
-/// Whether this release has `recovery_leader` without its fixes. A survivor may then pull a schema
-/// through gossip (commit ec3a35303d), and the new group may get lost hosts as voters (67d48a459f).
+/// Whether this release has `recovery_leader` without its fixes.
 pub(crate) fn has_defects(release: Release) -> bool {
-    let ranges = [
-        Release::new(2025, 2, 0)..Release::new(2025, 2, 4),
-        Release::new(2025, 3, 0)..Release::new(2025, 3, 3),
-    ];
-
-    ranges.iter().any(|range| range.contains(&release))
+    Behavior::RecoveryLeaderIsFaulty.holds(release)
 }
 
 impl Facts {

@@ -13,6 +13,7 @@ use super::{
 use crate::{
     crd::Diagnostic,
     observation::{Diagnostics, HostId},
+    scylla::release::{Release, catalog},
     stored::open_run::{OpenRun, RunCommand},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -141,13 +142,16 @@ pub(crate) struct Vitals {
     /// Those of them that an option can switch off.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub optional_features: BTreeSet<String>,
+    /// Those of them that some release of this series, or of a later one, lacks.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub uncommon_features: BTreeSet<String>,
     /// The addresses without a member that keep it from enabling the feature for Raft.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub former_addresses: BTreeSet<IpAddr>,
     /// The options on which a start depends. `None` if they were not read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub options: Option<RunningOptions>,
-    /// `None` unless it is known to audit logins into a table.
+    /// `None` unless it is known to audit logins into a table, on a release on which that can block the topology.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub login_audit: Option<LoginAudit>,
 }
@@ -274,6 +278,15 @@ pub(crate) struct Activity {
     /// The hosts that this migration has marked with an `intended_storage_mode`.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub marked_for_migration: BTreeSet<Uuid>,
+    /// Those of them that have resharded already. Only 2026.4 and later releases record that.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub resharded: BTreeSet<Uuid>,
+    /// The number of shards of each host. Read only during a migration.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub shards: BTreeMap<Uuid, i32>,
+    /// The keyspaces whose tablets have Raft groups of their own.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub strongly_consistent: BTreeSet<String>,
 }
 
 /// A keyspace with tablets.
@@ -471,6 +484,13 @@ impl ClusterFacts {
 }
 
 impl Vitals {
+    /// Returns the enabled features that this release is known to lack.
+    pub fn features_missing_in(&self, release: Release) -> impl Iterator<Item = &String> {
+        self.uncommon_features
+            .iter()
+            .filter(move |feature| catalog::lacks_feature(release, feature))
+    }
+
     /// Returns `None` if the node does not say which members it sees down.
     pub fn sees_down(&self, host: Uuid) -> Option<bool> {
         Some(self.down.as_ref()?.contains(&host))

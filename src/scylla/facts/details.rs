@@ -1,12 +1,13 @@
 //! The facts of a node that only a recovery needs, and the statements that read them.
 
 use super::{
-    node::{Answers, Facts, Migration, Query, Table, all, question},
+    node::{Answers, Facts, Migration, Query, Row, Table, all, question},
     placement::{Placement, Replication},
     questions::RAFT_LOG,
     rows::{HOSTS_MAX, Log, at_most, kept},
 };
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -25,6 +26,17 @@ pub(crate) const RACK_LISTS: Query = question(
     true,
 );
 
+/// It asks for all columns, so that an option of a later release shows up, too.
+pub(crate) const KEYSPACE_OPTIONS: Query =
+    question(Table::KeyspaceOptions, "SELECT * FROM system_schema.scylla_keyspaces", true);
+
+/// The column of that table which makes a keyspace strongly consistent, unless it is `eventual`.
+pub(crate) const STRONG_CONSISTENCY: &str = "consistency";
+
+/// The columns of that table with which a recovery has run in `tests/scylla/real`.
+const TESTED_OPTIONS: [&str; 5] =
+    ["keyspace_name", "initial_tablets", "storage_type", "storage_options", "configs"];
+
 /// The statements whose answers only a recovery needs.
 pub const QUESTIONS: [Query; 3] = [KEYSPACES, tablets(), RAFT_LOG];
 
@@ -38,7 +50,7 @@ pub(crate) fn questions() -> Vec<Query> {
         (Table::TopologyTokens, "SELECT host_id, num_tokens FROM system.topology"),
     ];
     let further = further.map(|(table, text)| question(table, text, true));
-    QUESTIONS.into_iter().chain([RACK_LISTS]).chain(further).collect()
+    QUESTIONS.into_iter().chain([RACK_LISTS, KEYSPACE_OPTIONS]).chain(further).collect()
 }
 
 /// Whether the answer of this node suggests that a recovery is necessary or in progress.
@@ -60,6 +72,10 @@ pub const fn tablets() -> Query {
 pub struct Details {
     /// The keyspaces and their replication.
     pub keyspaces: BTreeMap<String, Replication>,
+    /// The options of each keyspace with which no recovery has been tested. `None` in facts that a former release has
+    /// saved.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub keyspace_options: Option<BTreeMap<String, BTreeSet<String>>>,
     /// Whether any table uses tablets.
     pub has_tablets: bool,
     /// The node's commit index for each Raft group. The node stores it before it applies the entries.
@@ -102,7 +118,34 @@ struct Tokens {
     num_tokens: Option<i64>,
 }
 
+/// Returns the name of this keyspace with its untested options, if it has any.
+fn untested_options(row: &Row) -> Option<(String, BTreeSet<String>)> {
+    let is_set = |value: &Value| match value {
+        Value::Null => false,
+        Value::Array(items) => !items.is_empty(),
+        Value::Object(entries) => !entries.is_empty(),
+        _ => true,
+    };
+
+    let mut options = BTreeSet::new();
+    for (column, value) in row {
+        let is_default = column == STRONG_CONSISTENCY && value == "eventual";
+        if is_set(value) && !is_default && !TESTED_OPTIONS.contains(&column.as_str()) {
+            options.insert(kept(column));
+        }
+    }
+
+    let name = kept(row.get("keyspace_name")?.as_str()?);
+    (!options.is_empty()).then_some((name, options))
+}
+
 impl Details {
+    /// Returns the keyspaces whose tablets have Raft groups of their own.
+    pub(crate) fn strongly_consistent(&self) -> impl Iterator<Item = &String> {
+        let keyspaces = self.keyspace_options.iter().flatten();
+        keyspaces.filter(|(_, options)| options.contains(STRONG_CONSISTENCY)).map(|(name, _)| name)
+    }
+
     /// Reads the answers to [`QUESTIONS`].
     pub fn read(answers: &Answers) -> Result<Self, String> {
         let keyspaces = at_most::<Keyspace>(KEYSPACES_MAX, answers, Table::Keyspaces)?.into_iter();
@@ -116,8 +159,10 @@ impl Details {
         }
         let logs = at_most::<Log>(HOSTS_MAX, answers, Table::RaftLog)?.into_iter();
         let tokens = all::<Tokens>(answers, Table::TopologyTokens)?.into_iter();
+        let rows = answers.get(&Table::KeyspaceOptions).into_iter().flatten();
         Ok(Self {
             keyspaces,
+            keyspace_options: Some(rows.take(KEYSPACES_MAX).filter_map(untested_options).collect()),
             has_tablets: answers.get(&Table::Tablets).is_some_and(|rows| !rows.is_empty()),
             committed: logs.filter_map(|log| Some((log.group_id, log.commit_idx?))).collect(),
             history: all::<Change>(answers, Table::History)?.first().and_then(|row| row.state_id),

@@ -220,7 +220,7 @@ impl Facts {
             Migration::Unknown
         });
         // A later release cannot run without Raft, and may have dropped the markers.
-        let is_later = Behavior::Untested.of(&self.version) == Some(true);
+        let is_later = self.is_newer_than_catalog();
         let marker = |key: &str, read: fn(&str) -> Migration, missing: Migration| {
             let missing = if is_later { Migration::Raft } else { missing };
             reader
@@ -245,10 +245,17 @@ impl Facts {
         self.group = own.get("raft_group0_id").and_then(|id| id.parse().ok());
     }
 
-    /// Reads the configuration of the node's group 0. The tables also have other Raft groups.
+    /// Reads the configuration of the node's group 0. The tables also have other Raft groups, such as one for each
+    /// strongly consistent tablet, so the limit applies only to the rows of group 0.
     fn read_group(&mut self, reader: &mut Reader<'_>) {
-        let mut servers: Vec<Server> = reader.rows(Table::RaftState, 2 * HOSTS_MAX);
+        let mut servers: Vec<Server> = reader.rows(Table::RaftState, usize::MAX);
         servers.retain(|server| Some(server.group_id) == self.group);
+        if servers.len() > 2 * HOSTS_MAX {
+            let why = format!("{} has more than {} rows", Table::RaftState, 2 * HOSTS_MAX);
+            reader.unread.insert(Table::RaftState, why);
+            servers.clear();
+        }
+
         let is_former = |server: &Server| server.disposition.as_deref() == Some("PREVIOUS");
         let voters = |former: bool| -> BTreeSet<Uuid> {
             let set =
@@ -328,6 +335,11 @@ impl Facts {
     /// Whether the node's release has this behavior. A version that is no release has none.
     pub(crate) fn has(&self, behavior: Behavior) -> bool {
         behavior.of(&self.version) == Some(true)
+    }
+
+    /// Whether the node's series is later than every series whose source was read.
+    pub(crate) fn is_newer_than_catalog(&self) -> bool {
+        self.version.parse().is_ok_and(Release::is_newer_than_catalog)
     }
 
     /// Whether the node's release can run without group 0. Such a release has no topology on Raft.

@@ -5,18 +5,28 @@
 use super::rows::kept;
 use crate::scylla::{
     instance::{Arguments, Configuration, Layout},
+    release::catalog,
     settings::values::{self, Keys},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-pub(crate) const KEYS: [&str; 31] = [
+/// A name with a dot stands for one key of a map.
+pub(crate) const KEYS: [&str; 42] = [
+    "alternator_encryption_options.priority_string",
+    "alternator_encryption_options.require_client_auth",
+    "alternator_enforce_authorization",
     "alternator_https_port",
     "alternator_port",
     "alternator_write_isolation",
+    "authenticator",
+    "authorizer",
     "broadcast_address",
     "broadcast_rpc_address",
+    "client_encryption_options.enabled",
+    "client_encryption_options.priority_string",
+    "client_encryption_options.require_client_auth",
     "cluster_name",
     "commitlog_use_fragmented_entries",
     "data_file_directories",
@@ -24,7 +34,7 @@ pub(crate) const KEYS: [&str; 31] = [
     "enable_user_defined_functions",
     "endpoint_snitch",
     "enforce_rack_list",
-    "experimental_features",
+    EXPERIMENTAL,
     "force_gossip_topology_changes",
     "hinted_handoff_enabled",
     "initial_token",
@@ -39,11 +49,28 @@ pub(crate) const KEYS: [&str; 31] = [
     "rf_rack_valid_keyspaces",
     "role_manager",
     "rpc_address",
+    "server_encryption_options.internode_encryption",
+    "server_encryption_options.priority_string",
+    "server_encryption_options.require_client_auth",
     "table_digest_insensitive_to_expiry",
     "tablets_mode_for_new_keyspaces",
     "uuid_sstable_identifiers_enabled",
     "workdir",
 ];
+
+pub(crate) const EXPERIMENTAL: &str = "experimental_features";
+
+/// The maps whose shape matters for a start. They can have secrets, so only their shape is kept.
+pub(crate) const SECURITY_MAPS: [&str; 5] = [
+    "alternator_encryption_options",
+    "client_encryption_options",
+    "server_encryption_options",
+    "system_info_encryption",
+    "user_info_encryption",
+];
+
+/// `MAP.malformed` stands beside the options of a file if the server cannot read one of these maps.
+pub(crate) const MALFORMED: &str = "malformed";
 
 /// The name of the option, and of the parameter of `seed_provider`. `system.config` lacks it.
 pub(crate) const SEEDS: &str = "seeds";
@@ -85,14 +112,35 @@ fn plain(value: &Value) -> String {
 }
 
 impl RunningOptions {
+    /// Returns the names of the rows of `system.config` that [`Self::add`] needs.
+    pub fn names() -> impl Iterator<Item = &'static str> {
+        KEYS.into_iter().map(values::top).chain(catalog::removed_arguments().iter().copied())
+    }
+
     /// Adds one row. The server prints its value as JSON.
     pub fn add(&mut self, name: &str, source: &str, value: &str) {
-        if source == "default" || !KEYS.contains(&name) {
+        if source == "default" {
             return;
         }
 
+        // Only the presence of such an argument matters.
+        if source == "cli" && catalog::removed_arguments().contains(&name) {
+            self.0.insert(name.into(), RunningValue { source: kept(source), value: String::new() });
+        }
+
         let value = serde_json::from_str(value).unwrap_or_else(|_| value.into());
-        self.0.insert(name.into(), RunningValue { source: kept(source), value: plain(&value) });
+        let row = Keys::from_iter([(name.to_owned(), value)]);
+        for key in KEYS {
+            if let Some(value) = values::get(&row, key) {
+                self.0
+                    .insert(key.into(), RunningValue { source: kept(source), value: plain(value) });
+            }
+        }
+    }
+
+    /// Returns the names of the options that come from the server's command line.
+    pub fn arguments(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().filter(|(_, row)| row.source == "cli").map(|(key, _)| key.as_str())
     }
 
     /// Returns `None` for an option that has its default.
@@ -223,6 +271,16 @@ impl FileOptions {
             options.extend(values::get(keys, key).map(|value| (key.to_owned(), plain(value))));
         }
 
+        let is_scalar = |value: &Value| !(value.is_null() || value.is_array() || value.is_object());
+        for name in SECURITY_MAPS {
+            let Some(value) = keys.get(name) else { continue };
+            if !value.as_object().is_some_and(|map| map.values().all(is_scalar)) {
+                // The server ignores the whole map then.
+                options.retain(|key, _| values::top(key) != name);
+                options.insert(format!("{name}.{MALFORMED}"), true.to_string());
+            }
+        }
+
         let provider = keys.get("seed_provider");
         let seeds = provider.and_then(|provider| provider[0]["parameters"][0].get(SEEDS));
         options.extend(seeds.map(|seeds| (SEEDS.to_owned(), plain(seeds))));
@@ -263,6 +321,13 @@ impl Options {
     }
 
     pub(crate) fn lists(&self, key: &str, item: &str) -> Option<bool> {
-        Some(self.text(key, "")?.split([',', ' ']).any(|listed| listed == item))
+        Some(self.items(key)?.any(|listed| listed == item))
+    }
+
+    pub(crate) fn items<'a>(
+        &'a self,
+        key: &str,
+    ) -> Option<impl Iterator<Item = &'a str> + use<'a>> {
+        Some(self.text(key, "")?.split([',', ' ']).filter(|item| !item.is_empty()))
     }
 }

@@ -53,6 +53,7 @@ pub enum Table {
     TopologyExcluded,
     TopologyTokens,
     RackLists,
+    KeyspaceOptions,
 }
 
 impl fmt::Display for Table {
@@ -69,6 +70,7 @@ impl fmt::Display for Table {
             Self::RaftState => "system.raft_state",
             Self::ClusterStatus => "system.cluster_status",
             Self::AuthKeyspace | Self::Keyspaces | Self::RackLists => "system_schema.keyspaces",
+            Self::KeyspaceOptions => "system_schema.scylla_keyspaces",
             Self::Config => "system.config",
             Self::Tablets => "system.tablets",
             Self::Discovery => "system.discovery",
@@ -158,6 +160,21 @@ pub(crate) fn without_lists() -> Vec<Query> {
         Some(Query { statement, ..question })
     };
     harmless().into_iter().filter_map(sample).collect()
+}
+
+/// Returns the statement for one row of group 0, if the first row of `system.raft_state` is that of another group.
+pub(crate) fn sample_of_group0(answers: &Answers) -> Option<String> {
+    let is_group_id = |row: &&Row| row.get("key").is_some_and(|key| key == "raft_group0_id");
+    let id = |row: &Row, column| row.get(column)?.as_str()?.parse::<uuid::Uuid>().ok();
+
+    let group = id(answers.get(&Table::ScyllaLocal)?.iter().find(is_group_id)?, "value")?;
+    let sampled = id(answers.get(&Table::RaftState)?.first()?, "group_id")?;
+    (sampled != group).then(|| {
+        format!(
+            "SELECT group_id, disposition, server_id, can_vote FROM system.raft_state WHERE group_id \
+             = {group} LIMIT 1"
+        )
+    })
 }
 
 /// Returns the version of the server that gave these answers.

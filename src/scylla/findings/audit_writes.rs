@@ -2,13 +2,14 @@
 
 use super::{
     Cluster,
-    finding::{Finding, Fix, Remedy},
+    finding::{Finding, Fix, Grade, Remedy},
 };
 use crate::{
     plan::finding::Code,
     scylla::{
         cluster::{audit_writes::deadline, members::Member},
         facts::{cluster::Vitals, node::Migration, states::awaited},
+        release::{Behavior, Release},
     },
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -35,23 +36,46 @@ impl Cluster<'_> {
             deadline(self.audit_writes_end(&holders))
         );
         let finding = Finding::of_members(Code::AuditWritesPending, &holders, message)?;
-        let remedy = "Wait, or restart each of these nodes, one after the other.";
-        Some(finding.remedy(remedy).on_each(&Remedy::Restart).fixed_by(Fix::Interrupt))
+        Some(finding.remedy(
+            "Wait, or leave them to `recover`. A restart of this node ends them, and `recover` \
+             restarts it only if group 0 and every keyspace keep their quorum meanwhile.",
+        ))
     }
 
+    /// On gossip, the risk begins with the upgrade to Raft, whose restarts can apply the fix, too.
     fn audit_risk(&self) -> Option<Finding> {
-        let is_audited =
-            self.cluster_facts.vitals.values().any(|vitals| vitals.login_audit.is_some());
-        let has_barriers = self.members.len() > 1 && self.reference.topology == Migration::Raft;
-        if !is_audited || !has_barriers || self.has_dead_member() {
+        let affected = self.facts().filter(|facts| {
+            let vitals = self.cluster_facts.vitals.get(&facts.host_id);
+            vitals.is_some_and(|vitals| vitals.login_audit.is_some())
+                && facts.has(Behavior::AuditWritesBlockTopology)
+        });
+        let release: Release = affected.filter_map(|facts| facts.version.parse().ok()).min()?;
+        if self.members.len() <= 1 || self.has_dead_member() {
             return None;
         }
 
-        let message = "Logins are audited into a table. If a server loses its power or its network, \
-                       one login in the next 20 s blocks its replacement for an hour.";
-        let remedy = "Take AUTH out of audit_categories in scylla.yaml, which SIGHUP applies \
-                      without a restart. To keep auditing logins, set audit: syslog instead.";
-        Some(Finding::new(Code::LoginsAudited, message).remedy(remedy))
+        let has_barriers = self.reference.topology == Migration::Raft;
+        let begin =
+            if has_barriers { "If" } else { "Once the topology is on Raft, this is a risk: if" };
+        let message = format!(
+            "Logins are audited into a table. {begin} a server loses its power or its network, one \
+             login in the next 20 s blocks its replacement for an hour."
+        );
+
+        let fix = match Behavior::AuditWritesBlockTopology.fixed_in(release) {
+            Some(patch) => format!("Install {patch} or a later patch release, which fixes this."),
+            None => {
+                "Upgrade to the newest patch release of a later feature release, which fixes this."
+                    .into()
+            }
+        };
+        let remedy = format!(
+            "{fix} Until then, you can set audit: syslog in scylla.yaml, or stop auditing logins by \
+             taking AUTH out of audit_categories."
+        );
+
+        let finding = Finding::new(Code::LoginsAudited, message).remedy(remedy);
+        Some(finding.graded(Grade::certain_if(has_barriers)))
     }
 
     /// Explains the barrier that waits, if audit writes hold it.
@@ -86,6 +110,10 @@ impl Cluster<'_> {
 
     /// Says how certain it is that audit writes hold these members up. `None` if nothing hints at it.
     fn audit_cause(&self, awaited: &[&Member]) -> Option<&'static str> {
+        if !awaited.iter().any(|member| self.has_slow_audit_writes(member)) {
+            return None;
+        }
+
         let age = self.age(self.last_step()?);
         let pending_writes =
             |member: &Member| self.vitals(member).and_then(Vitals::pending_audit_writes);

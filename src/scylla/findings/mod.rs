@@ -114,6 +114,7 @@ pub(crate) fn of_next_release(view: &View<'_>) -> Vec<Finding> {
     let cluster = Cluster { view, stuck_after: STUCK_AFTER };
 
     let mut findings = cluster.refused_upgrades();
+    findings.extend(cluster.settings_for_2027());
     cluster.add_hosts(&mut findings);
     findings
 }

@@ -6,8 +6,9 @@ use crate::{
     scylla::{
         cluster::{view::View, way::Way},
         facts::cluster::ClusterFacts,
-        release::{Behavior, Release, Rule},
+        release::{Behavior, Release, Rule, catalog},
     },
+    text::listed,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -75,13 +76,13 @@ fn unknown_or_untested(version: Version<'_>) -> Option<Finding> {
         );
         return Some(Finding::doubt(Code::UnknownRelease, message));
     };
-    if release < Behavior::Untested.since() {
+    if !release.is_newer_than_catalog() {
         return None;
     }
 
     let message = format!(
-        "Release {name} is newer than this check, and untested. Only the rules of group 0 were \
-         applied. Read the upgrade guide of that release."
+        "{} group0 assumes that both behave alike. Install a newer group0 if there is one.",
+        catalog::age(release)
     );
     Some(Finding::new(Code::UntestedRelease, message))
 }
@@ -101,7 +102,7 @@ impl Cluster<'_> {
             findings.push(self.mixed_releases(&nodes_by_version));
         }
         findings.extend(nodes_by_version.into_keys().filter_map(unknown_or_untested));
-        findings.extend(self.without_recovery());
+        findings.extend(self.without_recovery().or_else(|| self.strong_keyspaces()));
         findings
     }
 
@@ -142,6 +143,21 @@ impl Cluster<'_> {
         };
 
         Some(Finding::new(Code::NoRecovery, message).remedy(remedy))
+    }
+
+    fn strong_keyspaces(&self) -> Option<Finding> {
+        let keyspaces = &self.cluster_facts.activity.as_ref()?.strongly_consistent;
+        if keyspaces.is_empty() || self.reference.is_newer_than_catalog() {
+            return None;
+        }
+
+        let message = format!(
+            "These keyspaces are strongly consistent: {}. On this release, group 0 cannot be \
+             recovered beside them, so after the loss of the majority, the data returns only in a \
+             new cluster.",
+            listed(&Vec::from_iter(keyspaces))
+        );
+        Some(Finding::new(Code::NoRecovery, message).remedy("Keep backups."))
     }
 
     /// Returns the findings about the parts of the metadata that the rule demands on Raft.

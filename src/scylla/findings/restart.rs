@@ -6,7 +6,11 @@ use super::{
 };
 use crate::{
     plan::finding::Code,
-    scylla::{cluster::start::Violation, facts::cluster::UnusableFile},
+    scylla::{
+        cluster::start::{Violation, security},
+        facts::cluster::UnusableFile,
+        release::{rules::StartCondition, version_upgrade::LAST_LONG_TERM},
+    },
 };
 use std::collections::BTreeMap;
 
@@ -78,6 +82,34 @@ impl Cluster<'_> {
             findings.push(finding.remedy(self.remedy(&violation)).graded(Grade::Suspected));
         }
         findings
+    }
+
+    /// Returns notes about the settings that must change before the next long-term release, for the nodes that can be
+    /// upgraded to it.
+    pub(super) fn settings_for_2027(&self) -> Vec<Finding> {
+        let mut by_message = BTreeMap::<_, Vec<_>>::new();
+
+        for (name, start) in self.starts() {
+            let is_strict = StartCondition::SecuritySetting.releases().contains(start.release);
+            if start.running.series() < LAST_LONG_TERM || is_strict {
+                continue;
+            }
+
+            let refusals = security::unusable(&start.options).into_iter().map(|violation| {
+                format!(
+                    "2027.1 will refuse to start, because {}. {}",
+                    violation.cause, violation.remedy
+                )
+            });
+            for message in refusals.chain(security::tls_warnings(&start.options)) {
+                by_message.entry(message).or_default().push(name.clone());
+            }
+        }
+
+        let messages = by_message.into_iter().take(VIOLATIONS_MAX);
+        messages
+            .map(|(message, nodes)| Finding::of_nodes(Code::SettingFor2027, nodes, message))
+            .collect()
     }
 
     fn remedy(&self, violation: &Violation) -> String {

@@ -114,7 +114,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::NoRecovery                                  => (Risk,    Health,           No,      No,      No,      Some(R::Tablets)),
         C::TabletsMoving | C::NonVoters | C::NoRestApi => (Note,    Health,           No,      No,      No,      None),
         C::UntestedRelease | C::UnusedAddress          => (Note,    Both,             No,      No,      No,      None),
-        C::StalePeer                                   => (Note,    Check,            No,      No,      No,      None),
+        C::StalePeer | C::SettingFor2027               => (Note,    Check,            No,      No,      No,      None),
     };
     Policy { severity, shown, stop, removal, upgrade, recovery }
 }

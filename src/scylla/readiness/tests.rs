@@ -144,7 +144,7 @@ fn the_quorum_counts_voters_that_are_up() {
 #[test]
 fn the_report_has_a_row_for_each_node_and_the_next_command() {
     let report = |nodes: &[Node]| CheckReport::new(nodes, judge(nodes), 10000, &Shell::Machine);
-    expect![["
+    expect![[r#"
         cluster peer
 
         NODE        RELEASE  SCHEMA  TOPOLOGY  AUTH     VIEWS  UP
@@ -158,7 +158,7 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         - all nodes: The topology is not on Raft yet. Upgrade it with `group0-operator upgrade` or a
           Group0Upgrade.
 
-        The upgrade path to 2026.2:
+        The upgrade path to 2026.4:
         1. To 6.1. The topology is upgraded to Raft before the install. The upgrade to Raft is known to
            be faulty on this release. If you use CDC, a node can miss the new CDC generation. No patch
            release fixes it; on servers, --postpone-move postpones the upgrade to Raft until a later
@@ -169,7 +169,7 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         3. To 2025.1. The licence changes: 6.2 is the last release under the AGPL. Read the new licence
            before you install.
         4. To 2026.1. Its packages have the new signing key C503C686B007F39E.
-        5. To 2026.2.
+        5. To 2026.4.
 
         Next, let group0 do what is left. It shows its plan, and asks first:
 
@@ -186,7 +186,7 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
 
         Afterwards, run this check again. Do not add, replace or remove nodes until one minute after the
         last node has upgraded its topology to Raft.
-    "]]
+    "#]]
     .assert_eq(&report(&recorded("a-legacy-healthy")).text(WIDTH));
     expect![["
         cluster peer

@@ -19,7 +19,6 @@ use crate::{
         },
         findings::storage,
     },
-    text::listed,
 };
 use std::collections::BTreeMap;
 use uuid::Uuid;
@@ -36,7 +35,7 @@ struct Process<'a> {
 }
 
 impl SafetyChecks<'_> {
-    fn is_untouched(&self) -> bool {
+    pub(super) fn is_untouched(&self) -> bool {
         self.survivors.iter().all(|node| node.reached == RecoveryStage::Nothing)
     }
 
@@ -163,38 +162,6 @@ impl SafetyChecks<'_> {
 
         (!nodes.is_empty())
             .then(|| RecoveryReason::new(RefusalCode::SurvivorUnstable, nodes, message))
-    }
-
-    /// Refuses the first write during a migration to tablets. ScyllaDB rebuilds no tablet of such a keyspace,
-    /// but a replacement and a removal wait for that.
-    pub(super) fn migrating(&self, has_majority: bool) -> Option<RecoveryReason> {
-        let activity = View::of(self.situation.cluster_facts)?.migration()?;
-        if !has_majority && !self.is_untouched() {
-            return None;
-        }
-
-        let cause = format!(
-            "A migration from vnodes to tablets is under way in {}, so the replacement or removal of \
-             a node would never end.",
-            listed(&Vec::from_iter(&activity.migrating))
-        );
-
-        // Only a node itself can take its mark back.
-        if has_majority && activity.marked_for_migration.is_disjoint(&self.situation.lost) {
-            let message = format!(
-                "{cause} First roll it back: run `nodetool migrate-to-tablets downgrade` on each \
-                 marked node and restart it, one at a time. Then run `nodetool migrate-to-tablets \
-                 finalize KEYSPACE`."
-            );
-            return Some(RecoveryReason::new(RefusalCode::MigratingToTablets, Vec::new(), message));
-        }
-
-        let message = format!(
-            "{cause} That migration cannot end without the lost nodes. Bring them back if you can, \
-             or ask ScyllaDB's support. Otherwise {NEW_CLUSTER}"
-        );
-        let refusal = RecoveryReason::new(RefusalCode::MigratingToTablets, Vec::new(), message);
-        Some(refusal.leading_to(NextStep::NewCluster))
     }
 
     /// Refuses the first write if a survivor would not return from its restart.

@@ -8,10 +8,14 @@ use super::{
     survivors::{self, RecoveryStage, Survivor},
 };
 use crate::{
-    scylla::facts::{
-        cluster::ClusterFacts,
-        node::Migration,
-        placement::{AUTH, CDC_FIX, CDC_LOG, Placement, Range, keyspace_of, percent},
+    scylla::{
+        cluster::{upgrade_path::usual_end, view::View},
+        facts::{
+            cluster::ClusterFacts,
+            node::Migration,
+            placement::{AUTH, CDC_FIX, CDC_LOG, Placement, Range, keyspace_of, percent},
+        },
+        release::{Release, catalog},
     },
     text::{
         counted, listed,
@@ -36,7 +40,7 @@ pub(crate) fn of(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Secti
     }
 
     let tag = safety_snapshot::orders(plan).find(|(order, _)| !order.done).map(|(_, tag)| tag);
-    let mut items = Vec::new();
+    let mut items = Vec::from_iter(of_newer_release(&survivors));
 
     let newest = leader::choose(&survivors).or(survivors.first());
     if let Some(newest) = newest
@@ -51,15 +55,17 @@ pub(crate) fn of(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Secti
         items.extend(of_own_keyspaces(&ranges, newest));
         if tag.is_some() && !placement.in_object_storage.is_empty() {
             items.push(format!(
-                "The snapshot leaves out {}, because ScyllaDB takes none of a keyspace in object \
-                 storage. Only your own backup has the rows that this plan drops there.",
-                listed(&Vec::from_iter(&placement.in_object_storage))
+                "The snapshot leaves out {}, because ScyllaDB up to {} takes none of a keyspace in \
+                 object storage. Only your own backup has the rows that this plan drops there.",
+                listed(&Vec::from_iter(&placement.in_object_storage)),
+                usual_end()
             ));
         }
     }
     if plan.led.is_some() && !plan.keeps_group() {
         items.extend(of_requests(cluster_facts));
     }
+    items.extend(of_migration(cluster_facts, plan));
     items.extend(of_arbiters(plan, newest));
     if situation.supervisor.keeps_places && situation.options.is_carried_out {
         items.extend(of_unknown_pods(plan, &survivors));
@@ -73,6 +79,42 @@ pub(crate) fn of(situation: &Situation<'_>, plan: &RecoveryPlan) -> Option<Secti
     }));
 
     (!items.is_empty()).then(|| Section::new("Also note:", items.into_iter().map(Entry::Item)))
+}
+
+fn of_newer_release(survivors: &[Survivor<'_>]) -> Option<String> {
+    let newest =
+        survivors.iter().filter_map(|node| node.facts.version.parse::<Release>().ok()).max()?;
+
+    newest.is_newer_than_catalog().then(|| {
+        format!("{} Compare this plan with the manual of your release.", catalog::age(newest))
+    })
+}
+
+/// Names what ScyllaDB's manual demands of a replacement during a migration to tablets.
+fn of_migration(cluster_facts: &ClusterFacts, plan: &RecoveryPlan) -> Vec<String> {
+    let Some(activity) = View::of(cluster_facts).and_then(|view| view.migration()) else {
+        return Vec::new();
+    };
+
+    let mut lines = Vec::new();
+    for (host, node) in &plan.lost {
+        let shards = match activity.shards.get(host) {
+            Some(count) => format!("the same number of shards, which is {count}"),
+            None => "the same number of shards".into(),
+        };
+        lines.push(format!(
+            "Because of the migration to tablets, the new node for {node} needs {shards}. It starts \
+             with vnodes, so mark it with `nodetool migrate-to-tablets upgrade` and restart it \
+             before you finalize the migration."
+        ));
+    }
+
+    lines.push(format!(
+        "The snapshot and the repair leave out {}, because ScyllaDB allows neither during a \
+         migration. Repair these keyspaces once the migration has ended.",
+        listed(&Vec::from_iter(&activity.migrating))
+    ));
+    lines
 }
 
 fn of_tables(

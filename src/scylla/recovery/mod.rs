@@ -41,6 +41,7 @@ pub(crate) mod text;
 pub(crate) mod safety_snapshot;
 #[cfg(test)]
 mod tests;
+mod untested;
 pub(crate) mod version_upgrade;
 
 pub use plan::{Procedure, RecoveryPlan};

@@ -54,14 +54,14 @@ impl SafetyChecks<'_> {
             return refusal.map_or(Ok(Procedure::RecoveryLeader), Err);
         }
 
-        if !on_raft.is_empty() && release >= Behavior::RecoveryLeader.since() && !has_begun {
+        if !on_raft.is_empty() && Behavior::RecoveryLeader.holds(release) && !has_begun {
             return self.leader_can_be_chosen().map_or(Ok(Procedure::RecoveryLeader), Err);
         }
         if let Some(refusal) = self.two_series() {
             return Err(refusal);
         }
 
-        if release >= Behavior::StartConditions.since() {
+        if Behavior::StartConditions.holds(release) {
             let message = "This release recovers only a cluster whose schema and topology are on \
                            Raft, but these survivors lack a marker of that. Do not restart them, \
                            and ask ScyllaDB's support.";
@@ -118,9 +118,8 @@ impl SafetyChecks<'_> {
                 && node.reached <= RecoveryStage::InRecovery
                 && self.situation.lost.iter().all(|host| self.members.contains_key(host))
         };
-        let is_wrong = release >= Behavior::StartConditions.since()
-            || (release >= Behavior::RecoveryLeader.since()
-                && self.survivors.iter().all(is_intact));
+        let is_wrong = Behavior::StartConditions.holds(release)
+            || (Behavior::RecoveryLeader.holds(release) && self.survivors.iter().all(is_intact));
 
         let restart = if self.survivors.iter().any(|node| node.reached == RecoveryStage::InRecovery)
         {

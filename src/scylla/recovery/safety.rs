@@ -76,7 +76,7 @@ pub(super) fn procedure(
     refusals.extend(situation.obstacles.iter().cloned());
     if procedure.is_ok() {
         refusals.extend(judge.without_return());
-        refusals.extend(judge.migrating(false));
+        refusals.extend(judge.against_new_group());
     }
 
     // The checks above have the more exact advice, but none sees a survivor that would not start.
@@ -119,7 +119,7 @@ pub(super) fn of_minority(
     refusals.extend(judge.running());
     refusals.extend(judge.unwitnessed());
     refusals.extend(judge.leaderless());
-    refusals.extend(judge.migrating(true));
+    refusals.extend(judge.against_replacement());
     match judge.changing() {
         Some(refusal) => refusals.push(refusal),
         None => refusals.extend(judge.survivors_in_order(false)),

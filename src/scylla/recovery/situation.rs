@@ -84,6 +84,8 @@ pub(crate) struct RecoveryOptions {
     /// Whether another tool does the final repair.
     pub skips_repair: bool,
     pub skips_snapshots: bool,
+    /// Whether the user accepts features with which no recovery has been tested.
+    pub allows_untested_features: bool,
     /// Whether lost hosts get a plan although group 0 has its majority.
     pub replaces_minority: bool,
 }

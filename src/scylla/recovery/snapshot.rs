@@ -101,7 +101,9 @@ fn saved_rows(nodes: &[String], commands: &Commands) -> Vec<Section> {
     let folder = shell_word(&format!("{FOLDER}-of-{}", nodes.join("-")));
     let saving = commands.snapshot(&format!("save {folder} {}", only(nodes)), nodes);
     let halting = Entry::item(
-        "In a pod, `pkill -STOP -x scylla` halts a server that Kubernetes would start again.",
+        "In a pod, `pkill -STOP -x scylla` halts a server that Kubernetes would start again. If \
+         the server is the first process of its container, as in the images from 2027.1 on, send that \
+         signal to its process from the Kubernetes node.",
     );
 
     vec![

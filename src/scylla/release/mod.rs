@@ -2,17 +2,25 @@
 //! certain parts of its metadata must have moved to Raft.
 //!
 //! Nodes of release 2026.2 and later refuse to start in a cluster that has not finished this move.
-//! 2026.1 is the last release that can finish it. [`Behavior`] is the table of all other differences
-//! between releases.
+//! 2026.1 is the last release that can finish it.
+//!
+//! All other differences between releases come from two files. The [`catalog`] has the facts that
+//! `make knowledge` extracts from ScyllaDB's source, and [`rules`] has those that a person has read there.
 
-pub(crate) mod ignored_keys;
+pub(crate) mod catalog;
+pub(crate) mod rules;
+mod spans;
 pub(crate) mod version_upgrade;
 pub(crate) mod warnings;
 
+use serde::Deserialize;
 use std::{fmt, str::FromStr};
 
+pub(crate) use rules::Behavior;
+
 /// A version without its build: `6.0.4` for `6.0.4-0.20240919.abc`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[serde(try_from = "String")]
 pub struct Release {
     pub(crate) major: u32,
     pub(crate) minor: u32,
@@ -34,63 +42,6 @@ pub enum Rule {
     },
     /// Nodes of this release start only in a cluster that has finished the move.
     Finished,
-}
-
-/// Something that only some releases do. Each comment names its evidence in ScyllaDB's source. The
-/// releases 2024.x have no public source, and get the more careful answer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Behavior {
-    /// With the topology on Raft, reading `system.cluster_status` is an internal error while gossip
-    /// knows a host that the topology does not (`db/virtual_tables.cc`, `get_node_state`).
-    ClusterStatusCanAbort,
-    /// `DESCRIBE SCHEMA WITH INTERNALS` has the roles, grants and service levels, and `CREATE ROLE`
-    /// takes a `HASHED PASSWORD` (`cql3/Cql.g`).
-    DescribesRoles,
-    /// Only a superuser may write to the keyspace `system` (`service/client_state.cc`).
-    SuperuserWrites,
-    /// `nodetool repair` skips tablets, and `nodetool cluster repair` exists for them
-    /// (`tools/scylla-nodetool.cc`).
-    ClusterRepair,
-    /// The setting `recovery_leader` recovers a cluster whose topology is on Raft (`db/config.cc`).
-    RecoveryLeader,
-    /// The official image runs the server as the user `scylla`, not as root (commit 781dec5852).
-    UnprivilegedImage,
-    /// The setting `recovery_leader` has the type UUID, so the nil UUID clears it, not an empty text (`db/config.hh`).
-    RecoveryLeaderIsUuid,
-    /// `POST /storage_service/exclude_node` exists (`api/storage_service.cc`).
-    ExcludeNode,
-    /// A start stores `group0_schema_version` if it is missing (`service/migration_manager.cc`).
-    StoresSchemaVersion,
-    /// A node starts only if everything is on Raft, and never with the state `recovery` (`main.cc`,
-    /// and `get_group0_schema_version` in `db/schema_tables.cc`).
-    StartConditions,
-    /// `nodetool migrate-to-tablets` exists (`service/storage_service.cc`).
-    MigrationToTablets,
-    /// The release is newer than every release whose source was read.
-    Untested,
-}
-
-impl Behavior {
-    /// The first release with this behavior. All later ones have it.
-    pub(crate) const fn since(self) -> Release {
-        match self {
-            Self::ClusterStatusCanAbort => Release::new(2024, 2, 0),
-            Self::DescribesRoles => Release::new(2025, 1, 0),
-            Self::SuperuserWrites => Release::new(2025, 1, 1),
-            Self::ClusterRepair => Release::new(2025, 1, 2),
-            Self::RecoveryLeader | Self::UnprivilegedImage => Release::new(2025, 2, 0),
-            Self::RecoveryLeaderIsUuid => Release::new(2025, 2, 2),
-            Self::ExcludeNode => Release::new(2026, 1, 0),
-            Self::StoresSchemaVersion => Release::new(2026, 1, 4),
-            Self::StartConditions | Self::MigrationToTablets => Release::new(2026, 2, 0),
-            Self::Untested => Release::new(2026, 4, 0),
-        }
-    }
-
-    /// Whether the server with this version has the behavior. `None` if the version is no release.
-    pub(crate) fn of(self, version: &str) -> Option<bool> {
-        version.parse::<Release>().ok().map(|release| release >= self.since())
-    }
 }
 
 impl Release {
@@ -119,25 +70,24 @@ impl Release {
         matches!(self.rule(), Some(Rule::Move { topology: true, .. }))
     }
 
-    /// Whether the build status of views follows the topology to Raft (`service/topology_coordinator.cc`).
-    /// The releases 2023.x and 2024.x descend from releases before 6.2.
-    pub(crate) const fn moves_views(self) -> bool {
-        matches!(self.series(), (6, 2) | (2025.., _))
+    /// Whether the build status of views follows the topology to Raft.
+    pub(crate) fn moves_views(self) -> bool {
+        Behavior::MovesViews.holds(self)
     }
 
-    /// Whether a node can join without tokens, once the topology is on Raft. Before 6.2, `join_ring` is
-    /// unused (`db/config.cc`).
-    pub(crate) const fn has_arbiters(self) -> bool {
-        matches!(self.series(), (6, 2) | (2025.., _))
+    /// Whether a node can join without tokens, once the topology is on Raft.
+    pub(crate) fn has_arbiters(self) -> bool {
+        Behavior::Arbiters.holds(self)
     }
 
-    /// Whether a load of several SSTables into a table with tablets can skip some of them
-    /// (`sstables_loader.cc`, before commit dedc8bdf71).
-    pub(crate) const fn skips_sstables(self) -> bool {
-        matches!(
-            (self.major, self.minor, self.patch),
-            (..2025, ..) | (2025, 1, ..11) | (2025, 2 | 3, ..5)
-        )
+    /// Whether a load of several SSTables into a table with tablets can skip some of them.
+    pub(crate) fn skips_sstables(self) -> bool {
+        Behavior::SkipsSstables.holds(self)
+    }
+
+    /// Whether its series is later than every series whose source was read.
+    pub(crate) fn is_newer_than_catalog(self) -> bool {
+        self.series() > catalog::newest().series()
     }
 
     /// Whether one of ScyllaDB's recovery procedures is known to apply to this release.
@@ -145,13 +95,12 @@ impl Release {
         self.rule().is_some() && !self.is_group0_node()
     }
 
-    /// Returns the default of `consistent_cluster_management`, if this release obeys that key (`db/config.cc`).
-    pub(crate) const fn raft_by_default(self) -> Option<bool> {
-        match self.series() {
-            (5, 2) | (2023, 1) => Some(false),
-            (5, 4) | (2024, 1) => Some(true),
-            _ => None,
+    /// Returns the default of `consistent_cluster_management`, if this release obeys that key.
+    pub(crate) fn raft_by_default(self) -> Option<bool> {
+        if Behavior::RaftOffByDefault.holds(self) {
+            return Some(false);
         }
+        Behavior::RaftOnByDefault.holds(self).then_some(true)
     }
 
     /// Whether this is a release of `group0-node`. No ScyllaDB with `system.versions` has its number.
@@ -181,7 +130,7 @@ impl Release {
             (6, 2) => during("Ready for 2026.1, by way of 2025.1. Check again on 2026.1."),
             (2025, 1..=4) => during("Ready for 2026.1. Check again there."),
             (2026, 1) => {
-                Some(Rule::Move { topology: true, views: true, verdict: "Ready for 2026.2." })
+                Some(Rule::Move { topology: true, views: true, verdict: "Ready for 2026.4." })
             }
             (2026, 2..) | (2027..2100, _) => Some(Rule::Finished),
             _ => None,
@@ -202,6 +151,14 @@ impl FromStr for Release {
             patch: part().transpose()?.unwrap_or_default(),
         };
         if part().is_some() { Err(()) } else { Ok(release) }
+    }
+}
+
+impl TryFrom<String> for Release {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        text.parse().map_err(|()| format!("{text} is not a release"))
     }
 }
 

@@ -1,16 +1,13 @@
 //! The changes of release that ScyllaDB's guides allow: `docs/upgrade` in its sources.
 
-use super::{Behavior, Release, warnings};
+use super::{Behavior, Release, catalog, warnings};
 use std::{fmt, ops::Range, str::FromStr};
 
-use crate::stored::request::Target;
+use crate::{stored::request::Target, text::listed};
 
 type Series = (u32, u32);
 
-const LAST_LONG_TERM: Series = (2026, 1);
-
-/// The first releases of two series with the feature `FETCH_COLUMN_MAPPINGS_ON_TABLET_MIGRATION`.
-const COLUMN_MAPPINGS: (Release, Release) = (Release::new(2026, 1, 10), Release::new(2026, 2, 3));
+pub(crate) const LAST_LONG_TERM: Series = (2026, 1);
 
 const OPEN: &str = "scylla";
 const ENTERPRISE: &str = "scylla-enterprise";
@@ -21,14 +18,15 @@ struct Row {
     product: &'static str,
     /// The key that signs that repository, by `docs/getting-started` and the cloud images. Empty if unknown.
     key: &'static str,
-    /// The minor versions of scylla-operator 1.13 to 1.21 whose support matrix has this series.
+    /// The minor versions of scylla-operator 1.13 to 1.24 whose support matrix has this series. The matrix of 1.24 lacks
+    /// 2026.4, which is the default release of that version.
     operators: Range<u8>,
     /// The newest comes last. From 2025.4 on, minor releases may be skipped.
     next: &'static [Series],
 }
 
 #[rustfmt::skip]
-static TABLE: [Row; 18] = [
+static TABLE: [Row; 19] = [
     Row { series: (4, 6),    product: OPEN,       key: "",                 operators: 0..0,   next: &[(5, 0)] },
     Row { series: (5, 0),    product: OPEN,       key: "",                 operators: 0..0,   next: &[(5, 1)] },
     Row { series: (5, 1),    product: OPEN,       key: "",                 operators: 0..0,   next: &[(5, 2)] },
@@ -40,13 +38,14 @@ static TABLE: [Row; 18] = [
     Row { series: (2023, 1), product: ENTERPRISE, key: "",                 operators: 13..18, next: &[(2024, 1)] },
     Row { series: (2024, 1), product: ENTERPRISE, key: "D0A112E067426AB2", operators: 13..21, next: &[(2024, 2), (2025, 1)] },
     Row { series: (2024, 2), product: ENTERPRISE, key: "A43E06657BAC99E3", operators: 15..19, next: &[(2025, 1)] },
-    Row { series: (2025, 1), product: OPEN,       key: "A43E06657BAC99E3", operators: 16..22, next: &[(2025, 2), (2025, 4), (2026, 1)] },
+    Row { series: (2025, 1), product: OPEN,       key: "A43E06657BAC99E3", operators: 16..25, next: &[(2025, 2), (2025, 4), (2026, 1)] },
     Row { series: (2025, 2), product: OPEN,       key: "A43E06657BAC99E3", operators: 19..20, next: &[(2025, 3), (2025, 4), (2026, 1)] },
     Row { series: (2025, 3), product: OPEN,       key: "A43E06657BAC99E3", operators: 19..22, next: &[(2025, 4), (2026, 1)] },
     Row { series: (2025, 4), product: OPEN,       key: "A43E06657BAC99E3", operators: 20..22, next: &[(2026, 1)] },
-    Row { series: (2026, 1), product: OPEN,       key: "C503C686B007F39E", operators: 21..22, next: &[(2026, 2), (2026, 3)] },
-    Row { series: (2026, 2), product: OPEN,       key: "C503C686B007F39E", operators: 0..0,   next: &[(2026, 3)] },
-    Row { series: (2026, 3), product: OPEN,       key: "C503C686B007F39E", operators: 0..0,   next: &[] },
+    Row { series: (2026, 1), product: OPEN,       key: "C503C686B007F39E", operators: 21..25, next: &[(2026, 2), (2026, 3), (2026, 4)] },
+    Row { series: (2026, 2), product: OPEN,       key: "C503C686B007F39E", operators: 22..25, next: &[(2026, 3), (2026, 4)] },
+    Row { series: (2026, 3), product: OPEN,       key: "C503C686B007F39E", operators: 22..25, next: &[(2026, 4)] },
+    Row { series: (2026, 4), product: OPEN,       key: "C503C686B007F39E", operators: 24..25, next: &[] },
 ];
 
 fn row(series: Series) -> Option<&'static Row> {
@@ -67,7 +66,7 @@ pub(crate) fn operators(from: Series, to: Series) -> String {
     let of = |series| row(series).map_or_default(|row| row.operators.clone());
     let both: Vec<_> = of(from).filter(|minor| of(to).contains(minor)).collect();
     match both[..] {
-        [] => "No scylla-operator from 1.13 to 1.21 supports both releases.".into(),
+        [] => "No scylla-operator from 1.13 to 1.24 supports both releases.".into(),
         [only] => format!("If you use scylla-operator, it must be 1.{only}."),
         [first, .., last] => {
             format!("If you use scylla-operator, it must be 1.{first} to 1.{last}.")
@@ -91,12 +90,12 @@ impl Target {
 
     /// Whether its nodes start in a cluster whose topology is on gossip.
     pub fn starts_on_gossip(self) -> bool {
-        self.release() < Behavior::StartConditions.since()
+        !Behavior::StartConditions.holds(self.release())
     }
 
-    /// Whether its packages need x86-64-v3: commit cbe8682149.
+    /// Whether its packages need x86-64-v3.
     pub fn needs_newer_processor(self) -> bool {
-        self.series >= (2026, 3)
+        Behavior::NeedsNewerProcessor.holds(self.release())
     }
 
     /// Whether the guide's rollback to this release restores the system tables from a snapshot.
@@ -109,7 +108,7 @@ impl Target {
     fn is_beyond_table(self, from: Release) -> bool {
         from.series() >= LAST_LONG_TERM
             && self.series > from.series()
-            && TABLE.iter().all(|row| row.series < self.series)
+            && self.release().is_newer_than_catalog()
     }
 
     /// Says why a consent is needed, if nothing but the age of this program speaks against the upgrade.
@@ -120,8 +119,28 @@ impl Target {
         })
     }
 
-    fn lacks_column_mappings(self) -> bool {
-        self.series == COLUMN_MAPPINGS.1.series() && self.release() < COLUMN_MAPPINGS.1
+    /// Finds the features that a cluster enables on release `from`, and that this later release lacks. A patch release
+    /// can add a feature, so the early patch releases of the next series may not have it.
+    fn missing_features(self, from: Release) -> Option<MissingPath> {
+        let to = self.release();
+        let features = catalog::lost_features(from, to);
+        if to <= from || features.is_empty() {
+            return None;
+        }
+
+        let later_patches = (to.patch..).map(|patch| Release { patch, ..to });
+        let mut known_patches = later_patches.take_while(|release| catalog::has(*release));
+        let releases =
+            match known_patches.find(|patch| catalog::lost_features(from, *patch).is_empty()) {
+                Some(patch) => format!("{patch}, or a later patch release"),
+                None => "a later feature release".into(),
+            };
+
+        let text = format!(
+            "{self} lacks {}, which a cluster enables on {from}, so its nodes would not start.",
+            listed(&features)
+        );
+        Some(MissingPath { text, releases: Some(releases) })
     }
 
     /// Says why a node of this older release must not get the target.
@@ -133,13 +152,9 @@ impl Target {
 
         let (text, releases) = if let Some((warning, patch)) = needed_patch {
             (warning.to_string(), Some(format!("{patch}, or a later patch release")))
-        } else if from >= COLUMN_MAPPINGS.0 && series < self.series && self.lacks_column_mappings()
-        {
-            let text = format!("{self} lacks a feature of {from}, so its nodes would not start.");
-            (text, Some(format!("{}, or a later patch release", COLUMN_MAPPINGS.1)))
         } else if is_allowed {
-            return None;
-        } else if to >= Behavior::Untested.since() || successors(series).is_empty() {
+            return self.missing_features(from);
+        } else if to.is_newer_than_catalog() || successors(series).is_empty() {
             (format!("This program does not know the upgrade path from {from} to {self}."), None)
         } else {
             let next: Vec<_> = successors(series)
@@ -187,7 +202,7 @@ impl FromStr for Target {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let Release { major, minor, patch } =
-            text.parse().map_err(|()| "give a release such as 2026.2 or 2026.2.5")?;
+            text.parse().map_err(|()| "give a release such as 2026.4 or 2026.4.2")?;
         Ok(Self { series: (major, minor), patch: (text.matches('.').count() > 1).then_some(patch) })
     }
 }
@@ -212,6 +227,11 @@ fn only_the_jumps_of_the_guides_are_allowed() {
         ("5.4.9", "2024.1"),
         ("2025.1.14", "2026.1"),
         ("2026.2.5", "2026.2"),
+        ("2026.1.15", "2026.2.5"),
+        ("2026.1.18", "2026.2.11"),
+        ("2026.1.18", "2026.4"),
+        ("2026.2.12", "2026.4.0"),
+        ("2026.3.8", "2026.4.2"),
         ("2027.1.0", "2027.1.1"),
     ] {
         assert_eq!(refusal(from, to), None);
@@ -222,6 +242,10 @@ fn only_the_jumps_of_the_guides_are_allowed() {
         ("6.0.4", "6.2", "--to 6.1 or 2024.2."),
         ("2026.1.4", "2026.3", "--to 2026.1.5,"),
         ("2026.1.10", "2026.2.2", "--to 2026.2.3,"),
+        ("2026.1.18", "2026.2.2", "--to 2026.2.11,"),
+        ("2026.1.18", "2026.2.5", "lacks TABLET_REBUILD_INCREMENTAL_REPAIR,"),
+        ("2026.1.99", "2026.3.4", "--to 2026.3.5,"),
+        ("2026.2.12", "2026.3.4", "--to 2026.3.5,"),
         ("2026.1.11", "2026.1.3", "older"),
         ("2026.2.5", "2026.1", "older"),
         ("2026.2.5", "2027.1", "does not know"),
@@ -245,4 +269,15 @@ fn a_consent_passes_only_a_series_that_is_newer_than_the_table() {
     ] {
         assert!(!needs_consent(from, to), "{from} to {to}");
     }
+}
+
+#[test]
+fn the_table_and_the_suggested_path_end_with_the_newest_series_of_the_catalog() {
+    use super::Rule;
+
+    let (year, number) = catalog::newest().series();
+    assert_eq!(TABLE.last().unwrap().series, (year, number));
+
+    let Some(Rule::Move { verdict, .. }) = Release::new(2026, 1, 0).rule() else { panic!() };
+    assert_eq!(verdict, format!("Ready for {year}.{number}."));
 }

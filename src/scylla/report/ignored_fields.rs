@@ -34,6 +34,7 @@ pub(crate) fn without_effect(spec: &Group0UpgradeSpec, has_rollouts: bool) -> Ve
                 replace_minority: _,
                 add_nodes: _,
                 allow_newer_release: _,
+                allow_untested_features: _,
                 despite_dry_run: _,
                 to_release: _,
             },

@@ -74,6 +74,10 @@ impl StopCheck<'_> {
     fn missing_facts(&self, hosts: &BTreeSet<Uuid>) -> Verdict {
         let view = self.view;
         let mut verdict = doubts(self.findings);
+        for finding in self.findings.iter().filter(|finding| finding.code == Code::UntestedRelease)
+        {
+            verdict.warn(WarningCode::Release, finding.message.clone());
+        }
 
         let without_view = view.those(|member| {
             member.answers() && !member.is_witness && !hosts.contains(&member.host_id)

@@ -93,7 +93,7 @@ impl StopCheck<'_> {
             let ranges = outage.ranges(layout, &ranges);
 
             for level in Consistency::ALL {
-                let needing = self.keyspaces_needing(level, layout, &keyspaces);
+                let needing = self.keyspaces_needing(level, layout, &keyspaces, placement);
                 if needing.is_empty() {
                     continue;
                 }
@@ -196,10 +196,15 @@ impl StopCheck<'_> {
         level: Consistency,
         layout: &'p Layout,
         counted: &BTreeSet<&str>,
+        placement: &Placement,
     ) -> Vec<&'p str> {
         let needs_level = |keyspace: &&str| {
             let levels = if *keyspace == AUTH { &LOGIN_LEVELS } else { self.levels };
-            counted.contains(keyspace) && levels.contains(&level)
+
+            // The Raft group of a strongly consistent tablet needs its majority, whatever level the clients use.
+            let needs_majority =
+                level == Consistency::Quorum && placement.strongly_consistent.contains(*keyspace);
+            counted.contains(keyspace) && (levels.contains(&level) || needs_majority)
         };
 
         layout.keyspaces.iter().map(String::as_str).filter(needs_level).collect()

@@ -122,6 +122,8 @@ pub(crate) enum WarningCode {
     Allowed,
     /// The `scylla.yaml` with which a pod would start.
     Configuration,
+    /// A release that is newer than our knowledge.
+    Release,
 }
 
 /// Something that a yes does not cover, because it was left out or could not be read.

@@ -51,6 +51,7 @@ overrides.guard:
 overrides.expiresAt: {needs: [approve], to: "2200-01-01T00:00:00Z", from: *override}
 overrides.reason: {needs: [approve], to: b, from: *override}
 recovery.allowNewerRelease: {needs: [approve], to: true}
+recovery.allowUntestedFeatures: {needs: [approve], to: true}
 recovery.approvedPlanHash: {needs: [approve], to: hash}
 recovery.confirmDead.hostID:
   needs: [approve]

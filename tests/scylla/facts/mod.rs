@@ -1,6 +1,7 @@
 //! Judges facts that release 0.4 has saved on real servers, in states for which its verdict was wrong.
 
 mod absent;
+mod releases;
 mod replacement;
 
 use serde_json::Value;
@@ -16,7 +17,7 @@ fn judged(command: &str, name: &str) -> (i32, String) {
     let nodes = saved["clusters"][0]["survey"]["nodes"].as_array().unwrap();
     let silent = nodes.iter().filter(|node| node["answer"].get("Err").is_some());
     let lost: Vec<_> = silent.map(|node| node["host_id"].as_str().unwrap()).collect();
-    if !lost.is_empty() {
+    if command == "recovery-plan" && !lost.is_empty() {
         line.args(["--lost", &lost.join(",")]);
     }
 

@@ -18,7 +18,7 @@ fn audit_writes_are_named_with_their_end_before_any_barrier_waits() {
 
     assert!(text.contains("AuditWritesPending 198.18.1.1, 198.18.1.2"), "{text}");
     assert!(text.contains("time out by 2027-01-05T18:05:50Z"), "{text}");
-    assert!(text.contains("A stop of 198.18.1.1 has a cost"), "{text}");
+    assert!(!text.contains("systemctl restart"), "{text}");
 }
 
 #[test]

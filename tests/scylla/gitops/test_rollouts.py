@@ -207,3 +207,29 @@ def test_rollout_of_scylla_operator_is_held(box):
     replace("db-0")
     complete(world, ROUTE[-1])
     assert is_admitted("db-0") and len(world.kubelet.starts) == 5
+
+
+def test_unready_pod_passes_the_hold_as_the_plan_says(box):
+    """From 1.37 on, Kubernetes itself replaces an unready pod of a parallel StatefulSet. The readiness gate still holds all others."""
+    gate = "group0.dev/rollout"
+    world = World(box, {"rollout": {"enabled": True}, "pacing": {"bakeSeconds": 3600}})
+    world.add_budget(1)
+
+    def release_of(pod):
+        return box.call("GET", f"pods/{pod}")["spec"]["containers"][0]["image"].partition(":")[2]
+
+    owner = {"apiVersion": "scylla.scylladb.com/v1", "kind": "ScyllaCluster", "name": "db", "uid": "1"}
+    box.call("PATCH", "statefulsets/db", {"metadata": {"ownerReferences": [owner]}})
+    commit(world, gates=[{"conditionType": gate}], strategy="RollingUpdate")
+    box.until("three pods with open gates", lambda: sum(gate in str(pod["status"]) for pod in box.call("GET", "pods")["items"]) == 3)
+    complete(world)
+
+    starts = len(world.kubelet.starts)
+    commit(world, release=ROUTE[-1])
+    world.until("the warning", lambda status: "from Kubernetes 1.37 on" in str(status))
+    assert len(world.kubelet.starts) == starts + 1
+
+    box.call("PATCH", "pods/db-0/status", {"status": {"conditions": [{"type": "Ready", "status": "False"}]}})
+    box.until("the pod that Kubernetes replaces", lambda: len(world.kubelet.starts) == starts + 2)
+    time.sleep(5)
+    assert [release_of(f"db-{ordinal}") for ordinal in range(3)] == [ROUTE[-1], RELEASE, ROUTE[-1]]

@@ -17,7 +17,9 @@ fn check_shows_the_jumps_that_the_cluster_went_on_to_make() {
     for next in 1..RELEASES.len() {
         let (_, report) = scene(RELEASES[next - 1]).serve().report("check", 1, &[]);
         let route: Vec<_> = items(&report["route"]).map(|it| it["to"].as_str().unwrap()).collect();
-        assert_eq!(route, RELEASES[next..].iter().map(|it| series(it)).collect::<Vec<_>>());
+        // The last jump of the recording led to 2026.2, which is out of support.
+        let jumps = RELEASES[next..RELEASES.len() - 1].iter().map(|it| series(it));
+        assert_eq!(route, jumps.chain(["2026.4"]).collect::<Vec<_>>());
         let command = report["routeCommand"].as_str().unwrap();
         assert!(command.contains(&format!("--to {}", route[0])), "{command}");
     }

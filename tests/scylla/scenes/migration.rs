@@ -53,3 +53,27 @@ fn a_recovery_is_refused_with_its_next_step() {
         assert!(text.contains("would never end") && text.contains(next_step), "{text}");
     }
 }
+
+#[test]
+fn from_2026_4_on_a_node_is_replaced_but_a_new_group_needs_consent() {
+    for release in ["2026.4.2", "2027.1.0"] {
+        let replay = all_marked(migrating("2026.2.5/one-dead"))
+            .on_release(NODES, release)
+            .with_superuser()
+            .serve();
+        let text = replay.says(&format!("recover --dry-run --lost {}", replay.lost()));
+
+        assert!(text.starts_with('0') && !text.contains("would never end"), "{text}");
+        assert!(text.contains("number of shards") && text.contains("leave out shop"), "{text}");
+    }
+
+    let replay =
+        migrating("2026.2.5/majority-lost").on_release(NODES, "2026.4.2").with_superuser().serve();
+    let line = format!("recover --dry-run {} --lost {}", super::HOOKS, replay.lost());
+    replay.expect(
+        &line,
+        '2',
+        &["a migration from vnodes to tablets", "untested-features", "!never end"],
+    );
+    replay.expect(&format!("{line} --accept untested-features"), '0', &["number of shards"]);
+}

@@ -16,6 +16,7 @@ mod manual;
 mod migration;
 mod properties;
 mod recover;
+mod releases;
 mod roll;
 mod saved;
 mod scene;
@@ -30,6 +31,8 @@ use serde_json::{Value, json};
 use std::{collections::BTreeSet, env, fs, path::PathBuf};
 
 const ALL: &[u8] = &[1, 2, 3];
+/// Commands that a dry run of `recover` accepts for the steps on the servers.
+const HOOKS: &str = "--configure=true --restart=true --replace=true";
 const HEALTHY: &str = "2026.1.11/healthy-3-a";
 const ON_GOSSIP: &str = "2026.1.11/healthy-gossip-b";
 /// Nothing listens on this port, so only CQL is left.

@@ -12,7 +12,7 @@ fn a_dry_run_has_the_order_or_what_forbids_it() {
     );
     healthy.expect("roll .2 --dry-run --api-port 1", '0', &["Restart 1 node.", "is not known"]);
     healthy.expect("roll .9 --dry-run", '2', &[]);
-    healthy.expect("upgrade --dry-run", '0', &["Ready for 2026.2"]);
+    healthy.expect("upgrade --dry-run", '0', &["Ready for 2026.4"]);
     healthy.expect(
         "upgrade --dry-run --to 2026.2",
         '0',

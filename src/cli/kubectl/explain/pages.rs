@@ -67,6 +67,7 @@ pages! {
     "tasks/replace-node",
     "tasks/recover-lost-majority",
     "contributing/releasing",
+    "contributing/scylladb-releases",
     "contributing/stages",
     "contributing/testing",
     "node/configuration",

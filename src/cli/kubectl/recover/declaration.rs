@@ -4,7 +4,7 @@ use super::{Run, dry_run};
 use crate::{
     cli::{
         kubectl::{change::source, write},
-        options::recover::{NEWER_RELEASE, NO_SNAPSHOT},
+        options::recover::{NEWER_RELEASE, NO_SNAPSHOT, UNTESTED_FEATURES},
     },
     error::Error,
     stored::request::Target,
@@ -18,6 +18,7 @@ impl Run<'_> {
         let undo = json!({"recovery": {
             "replaceLostNodes": spec.replace_lost_nodes,
             "allowNewerRelease": spec.allow_newer_release.then_some(true),
+            "allowUntestedFeatures": spec.allow_untested_features.then_some(true),
             "skipSnapshot": spec.skip_snapshot.then_some(true),
             "toRelease": spec.to_release,
             "addNodes": spec.add_nodes,
@@ -57,6 +58,11 @@ impl Run<'_> {
         }
         if self.arguments.accepts(NEWER_RELEASE) && !self.object.spec.recovery.allow_newer_release {
             self.declare(&json!({"recovery": {"allowNewerRelease": true}})).await?;
+        }
+        if self.arguments.accepts(UNTESTED_FEATURES)
+            && !self.object.spec.recovery.allow_untested_features
+        {
+            self.declare(&json!({"recovery": {"allowUntestedFeatures": true}})).await?;
         }
 
         Ok(())

@@ -206,11 +206,8 @@ impl Transfer {
 
         // Without a login, nobody may read or create roles.
         let has_roles = self.access.login.is_some();
-        let is_wanted = |keyspace: Option<&str>| match keyspace {
-            Some(name) => !remote.contains(name) && !name.starts_with(ALTERNATOR),
-            None => has_roles,
-        };
-        let mut statements = session.describe(is_wanted).await.map_err(failed(route))?;
+        let is_wanted = |name: &str| !remote.contains(name) && !name.starts_with(ALTERNATOR);
+        let mut statements = session.describe(is_wanted, has_roles).await.map_err(failed(route))?;
 
         let needs_superuser =
             |why| format!("{route}: the roles cannot be read: {why}. Log in as a superuser");
@@ -434,5 +431,22 @@ impl Loader {
             table.check_tombstones(listing.taken_at, false)?;
         }
         Ok(Some(table))
+    }
+}
+
+#[test]
+fn each_folder_of_a_former_release_opens_whole() {
+    let releases = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/project/released"));
+    let folders = releases.unwrap().map(|entry| entry.unwrap().path().join("machines/snapshot"));
+    let folders: Vec<_> = folders.filter(|folder| folder.exists()).collect();
+    assert!(!folders.is_empty());
+
+    for folder in folders {
+        let manifest = Manifest::read(&folder).unwrap();
+        manifest.check(&["shop.rows".into(), "ring.rows".into()], true).unwrap();
+
+        let stored: serde_json::Value =
+            serde_json::from_slice(&fs::read(folder.join(MANIFEST)).unwrap()).unwrap();
+        assert_eq!(serde_json::to_value(&manifest).unwrap(), stored, "a field was dropped");
     }
 }

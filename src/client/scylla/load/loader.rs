@@ -24,7 +24,7 @@ use crate::{
             node::Facts,
             placement::WHOLE_CLUSTER,
         },
-        release::Release,
+        release::{Behavior, Release},
     },
     stored::{journal::Failure, table_name::TableName},
     text::{counted, cql_string, listed},
@@ -241,11 +241,10 @@ impl Loader {
             format!("SELECT column_name, kind, position FROM system_schema.columns {only}");
         session.cql.each_row(&statement, &mut note).await.map_err(failed(route))?;
 
-        // From 2026.2 on, the only replica of a table waits for no repair.
         let replicas = self.replicas(keyspace).await?;
         if matches!(tombstone_gc, TombstoneGc::AfterRepair(_))
             && replicas == 1
-            && self.nodes[0].release() >= Some(Release::new(2026, 2, 0))
+            && self.nodes[0].facts.has(Behavior::OnlyReplicaPurgesAtOnce)
         {
             tombstone_gc = TombstoneGc::After(SignedDuration::ZERO);
         }

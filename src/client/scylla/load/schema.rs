@@ -21,16 +21,23 @@ const REPEATED: [&str; 4] = [
 ];
 
 impl Session {
-    /// Returns the statements for the keyspaces that `is_wanted`. From 2025.1 on, it also gets `None`,
-    /// for the roles, grants and service levels.
+    /// Returns the statements for the keyspaces that `is_wanted`, and for the settings of the cluster. From 2025.1 on,
+    /// `with_roles` adds those for the roles, grants and service levels.
     pub(super) async fn describe(
         &mut self,
-        is_wanted: impl Fn(Option<&str>) -> bool,
+        is_wanted: impl Fn(&str) -> bool,
+        with_roles: bool,
     ) -> Result<Vec<String>, CqlFailure> {
         let mut statements = Vec::new();
         let mut note = |[keyspace, _, _, statement]: [Cell<'_>; 4]| {
-            if is_wanted(keyspace.text()) {
-                statements.extend(statement.text().map(str::to_owned));
+            let Some(statement) = statement.text() else { return };
+            let is_kept = match keyspace.text() {
+                Some(name) => is_wanted(name),
+                None => with_roles || statement.starts_with("ALTER CLUSTER"),
+            };
+
+            if is_kept {
+                statements.push(statement.to_owned());
             }
         };
 

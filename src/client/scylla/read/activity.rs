@@ -8,7 +8,7 @@ use crate::{
     },
     scylla::facts::{
         cluster::{Activity, TabletKeyspace, TabletMove, TopologyRequest, Vitals, time_of},
-        details::{Details, KEYSPACES, RACK_LISTS},
+        details::{Details, KEYSPACE_OPTIONS, KEYSPACES, RACK_LISTS},
         fact::Fact,
         node::{Answers, Row, Table},
         placement::INTERNAL,
@@ -43,10 +43,15 @@ impl Session {
 
     /// Reads the tablets only while these vitals show an operation, or a member may be down.
     async fn read_activity(&mut self, vitals: &Vitals) -> Result<Activity, CqlFailure> {
-        let answers = self.answers(&[KEYSPACES, RACK_LISTS]).await.map_err(|why| why.to_string());
+        let answers = self
+            .answers(&[KEYSPACES, RACK_LISTS, KEYSPACE_OPTIONS])
+            .await
+            .map_err(|why| why.to_string());
         let answers = answers.map_err(CqlFailure::Foreign)?;
+        let details = Details::read(&answers).map_err(CqlFailure::Foreign)?;
         let mut activity = Activity {
-            keyspaces: Details::read(&answers).map_err(CqlFailure::Foreign)?.keyspaces,
+            strongly_consistent: details.strongly_consistent().cloned().collect(),
+            keyspaces: details.keyspaces,
             ..Activity::default()
         };
         if !vitals.heard.is_empty() || !vitals.downtimes.is_empty() {
@@ -159,13 +164,21 @@ impl Session {
             return Ok(());
         }
 
-        let note = |[host, mode]: [Cell<'_>; 2]| {
-            if !mode.is_null() && activity.marked_for_migration.len() < HOSTS_MAX {
-                activity.marked_for_migration.extend(host.uuid());
+        let note = |[host, intended, shards, current]: [Cell<'_>; 4]| {
+            let Some(host) = host.uuid().filter(|_| activity.shards.len() < HOSTS_MAX) else {
+                return;
+            };
+            activity.shards.extend(shards.int().map(|count| (host, count)));
+
+            if !intended.is_null() && activity.marked_for_migration.len() < HOSTS_MAX {
+                activity.marked_for_migration.insert(host);
+                if intended.text() == current.text() {
+                    activity.resharded.insert(host);
+                }
             }
         };
-        let columns = ["host_id", "intended_storage_mode"];
-        missing_is_empty(self.cql.scan("system.topology", columns, 0, note).await)
+        let columns = ["host_id", "intended_storage_mode", "shard_count", "current_storage_mode"];
+        missing_is_empty(self.cql.scan("system.topology", columns, 2, note).await)
     }
 
     /// `answers` has the replication of all keyspaces.

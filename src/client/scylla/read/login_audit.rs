@@ -3,10 +3,13 @@
 
 use crate::{
     client::{error::Error, rest::Connection, route::Route, scylla::ask::Access},
-    scylla::facts::{
-        cluster::{LoginAudit, Vitals},
-        fact::Fact,
-        node::Row,
+    scylla::{
+        facts::{
+            cluster::{LoginAudit, Vitals},
+            fact::Fact,
+            node::{Facts, Row},
+        },
+        release::Behavior,
     },
 };
 use hyper::Method;
@@ -16,17 +19,20 @@ use serde_json::Value;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
-/// The options of `system.config` that [`of_options`] needs.
+/// The options of `system.config` that [`of_node`] needs.
 pub(crate) const KEYS: [&str; 4] =
     ["audit", "audit_categories", "authenticator", "prometheus_port"];
 
 /// A login waits for its write in the foreground if a joining node is a pending replica.
 const PENDING_WRITES: [&str; 2] =
     ["storage_proxy_coordinator_foreground_writes", "storage_proxy_coordinator_background_writes"];
-/// From 2025.4 on, logins run in this group, and the statements of clients in others.
+/// From 2026.1 on, logins run in this group. Before 2026.1.13 and 2026.2.6, so do the statements that a driver sends on
+/// its control connection.
 const OF_LOGINS: &str = r#"scheduling_group_name="sl:driver""#;
 /// A write to a living replica ends within this time.
 const WRITE_MAX: Duration = Duration::from_millis(300);
+/// The further readings within that time. A client's writes come and go, so one of several readings is likely to miss them.
+const READINGS: u32 = 4;
 
 /// A count stands in for failed readings for this time. A port that stays closed must not stop a recovery.
 const COUNT_HOLDS_FOR: Duration = Duration::from_mins(3);
@@ -46,8 +52,13 @@ fn audits_logins(audit: &str, categories: &str) -> bool {
     audit.contains("table") && categories.contains("AUTH")
 }
 
+/// Returns `None` if the node's release ends each audit write within seconds.
+pub(crate) fn of_node(facts: &Facts, options: &[Row]) -> Option<LoginAudit> {
+    of_options(options).filter(|_| facts.has(Behavior::AuditWritesBlockTopology))
+}
+
 /// Returns `None` unless these rows of `system.config` show that logins are audited into a table.
-pub(crate) fn of_options(rows: &[Row]) -> Option<LoginAudit> {
+fn of_options(rows: &[Row]) -> Option<LoginAudit> {
     let value = |key: &str| {
         let row = rows.iter().find(|row| row.get("name").is_some_and(|name| name == key))?;
         row.get("value").and_then(Value::as_str)
@@ -127,16 +138,19 @@ impl Access {
         let stream = route.open(port, self.limit / 2).await?;
         let mut link = Connection::start(stream, self.limit).await?.named(route);
 
-        let first = read_writes(&mut link).await?;
-        if first.is_none_or(|count| count == 0) {
-            return Ok(first);
-        }
+        let mut lasting = read_writes(&mut link).await?;
+        for _ in 0..READINGS {
+            if lasting.is_none_or(|count| count == 0) {
+                break;
+            }
 
-        sleep(WRITE_MAX).await;
-        Ok(first.min(read_writes(&mut link).await?))
+            sleep(WRITE_MAX / READINGS).await;
+            lasting = lasting.min(read_writes(&mut link).await?);
+        }
+        Ok(lasting)
     }
 
-    /// Waits while this node audits logins, and sees a peer up that does not answer it. Without the REST API, nothing
+    /// Waits while this node audits logins on an affected release, and sees a peer up that does not answer it. Without the REST API, nothing
     /// shows that before a login.
     pub(crate) async fn await_harmless_login(&self, route: &Route) {
         if let Ok((Ok(rest), _)) = timeout(self.limit, self.open_rest(route)).await {
@@ -158,6 +172,12 @@ async fn await_peers(mut rest: Connection) -> Result<(), Error> {
     let audit = rest.read("/v2/config/audit").await?.to_string();
     let categories = rest.read("/v2/config/audit_categories").await?.to_string();
     if !audits_logins(&audit, &categories) {
+        return Ok(());
+    }
+
+    let version = rest.read("/storage_service/scylla_release_version").await.unwrap_or_default();
+    if version.as_str().and_then(|text| Behavior::AuditWritesBlockTopology.of(text)) == Some(false)
+    {
         return Ok(());
     }
 

@@ -5,12 +5,15 @@ use crate::{
         cql::{Cell, CqlFailure},
         scylla::ask::Session,
     },
-    scylla::facts::{
-        answer::ReadFailure,
-        details::{Details, questions},
-        disks::Disk,
-        placement::{INTERNAL, Placement, Range, TabletTable},
-        rows::{HOSTS_MAX, kept},
+    scylla::{
+        facts::{
+            answer::ReadFailure,
+            details::{Details, questions},
+            disks::Disk,
+            placement::{INTERNAL, Placement, Range, TabletTable},
+            rows::{HOSTS_MAX, kept},
+        },
+        release::Behavior,
     },
 };
 use std::collections::{BTreeMap, BTreeSet};
@@ -57,8 +60,13 @@ impl Session {
     pub(crate) async fn placement(&mut self) -> Result<Placement, PlacementError> {
         let answers = self.answers(&questions()).await;
         let details = answers.and_then(|it| Details::read(&it).map_err(ReadFailure::Refused));
-        let Details { keyspaces, history, .. } = details.map_err(PlacementError::Node)?;
-        let mut placement = Placement { history, keyspaces, ..Placement::default() };
+        let details = details.map_err(PlacementError::Node)?;
+        let mut placement = Placement {
+            strongly_consistent: details.strongly_consistent().cloned().collect(),
+            history: details.history,
+            keyspaces: details.keyspaces,
+            ..Placement::default()
+        };
         placement.table_names = self.names("system_schema.tables", "table_name").await?;
         placement.views = self.names("system_schema.views", "view_name").await?;
         placement.in_object_storage = self.keyspaces_in_object_storage().await?;
@@ -182,7 +190,7 @@ impl Session {
         placement: &mut Placement,
         count: &mut usize,
     ) -> Result<(), CqlFailure> {
-        let Placement { with_tablets, tables, .. } = placement;
+        let Placement { with_tablets, tables, migrating, .. } = placement;
         *with_tablets = self.keyspaces_with_tablets().await?;
 
         // The rows of a table follow each other, in the order of their tokens.
@@ -191,7 +199,10 @@ impl Session {
             let Some(id) = id.uuid().filter(|_| *count < RANGES_MAX) else { return };
             if tables.last().is_none_or(|table| table.id != id) {
                 let [keyspace, name] = [keyspace, name].map(|it| kept(it.text().unwrap_or("?")));
-                with_tablets.insert(keyspace.clone());
+                // The schema says vnodes until a migration is finalized.
+                if with_tablets.insert(keyspace.clone()) {
+                    migrating.insert(keyspace.clone());
+                }
                 tables.push(TabletTable { id, keyspace, name, base: base.uuid(), tablets: vec![] });
             }
             let table = tables.last_mut().filter(|table| table.base.is_none());
@@ -212,6 +223,18 @@ impl Session {
             "stage",
             "base_table",
         ];
-        missing_is_empty(self.cql.scan("system.tablets", columns, 1, note).await)
+        missing_is_empty(self.cql.scan("system.tablets", columns, 1, note).await)?;
+
+        if !migrating.is_empty() && !self.can_migrate().await? {
+            migrating.clear();
+        }
+        Ok(())
+    }
+
+    async fn can_migrate(&mut self) -> Result<bool, CqlFailure> {
+        let rows = self.cql.select("SELECT version FROM system.versions").await?;
+        let version = rows.first().and_then(|row| row.get("version")?.as_str());
+
+        Ok(version.and_then(|version| Behavior::MigrationToTablets.of(version)) == Some(true))
     }
 }

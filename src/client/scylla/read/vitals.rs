@@ -14,7 +14,7 @@ use crate::{
         answer::Api,
         cluster::{Barrier, Vitals},
         node::{Facts, Row, Table},
-        options::{KEYS, RunningOptions},
+        options::RunningOptions,
         rows::kept,
     },
     text::{cql_string, shortened},
@@ -35,8 +35,8 @@ const STATEMENTS: [&str; 4] = [
 ];
 
 static OPTIONS: LazyLock<String> = LazyLock::new(|| {
-    let names = KEYS.into_iter().chain(login_audit::KEYS).map(cql_string);
-    let names = names.collect::<Vec<_>>().join(", ");
+    let names: BTreeSet<_> = RunningOptions::names().chain(login_audit::KEYS).collect();
+    let names = names.into_iter().map(cql_string).collect::<Vec<_>>().join(", ");
     format!("SELECT name, source, value FROM system.config WHERE name IN ({names})")
 });
 
@@ -87,9 +87,10 @@ impl Session {
             leader: api.leader,
             features: self.features,
             optional_features: self.optional_features.clone(),
+            uncommon_features: self.uncommon_features.clone(),
             former_addresses: self.former_addresses.clone(),
             options: config.as_deref().map(running_options),
-            login_audit: config.as_deref().and_then(login_audit::of_options),
+            login_audit: config.as_deref().and_then(|rows| login_audit::of_node(facts, rows)),
             down: (!facts.lacks_gossip).then(|| down.collect()),
             joiners: joiners.chain(facts.has_unnamed_joiner.then(Uuid::nil)).collect(),
             ..Vitals::default()

@@ -1,12 +1,14 @@
 //! Says whether a member would start again, with the release and the [`options`] of its next start.
 //!
-//! [`table`] lists each refusal in ScyllaDB's start. The checks are in [`settings`] and [`racks`].
+//! [`table`] has the check of each condition. The checks are in [`settings`], [`release`], [`security`] and [`racks`].
 
 mod racks;
+mod release;
+pub(crate) mod security;
 mod settings;
 mod table;
 
-use super::view::View;
+use super::{upgrade_path::usual_end, view::View};
 use crate::{
     scylla::{
         facts::{
@@ -15,13 +17,13 @@ use crate::{
             options::{self, Options},
         },
         instance::FileSource,
-        release::Release,
+        release::{Release, catalog},
     },
     stored::request::Target,
 };
 use table::{Check, TABLE};
 
-pub(crate) use settings::is_optional_feature;
+pub(crate) use release::is_optional_feature;
 
 /// The reason why a server would not start.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,7 +47,9 @@ impl Violation {
 pub(crate) struct Start<'a> {
     pub release: Release,
     pub options: Options,
-    running: Release,
+    pub running: Release,
+    /// The names of the options on its command line, as far as they are known.
+    arguments: Vec<&'a str>,
     /// The options of the running server.
     present: Options,
     facts: &'a Facts,
@@ -86,7 +90,13 @@ impl<'a> Start<'a> {
         };
         let target = pod.and_then(|pod| pod.next_release.as_ref()?.parse::<Target>().ok());
 
+        let arguments = match pod.and_then(|pod| pod.layout.as_ref()?.next.as_ref().ok()) {
+            Some(server) => server.arguments.0.keys().map(String::as_str).collect(),
+            None => vitals.options.iter().flat_map(options::RunningOptions::arguments).collect(),
+        };
+
         Some(Self {
+            arguments,
             release: target.map_or(running, Target::release),
             options,
             running,
@@ -103,14 +113,13 @@ impl<'a> Start<'a> {
 
     /// Returns the start with the release that `check` calls a cluster ready for.
     pub fn after_upgrade(&self) -> Option<(Target, Self)> {
-        let series = match self.running.lineage() {
+        let target = match self.running.lineage() {
             series if series < (6, 0) => return None,
-            series if series < (2026, 1) => (2026, 1),
-            (2026, 1) => (2026, 2),
+            series if series < (2026, 1) => Target { series: (2026, 1), patch: None },
+            series if series < usual_end().series => usual_end(),
             _ => return None,
         };
 
-        let target = Target { series, patch: None };
         Some((target, self.clone().with_release(Some(target))))
     }
 
@@ -119,16 +128,33 @@ impl<'a> Start<'a> {
         let present = Self { release: self.running, options: self.present.clone(), ..self.clone() };
 
         let mut violations = Vec::new();
-        for row in TABLE.iter().filter(|row| row.applies_to(self.release)) {
-            match row.check {
-                Check::Options(check) => {
-                    // The server runs. If the row says that it could not, we misread its options.
-                    let is_misread = row.applies_to(self.running) && check(&present).is_some();
-                    violations.extend(check(self).filter(|_| !is_misread));
-                }
-                Check::Keyspaces(check) => violations.extend(check(self)),
-                Check::Elsewhere(_) | Check::Unknown(_) => {}
+        for (condition, check) in &TABLE {
+            let releases = condition.releases();
+            if !releases.contains(self.release) {
+                continue;
             }
+
+            let mut found = match check {
+                // The server runs. If the check says that it could not, we misread its options.
+                Check::Options(check)
+                    if releases.contains(self.running) && check(&present).is_some() =>
+                {
+                    continue;
+                }
+                Check::Options(check) => Vec::from_iter(check(self)),
+                Check::Keyspaces(check) => check(self),
+            };
+
+            // The condition may be gone in a series whose source nobody has read.
+            if self.release.is_newer_than_catalog() && releases.contains(catalog::newest()) {
+                for violation in &mut found {
+                    violation.cause += &format!(
+                        " (ScyllaDB refuses that up to {}, and later releases are assumed to do the same)",
+                        usual_end()
+                    );
+                }
+            }
+            violations.extend(found);
         }
 
         violations

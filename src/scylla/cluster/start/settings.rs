@@ -3,45 +3,10 @@
 //! Each check returns `None` if the condition holds, or if a value is unknown.
 
 use super::{Start, Violation};
-use crate::scylla::{
-    facts::options::{DATA_CENTER, RACK, SEEDS},
-    release::Release,
-};
-use std::ops::Range;
+use crate::scylla::facts::options::{DATA_CENTER, EXPERIMENTAL, RACK, SEEDS};
 
-type Series = (u32, u32);
-
-const ALWAYS: Range<Series> = (0, 0)..(u32::MAX, 0);
-const EXPERIMENTAL: &str = "experimental_features";
 const REPLACE_KEYS: [&str; 3] =
     ["replace_node_first_boot", "replace_address_first_boot", "replace_address"];
-
-/// The way in which an option supports a feature of the cluster.
-enum Support {
-    /// The switch with this name and this default is on.
-    Switch(&'static str, bool),
-    Experimental(&'static str),
-}
-
-/// The features that a node supports only with an option, and the series in which that is so.
-#[rustfmt::skip]
-const FEATURES: [(&str, Support, Range<Series>); 11] = [
-    ("ALTERNATOR_STREAMS",                 Support::Experimental("alternator-streams"),                 (0, 0)..(2026, 2)),
-    ("FRAGMENTED_COMMITLOG_ENTRIES",       Support::Switch("commitlog_use_fragmented_entries", true),   ALWAYS),
-    ("KEYSPACE_STORAGE_OPTIONS",           Support::Experimental("keyspace-storage-options"),           (0, 0)..(2026, 3)),
-    ("LOGSTOR",                            Support::Experimental("logstor"),                            ALWAYS),
-    ("STRONGLY_CONSISTENT_TABLES",         Support::Experimental("strongly-consistent-tables"),         ALWAYS),
-    ("TABLETS",                            Support::Experimental("tablets"),                            (0, 0)..(6, 0)),
-    ("TABLETS",                            Support::Switch("enable_tablets", false),                    (6, 0)..(2025, 1)),
-    ("TABLE_DIGEST_INSENSITIVE_TO_EXPIRY", Support::Switch("table_digest_insensitive_to_expiry", true), ALWAYS),
-    ("UDF",                                Support::Switch("enable_user_defined_functions", false),     ALWAYS),
-    ("UUID_SSTABLE_IDENTIFIERS",           Support::Switch("uuid_sstable_identifiers_enabled", true),   (0, 0)..(2025, 3)),
-    ("VIEWS_WITH_TABLETS",                 Support::Experimental("views-with-tablets"),                 (2025, 1)..(2025, 4)),
-];
-
-pub(crate) fn is_optional_feature(name: &str) -> bool {
-    FEATURES.iter().any(|(feature, ..)| *feature == name)
-}
 
 /// Returns the name of a class without its package. ScyllaDB accepts both.
 fn short(class: &str) -> &str {
@@ -142,28 +107,6 @@ pub(super) fn seed_at_listen_address(start: &Start<'_>) -> Option<Violation> {
     })
 }
 
-pub(super) fn features(start: &Start<'_>) -> Option<Violation> {
-    let (enabled, series) = (&start.vitals.optional_features, start.release.lineage());
-
-    FEATURES.iter().find_map(|(feature, support, releases)| {
-        if !enabled.contains(*feature) || !releases.contains(&series) {
-            return None;
-        }
-
-        let (is_supported, remedy) = match support {
-            Support::Switch(key, default) => {
-                (start.options.flag(key, *default)?, restore(key, "true"))
-            }
-            Support::Experimental(name) => (
-                start.options.lists(EXPERIMENTAL, name)?,
-                format!("Add {name} to {EXPERIMENTAL} again."),
-            ),
-        };
-        let cause = format!("the cluster has enabled {feature}, and the options switch it off");
-        (!is_supported).then(|| Violation::of_options(cause, remedy))
-    })
-}
-
 /// A pod's file has a finding of its own for this, which knows whether a script may override it.
 /// A node that has stored no name takes any.
 pub(super) fn cluster_name(start: &Start<'_>) -> Option<Violation> {
@@ -257,8 +200,7 @@ pub(super) fn role_manager(start: &Start<'_>) -> Option<Violation> {
     let (_, class) = start.change("role_manager", KNOWN[0])?;
     let is_known = KNOWN.iter().any(|name| name.eq_ignore_ascii_case(short(class)));
 
-    // A later release may have further classes.
-    (!is_known && start.release < Release::new(2026, 3, 0)).then(|| {
+    (!is_known).then(|| {
         Violation::of_options(
             format!("role_manager is {class}, which the server does not know"),
             format!("Choose one of {}.", KNOWN.join(", ")),

@@ -139,6 +139,12 @@ pub struct Placement {
     /// The keyspaces whose SSTables are in object storage.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub in_object_storage: BTreeSet<String>,
+    /// The keyspaces whose tablets have Raft groups of their own.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub strongly_consistent: BTreeSet<String>,
+    /// The keyspaces that migrate from vnodes to tablets. ScyllaDB's manual forbids their repair and their snapshot.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub migrating: BTreeSet<String>,
     /// The data centre and the rack of each host that leaves or is being removed. `system.peers` lacks such a host.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub leaving: BTreeMap<Uuid, (String, String)>,
@@ -197,7 +203,12 @@ impl Placement {
     /// tables are not known. A table that shares the tablets of another is repaired with it.
     pub(crate) fn to_repair(&self, of_tablets: bool) -> BTreeSet<String> {
         if of_tablets {
-            let tables = self.tables.iter().filter(|table| table.base.is_none());
+            // Raft keeps the replicas of a strongly consistent table equal.
+            let tables = self.tables.iter().filter(|table| {
+                table.base.is_none()
+                    && !self.migrating.contains(&table.keyspace)
+                    && !self.strongly_consistent.contains(&table.keyspace)
+            });
             return tables.map(|table| format!("{}.{}", table.keyspace, table.name)).collect();
         }
 
@@ -232,14 +243,12 @@ impl Placement {
 
     /// Returns the keyspaces that the request for a snapshot must name. Empty if it can take all.
     pub(crate) fn keyspaces_for_snapshot(&self) -> Vec<String> {
-        if self.in_object_storage.is_empty() {
+        let left_out = &self.in_object_storage | &self.migrating;
+        if left_out.is_empty() {
             return Vec::new();
         }
-        self.keyspaces
-            .keys()
-            .filter(|name| !self.in_object_storage.contains(*name))
-            .cloned()
-            .collect()
+
+        self.keyspaces.keys().filter(|name| !left_out.contains(*name)).cloned().collect()
     }
 
     /// Whether a tablet has a replica on this host.

@@ -65,6 +65,10 @@ impl LeaderRecovery<'_> {
         }
 
         let holders = view.audit_write_holders();
+        if holders.is_empty() {
+            return None;
+        }
+
         let names: Vec<_> = holders.iter().map(|member| &member.node).collect();
         let cause = format!(
             "{failure}Audit writes of logins on {} wait for a lost node. They block every replacement \

@@ -5,6 +5,7 @@ use super::{LeaderRecovery, give_up};
 use crate::{
     observation::HostId,
     scylla::{
+        cluster::view::View,
         facts::{
             answer::ReadFailure,
             placement::{AUTH, INTERNAL, Location, Replication, WHOLE_CLUSTER},
@@ -165,6 +166,10 @@ impl LeaderRecovery<'_> {
         let deserted = give_up::lost_places(self.survivors, &situation.lost);
         let mut fates = BTreeMap::new();
 
+        // During a migration to tablets, ScyllaDB supports a replacement, but no removal.
+        let is_migrating =
+            View::of(situation.cluster_facts).is_some_and(|view| view.migration().is_some());
+
         for (&host, node) in situation.lost.iter().zip(situation.names_of_the_lost()) {
             let earlier = approved.and_then(|led| led.fates.get(&HostId(host)));
             if let Some(fate) = earlier
@@ -178,6 +183,7 @@ impl LeaderRecovery<'_> {
             let has_place =
                 situation.supervisor.keeps_places && (!self.keeps_group || is_pod(&node));
             let is_replaced = has_place
+                || is_migrating
                 || situation.options.to_replace.contains(&host)
                 || owners.get(&host).is_some_and(|place| {
                     self.is_needed(place, deserted.contains_key(&host), &living)

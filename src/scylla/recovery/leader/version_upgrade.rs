@@ -39,7 +39,7 @@ impl LeaderRecovery<'_> {
     /// Whether the leader has this behavior once it has founded the new group.
     pub(super) fn leader_has(&self, behavior: Behavior) -> bool {
         match self.new_release {
-            Some(target) => target.release() >= behavior.since(),
+            Some(target) => behavior.holds(target.release()),
             None => self.leader.facts.has(behavior),
         }
     }

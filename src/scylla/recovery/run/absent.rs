@@ -14,8 +14,12 @@ use crate::{
             writes::LEADER_KEY,
         },
         recovery::{snapshot, steps::StepKind},
+        release::Behavior,
     },
-    stored::journal::{DatabaseTask, LastTask, Mark},
+    stored::{
+        journal::{DatabaseTask, LastTask, Mark},
+        request::Target,
+    },
     text::listed,
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -113,7 +117,19 @@ pub(super) fn await_start(context: Context<'_>, last: &LastTask) -> Draft {
 fn slow_stop(input: &PlanInput<'_>, node: &NodeName) -> String {
     let log = input.inventory.inspection(node).and_then(|seen| seen.last_error.as_ref());
     let log = log.map_or_default(|line| format!(" Its log ends: {line}."));
-    let kill = observation::commands(input).as_owner(&node.name, "pkill -KILL -x scylla");
+
+    // No SIGKILL from inside a container reaches its first process. Under scylla-operator, that is its sidecar.
+    let is_first_process = input.inventory.instance(node).is_some_and(|instance| {
+        let release = instance.image.target().map(Target::release);
+        !instance.is_managed
+            && release.is_some_and(|release| Behavior::ServerIsFirstProcess.holds(release))
+    });
+    let commands = observation::commands(input);
+    let kill = if is_first_process {
+        commands.remedy(&node.name, &Remedy::Kill).concat()
+    } else {
+        commands.as_owner(&node.name, "pkill -KILL -x scylla")
+    };
 
     format!(
         "{node} is still stopping.{log} If that lasts, end its server, whose commit log keeps the \

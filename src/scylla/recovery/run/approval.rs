@@ -22,7 +22,10 @@ use crate::{
     scylla::{
         cluster::way::is_left_to_person,
         consent::Consent,
-        facts::{cluster::ClusterFacts, node::Migration},
+        facts::{
+            cluster::ClusterFacts,
+            node::{Facts, Migration},
+        },
         input::{Draft, PlanInput},
         observation,
         recovery::{
@@ -31,7 +34,6 @@ use crate::{
             survivors::Survivor,
             text, version_upgrade,
         },
-        release::Behavior,
         state::State,
     },
     stored::{
@@ -323,23 +325,19 @@ impl<'a> Proposal<'a> {
     fn only_by_hand(&self) -> Option<&'static str> {
         self.plan.led.as_ref()?;
 
-        let founds_group = !self.plan.keeps_group();
-        if founds_group
-            && self.new_release.is_none()
-            && self.situation.answers().any(is_left_to_person)
-        {
+        // A minority is replaced by ScyllaDB's regular procedure, and its obstacles name the files that it needs.
+        if self.plan.keeps_group() {
+            return None;
+        }
+        if self.new_release.is_none() && self.situation.answers().any(is_left_to_person) {
             return Some(OLDER_RELEASE);
         }
 
-        let is_newer = self.situation.answers().any(|facts| facts.has(Behavior::Untested));
+        let is_newer = self.situation.answers().any(Facts::is_newer_than_catalog);
         if is_newer && !self.input.request.recovery.allow_newer_release {
             return Some(NEWER_RELEASE);
         }
 
-        // The obstacles of a minority name the files that it needs.
-        if !founds_group {
-            return None;
-        }
         self.input.inventory.each_instance().find_map(|instance| instance.fixed_settings)
     }
 

@@ -88,6 +88,7 @@ fn options(input: &PlanInput<'_>, consent: Consent) -> RecoveryOptions {
         adds_nodes: powers.adds_nodes,
         skips_repair: spec.skip_repair,
         skips_snapshots: spec.skip_snapshot,
+        allows_untested_features: spec.allow_untested_features,
         replaces_minority: powers.replaces_minority,
     }
 }

@@ -9,7 +9,7 @@ use crate::{
         instance::InEffect,
         release::{
             Release,
-            ignored_keys::{is_ignored, real_name},
+            catalog::{is_ignored, real_name},
         },
         request::ConnectionSettings,
         settings::values::{self, Keys},

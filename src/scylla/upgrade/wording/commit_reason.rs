@@ -16,7 +16,7 @@ use serde_json::json;
 
 pub(crate) fn text(reason: &CommitReason, audience: Audience<'_>) -> String {
     const UNKNOWN_RELEASE: &str = "the new images do not all name one release. Give each \
-                                   StatefulSet the same tag, such as 2026.2.5, or its pod \
+                                   StatefulSet the same tag, such as 2026.4.2, or its pod \
                                    template the annotation group0.dev/release";
 
     match reason {

@@ -4,6 +4,7 @@ use crate::{
     scylla::{
         cluster::{members::Member, view::View, voters::rack},
         release::Release,
+        release::catalog,
         request::{BeforeLast, Request},
         stop_check::verdict::{Warning, WarningCode},
         upgrade::{
@@ -40,6 +41,10 @@ pub(crate) fn section(active: ActiveRoll<'_>, order: &[Batch]) -> Section {
         entries.push(Entry::item("You are asked again before the last node."));
     }
 
+    if let Some(age) = newer_release(active.context) {
+        entries.push(Entry::item(&age).in_short(Short::Gap(age)));
+    }
+
     let last: Vec<_> = order.last().into_iter().flatten().map(|host| view.name(*host)).collect();
     if let Some(text) = end_of_rollback(job, &last)
         && let Some(loss) = loss(job)
@@ -51,6 +56,11 @@ pub(crate) fn section(active: ActiveRoll<'_>, order: &[Batch]) -> Section {
     let title = title(job, order);
     Section::new(format!("{title}, in this order:"), entries)
         .in_short(Short::As(format!("{title}{}.", pace(options, order))))
+}
+
+/// Says how old our knowledge is, if a node runs a later series.
+pub(crate) fn newer_release(context: Context<'_>) -> Option<String> {
+    context.releases().max().filter(|release| release.is_newer_than_catalog()).map(catalog::age)
 }
 
 /// Describes it in one line of a status.

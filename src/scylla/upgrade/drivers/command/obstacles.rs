@@ -12,7 +12,7 @@ use crate::{
         release::Release,
         stop_check::advice,
         upgrade::{
-            checks::effect,
+            checks::{effect, packages},
             context::{Context, migration::ON_GOSSIP},
             reason::{CheckReason, Reason, command::CommandReason, wait::Wait},
             steps::{
@@ -140,8 +140,11 @@ fn of_rest_api(view: &View<'_>) -> Option<CommandReason> {
 /// Says why this cluster must not get this release.
 fn of_jump(context: Context<'_>, target: Target) -> Option<CommandReason> {
     let former: BTreeSet<_> = context.releases().filter(|release| !target.is(*release)).collect();
+
+    // For a feature release, the repository decides which patch release the nodes get.
+    let offered = packages::offered(context, target).map_or(target, Target::from);
     for release in &former {
-        match (target.needs_consent(*release), target.refusal(*release)) {
+        match (target.needs_consent(*release), offered.refusal(*release)) {
             (Some(_), _) if context.accepts(Risk::NewerRelease) => {}
             (Some(why), _) => return Some(CommandReason::NewerRelease(why)),
             (None, Some(why)) => return Some(CommandReason::NoUpgradePath(why)),

@@ -6,7 +6,7 @@ use crate::{
     scylla::{
         instance::{Configuration, Image},
         observation::answers,
-        release::ignored_keys::is_ignored,
+        release::catalog::is_ignored,
         upgrade::{
             checks::inspections,
             context::Context,

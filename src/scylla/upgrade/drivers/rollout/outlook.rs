@@ -5,12 +5,22 @@ use crate::{
     scylla::{
         coverage::Platform,
         release::warnings,
-        upgrade::{checks::space, context::Context, wording::status},
+        upgrade::{
+            checks::space,
+            context::Context,
+            wording::{roll_plan, status},
+        },
     },
     stored::journal::{Job, RolloutHistory, RunState},
     text::listed,
 };
 use std::collections::BTreeSet;
+
+/// With `podManagementPolicy: Parallel`, the StatefulSet controller deletes every unready pod of the former revision,
+/// however many other pods are unavailable.
+const UNREADY_PODS_PASS: &str = "not covered: from Kubernetes 1.37 on, a pod that becomes unready gets the \
+    new release at once, even while the rollout is held, because its StatefulSet has podManagementPolicy: Parallel. \
+    To prevent that in later rollouts, set enableParallelNodeOperations to false";
 
 fn changed_keys(context: Context<'_>, drift: &Drift, history: &RolloutHistory) -> Vec<String> {
     let files = (0..history.files.len()).filter_map(|rack| context.file_of_rack(rack));
@@ -66,6 +76,9 @@ pub(crate) fn of_change(
             "keep each upgraded pod unready until it has served without a crash".into(),
             "wait for approval before the last pod. scylla-operator has no rollback".into(),
         ];
+        if context.input.known_sets().any(|set| set.parallel) {
+            lines.push(UNREADY_PODS_PASS.into());
+        }
         lines.extend(Platform::ScyllaOperator.gaps(true));
         return lines;
     }
@@ -87,7 +100,8 @@ pub(crate) fn of_change(
         for tag in space::replaced_tags(context, job) {
             lines.push(format!("that snapshot replaces group0-{tag}, which each pod then deletes"));
         }
-        lines.extend(warnings::of_jump(oldest, target.release()).map(ToString::to_string));
+        lines
+            .extend(warnings::of_jump(oldest, target.release()).map(|warning| warning.to_string()));
         lines.push(match drift.reported {
             Some(_) => {
                 "the next pod waits for approval, because no commit names that release".into()
@@ -98,6 +112,7 @@ pub(crate) fn of_change(
         });
     }
 
+    lines.extend(roll_plan::newer_release(context));
     lines.extend(Platform::Pods.gaps(job.installs()));
     if !job.canary.has_tested()
         && let Some(why) = status::without_clients(context)

@@ -74,7 +74,7 @@ fn gives_files_to(server: &Server, user: Account) -> bool {
 fn account(user: User, release: Release) -> Account {
     match user {
         User::Id(id) => Account::Id(id),
-        User::OfImage if release >= Behavior::UnprivilegedImage.since() => Account::Scylla,
+        User::OfImage if Behavior::UnprivilegedImage.holds(release) => Account::Scylla,
         User::OfImage => Account::Id(0),
     }
 }

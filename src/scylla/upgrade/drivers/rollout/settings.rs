@@ -8,7 +8,7 @@ use crate::{
     scylla::{
         cluster::view::View,
         instance::{Configuration, InEffect, Layout},
-        release::ignored_keys::is_ignored,
+        release::catalog::is_ignored,
         settings::values::{self, Keys},
         upgrade::{
             checks::inspections::READ_AFTER,
