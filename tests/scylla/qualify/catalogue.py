@@ -13,7 +13,7 @@ from support.paths import TESTS
 # The first two numbers of a release, such as (2026, 1).
 Series = tuple[int, int]
 
-ROUTE = [(5, 4), (6, 0), (6, 1), (6, 2), (2025, 1), (2026, 1), (2026, 2)]
+ROUTE = [(5, 4), (6, 0), (6, 1), (6, 2), (2025, 1), (2026, 1), (2026, 4)]
 SUITES = [TESTS / "scylla/real", TESTS / "kubernetes/e2e/scylla"]
 
 

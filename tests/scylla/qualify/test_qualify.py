@@ -9,7 +9,7 @@ from scylla.qualify.catalogue import Release, collect, runs
 from scylla.qualify.results import FAILED, PASSED, Result
 
 THREE_NODES = Result("tests/scylla/real/health/test_ok_to_stop.py::test_three_nodes", "2026.1.11", "aaaaaaaa", "11111111", PASSED, 1, 60)
-RELEASES = [Release.parse(it) for it in ("5.4.9", "6.0.4", "2025.1.14", "2026.1.11", "2026.2.5")]
+RELEASES = [Release.parse(it) for it in ("5.4.9", "6.0.4", "2025.1.17", "2026.1.18", "2026.4.2")]
 
 
 @pytest.fixture(scope="module")
@@ -33,16 +33,16 @@ def test_a_series_takes_part_with_its_latest_patch_level(chains):
 
 
 def test_a_test_waits_for_its_further_servers(chains):
-    assert chains("test_rejoin", "2025.1.14", "2026.2.5") == []
+    assert chains("test_rejoin", "2025.1.14", "2026.4.2") == []
     assert chains("test_rejoin", "2025.1.14", "2026.1.11") == ["2025.1.14 2026.1.11"]
     assert chains("test_rollback_with_same_features", "2026.1.11") == []
     assert chains("test_rollback_with_same_features", "2026.1.11", "2026.1.9") == ["2026.1.9 2026.1.11"]
 
-    assert chains("test_histories", "2026.1.11", "2026.2.5") == []
-    assert chains("test_histories", "2026.1.9", "2026.1.11", "2026.2.5") == ["2026.1.9 2026.1.11 2026.2.5"]
+    assert chains("test_histories", "2026.1.11", "2026.4.2") == []
+    assert chains("test_histories", "2026.1.9", "2026.1.11", "2026.4.2") == ["2026.1.9 2026.1.11 2026.4.2"]
     assert chains("test_three_racks", "2026.1.11") == []
 
-    route = ["5.4.9", "6.0.4", "6.1.5", "6.2.3", "2025.1.14", "2026.1.11", "2026.2.5"]
+    route = ["5.4.9", "6.0.4", "6.1.5", "6.2.3", "2025.1.14", "2026.1.11", "2026.4.2"]
     assert chains("test_whole_path[prompt]", *route) == [" ".join(route)]
     assert chains("test_whole_path[prompt]", *route[:2], *route[3:]) == []
 
@@ -111,7 +111,7 @@ def test_the_estimates_of_the_release_check_fit_its_time():
 def test_the_table_counts_only_the_release_check_on_this_code():
     passed = replace(THREE_NODES, releases="6.0.4")
     failed = replace(THREE_NODES, releases="2025.1.14", outcome=FAILED)
-    earlier = replace(THREE_NODES, releases="2026.2.5", code="22222222")
+    earlier = replace(THREE_NODES, releases="2026.4.2", code="22222222")
 
     def outcomes(code):
         rows = [line.strip("| ").split(" | ") for line in table.table([passed, failed, earlier, THREE_NODES], code).splitlines()[2:]]
