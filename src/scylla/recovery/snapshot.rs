@@ -126,9 +126,9 @@ fn only(nodes: &[String]) -> String {
 
 fn fill_new_cluster(number: usize, commands: &Commands) -> [Section; 3] {
     let starting = Entry::item(
-        "Give it the same release, data centres and authenticator, enough nodes and racks for each \
-         keyspace, and no former node as a seed. From 2026.2 on, it has a superuser only with \
-         auth_superuser_name and auth_superuser_salted_password.",
+        "Give it the same release, data centres, authenticator and experimental features, enough \
+         nodes and racks for each keyspace, and no former node as a seed. From 2026.2 on, it has a \
+         superuser only with auth_superuser_name and auth_superuser_salted_password.",
     );
     let mut loading = loading(FOLDER, "one of its nodes", commands);
     loading

@@ -5,7 +5,7 @@ use super::{
     refusal::{NextStep, RecoveryReason},
     safety::SafetyChecks,
     snapshot::NEW_CLUSTER,
-    survivors::Survivor,
+    survivors::{Survivor, names},
 };
 use crate::{
     plan::finding::RefusalCode,
@@ -29,15 +29,20 @@ const STRONG_TABLES: &str = "strongly-consistent-tables";
 const OVERRULE: &str = "If you have tried this recovery on a copy of the cluster, add --accept \
                         untested-features, or set spec.recovery.allowUntestedFeatures.";
 
-fn refusal(code: RefusalCode, cause: &str) -> RecoveryReason {
-    let message = format!(
-        "{cause} Bring a lost voter back if you can, or ask ScyllaDB's support. Otherwise \
-         {NEW_CLUSTER}"
-    );
-    RecoveryReason::new(code, Vec::new(), message).leading_to(NextStep::NewCluster)
-}
-
 impl SafetyChecks<'_> {
+    fn untested_refusal(&self, cause: &str) -> RecoveryReason {
+        let message = format!(
+            "{cause} Bring a lost voter back if you can, or ask ScyllaDB's support. Otherwise \
+             {NEW_CLUSTER}"
+        );
+        self.leading_to_new_cluster(RefusalCode::UntestedFeature, message)
+    }
+
+    /// The printed steps save the rows of the nodes that the refusal names.
+    fn leading_to_new_cluster(&self, code: RefusalCode, message: String) -> RecoveryReason {
+        RecoveryReason::new(code, names(self.survivors), message).leading_to(NextStep::NewCluster)
+    }
+
     /// Returns the reason against creating a new group 0 in this cluster, if it uses such a feature.
     pub(super) fn against_new_group(&self) -> Option<RecoveryReason> {
         if !self.is_untouched() {
@@ -57,7 +62,7 @@ impl SafetyChecks<'_> {
              cannot be undone. {OVERRULE}",
             listed(&untested)
         );
-        Some(refusal(RefusalCode::UntestedFeature, &cause))
+        Some(self.untested_refusal(&cause))
     }
 
     /// Returns the reason why the replacement of a minority would never end.
@@ -92,8 +97,7 @@ impl SafetyChecks<'_> {
             "{cause} That migration cannot end without the lost nodes. Bring them back if you can, \
              or ask ScyllaDB's support. Otherwise {NEW_CLUSTER}"
         );
-        let refusal = RecoveryReason::new(RefusalCode::MigratingToTablets, Vec::new(), message);
-        Some(refusal.leading_to(NextStep::NewCluster))
+        Some(self.leading_to_new_cluster(RefusalCode::MigratingToTablets, message))
     }
 
     /// No option overrules this refusal on a release on which the recovery is known to break the survivors.
@@ -126,7 +130,7 @@ impl SafetyChecks<'_> {
              start.",
             usual_end()
         );
-        Some(refusal(RefusalCode::UntestedFeature, &cause))
+        Some(self.untested_refusal(&cause))
     }
 
     /// A strongly consistent tablet gets a new replica through its own Raft group, which needs a majority for that.

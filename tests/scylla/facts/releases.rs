@@ -19,7 +19,10 @@ fn no_new_group_is_planned_while_a_keyspace_may_be_strongly_consistent() {
 
     assert_ne!(code, 0, "{text}");
     assert!(text.contains("strongly-consistent-tables is on"), "{text}");
-    assert!(text.contains("snapshot save") && !text.contains("recovery_leader"), "{text}");
+    assert!(
+        text.contains("snapshot save rows --hosts 198.18.") && !text.contains("recovery_leader"),
+        "{text}"
+    );
 }
 
 #[test]
