@@ -437,7 +437,7 @@ impl Loader {
 #[test]
 fn each_folder_of_a_former_release_opens_whole() {
     let releases = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/project/released"));
-    let folders = releases.unwrap().map(|entry| entry.unwrap().path().join("machines/snapshot"));
+    let folders = releases.unwrap().map(|entry| entry.unwrap().path().join("snapshot"));
     let folders: Vec<_> = folders.filter(|folder| folder.exists()).collect();
     assert!(!folders.is_empty());
 

@@ -19,5 +19,5 @@ def follow(user, text, program):
     save, load = commands_in(text)
     user.say(user.shell_here(save))
     nodes = found_anew(user, program, 3)
-    user.say(user.shell_here(load, NODE=nodes[0].address))
+    user.say(user.shell_here(f"{load} --yes", NODE=nodes[0].address))
     return nodes

@@ -2,6 +2,8 @@
 import json
 import shutil
 
+import pytest
+
 from scylla.qualify.catalogue import Job, qualifies
 from scylla.real.harness import new_cluster
 from scylla.real.harness.administrator import commands_in
@@ -14,6 +16,7 @@ from scylla.real.harness.operations import replication
 from scylla.real.harness.recover import release_of
 from scylla.real.harness.user import User
 from scylla.scenes import record
+from support.paths import TESTS
 
 CLERK = ("clerk's", "a $ecret, too")
 DELETED = range(20)
@@ -139,3 +142,36 @@ def test_release_without_recovery(user: User, program: str) -> None:
     assert all(read(new[-1], table) == loss.tokens[table] for table in tables)
     until("the view", lambda: len(read(new[-1], "ring.by_id")) == ROWS, 120)
     healthy(user)
+
+
+@qualifies(Job.RECOVERY, "2026.1", "2026.4")
+@pytest.mark.parametrize("folder", sorted(TESTS.glob("project/released/*/snapshot")), ids=lambda folder: folder.parent.name)
+def test_folder_of_former_release(user, program, folder):
+    """Its rows, its role and its grant arrive in a new cluster."""
+    [node] = start(user, program, ["dc1"])
+
+    result = user.run("snapshot", "load", str(folder), "--yes")
+    assert result.returncode == 0, result.stdout + result.stderr
+    assert len(read(node, "shop.rows")) == len(read(node, "ring.rows")) == ROWS
+
+    link = record.Cql(node.address, 120, ("clerk", "tea"))
+    with link.link, link.file:
+        assert "rows" in link.select("SELECT id FROM shop.rows") and "error" in link.select("SELECT id FROM ring.rows")
+
+
+@qualifies(Job.RECOVERY, "2026.4")
+def test_settings_of_the_cluster_without_login(user, program):
+    """`DESCRIBE` gives these settings without a keyspace, like the roles, which a cluster without authentication has none of."""
+    [node] = start(user, program, ["dc1"], authenticator="AllowAllAuthenticator", authorizer="AllowAllAuthorizer")
+    node.cql(f"CREATE KEYSPACE shop WITH {replication(1)}")
+    node.cql("CREATE TABLE shop.rows (id int PRIMARY KEY)")
+    write(node, "shop.rows", range(ROWS), "ALL")
+    node.cql("ALTER CLUSTER WITH auto_repair_threshold_in_seconds = 12345")
+
+    user.cluster.access = []
+    assert user.run("snapshot", "save", str(user.cluster.folder / "rows"), "--table", "shop.rows").returncode == 0
+    [new] = found_anew(user, program, 1)
+    result = user.run("snapshot", "load", str(user.cluster.folder / "rows"), "--yes")
+
+    assert result.returncode == 0, result.stdout + result.stderr
+    assert "auto_repair_threshold_in_seconds = 12345" in str(new.cql("DESCRIBE SCHEMA"))

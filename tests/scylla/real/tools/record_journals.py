@@ -1,7 +1,7 @@
-"""Records the facts and journals of the release in --former into the folder --record."""
+"""Records the facts and the journals of the release in --former into the folder --record, and a saved snapshot beside that folder."""
 from scylla.real.harness import upgrade
 from scylla.real.harness.former import Former
-from scylla.real.harness.loss import lose, voters
+from scylla.real.harness.loss import ROWS, lose, start, voters, write
 from scylla.real.harness.marks import needs_former, needs_new, needs_record
 from scylla.real.harness.settings import ON_GOSSIP
 
@@ -32,3 +32,20 @@ def test_record_rolls(former: Former) -> None:
     upgrade.start(former, 3)
     former.keep_steps("upgrade", ["upgrade", *upgrade.to_new(former)])
     former.keep_steps("roll", ["roll", "--set", "compaction_static_shares=100"])
+
+
+@needs_former
+@needs_record
+def test_record_snapshot(former: Former) -> None:
+    """Records a folder of `snapshot save`, with a role, a grant, and rows on tablets and on vnodes."""
+    former.ssh = former.cluster.ssh
+    [node] = start(former, former.programs.old, ["dc1"])
+    for name, tablets in ("shop", "'initial': 1"), ("ring", "'enabled': false"):
+        node.cql(f"CREATE KEYSPACE {name} WITH replication = {{'class': 'NetworkTopologyStrategy', 'dc1': 1}} AND tablets = {{{tablets}}}")
+        node.cql(f"CREATE TABLE {name}.rows (id int PRIMARY KEY)")
+        write(node, f"{name}.rows", range(ROWS), "ALL")
+    node.cql("CREATE ROLE clerk WITH PASSWORD = 'tea' AND LOGIN = true")
+    node.cql("GRANT SELECT ON shop.rows TO clerk")
+
+    result = former.run("snapshot", "save", str(former.programs.scenes.parent / "snapshot"), "--table", "shop.rows", "--table", "ring.rows")
+    assert result.returncode == 0, result
