@@ -1,14 +1,12 @@
 # Three workers, so that each of three database pods has its own Kubernetes node. A node that is cut
-# off becomes NotReady after 19 s instead of 50 s. kind applies the patches whose version its
-# Kubernetes reads. All workers share the folder /movable, for volumes that can move.
+# off becomes NotReady after 19 s instead of 50 s. The kubelet also starts on a machine with cgroup v1.
+# All workers share the folder /movable, for volumes that can move.
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 kubeadmConfigPatches:
 - |
-  kind: ClusterConfiguration
-  apiVersion: kubeadm.k8s.io/v1beta3
-  controllerManager: {extraArgs: {node-monitor-grace-period: 16s}}
-  etcd: {local: {extraArgs: {unsafe-no-fsync: "true"}}}
+  kind: KubeletConfiguration
+  failCgroupV1: false
 - |
   kind: ClusterConfiguration
   apiVersion: kubeadm.k8s.io/v1beta4

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034
 # Settings for the scripts in this folder: versions, paths, and the Docker engine to use. Sourcing
 # this file changes nothing on the machine.
-KIND_VERSION=v0.31.0 KUBE_VERSION=v1.34.4 HELM_VERSION=v3.19.0 HELM4_VERSION=v4.2.0
+KIND_VERSION=v0.34.0 KUBE_VERSION=v1.38.0 HELM_VERSION=v3.22.2 HELM4_VERSION=v4.3.3
 FLUX_CONTROLLERS=(source-controller@v1.9.0 kustomize-controller@v1.9.6 helm-controller@v1.6.3) ARGOCD_VERSION=v3.4.3
 # Versions of the programs in our own node image, for machines that cannot pull kind's image. These are
 # compiled only where no package has the program.
