@@ -227,7 +227,8 @@ def test_unready_pod_passes_the_hold_as_the_plan_says(box):
     starts = len(world.kubelet.starts)
     commit(world, release=ROUTE[-1])
     world.until("the warning", lambda status: "from Kubernetes 1.37 on" in str(status))
-    assert len(world.kubelet.starts) == starts + 1
+    world.until("the hold of the first pod", lambda status: "must stay so" in status["message"])
+    assert world.kubelet.starts[starts:] == ["db-2"]
 
     box.call("PATCH", "pods/db-0/status", {"status": {"conditions": [{"type": "Ready", "status": "False"}]}})
     box.until("the pod that Kubernetes replaces", lambda: len(world.kubelet.starts) == starts + 2)
