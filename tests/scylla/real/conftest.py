@@ -30,7 +30,7 @@ def server(text):
 def pytest_addoption(parser):
     group = parser.getgroup("real", "real ScyllaDB servers")
     group.addoption("--old", type=server, metavar="PROGRAM", help="the program scylla with which each cluster begins; most tests need 2026.1")
-    group.addoption("--new", type=server, metavar="PROGRAM", help="that of a later release; most tests need 2026.2 or 2026.3")
+    group.addoption("--new", type=server, metavar="PROGRAM", help="that of a later release; most tests need one from 2026.2 to 2026.4")
     group.addoption("--via", type=server, action="append", default=[], metavar="PROGRAM", help="for test_whole_path: a release between the two; may be repeated")
     group.addoption("--seed", type=int, action="append", metavar="NUMBER", help="in place of the usual seeds of a test; may be repeated")
     group.addoption("--checkpoints", type=absolute, metavar="FOLDER", help="for test_whole_path: save the cluster at each release, and continue from that of --old")

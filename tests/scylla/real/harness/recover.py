@@ -11,6 +11,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl, urlsplit
 
 from scylla.real.harness.cluster import Node, until
+from scylla.real.harness.health import healthy
 from scylla.real.harness.loss import Loss, verify
 from scylla.real.harness.user import User
 
@@ -90,6 +91,20 @@ def as_user_of(node: Node, line: list[str]) -> list[str]:
 
 def starts(loss: Loss) -> int:
     return sum(it.log().count("Starting scylla-server") for it in loss.survivors)
+
+
+def replace_one(user: User, loss: Loss) -> str:
+    """Replaces a node beside a living majority, which no survivor may restart for. Returns the output in one line."""
+    agent, before = Agent(user, loss), starts(loss)
+    journal = user.cluster.folder / "replacement.json"
+
+    result = user.run("recover", "--lost", ",".join(loss.lost), "--journal", str(journal), "--yes", *agent.options())
+    agent.shutdown()
+    user.say(result.stdout + result.stderr)
+    assert result.returncode == 0 and agent.replaced == list(loss.lost) and starts(loss) == before
+
+    healthy(user)
+    return " ".join(result.stdout.split())
 
 
 def recover(user: User, loss: Loss, kills: str | None = None, hooks: list[str] | None = None, is_on_survivor: bool = False) -> None:

@@ -139,7 +139,7 @@ class Trial:
 
 
 @pytest.mark.smoke
-@qualifies(Job.HEALTH, "6.0", "2026.3")
+@qualifies(Job.HEALTH, "6.0", "2026.4")
 def test_three_nodes(user: User, program: str) -> None:
     check_gates(user, program)
 

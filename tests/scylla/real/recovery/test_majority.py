@@ -20,13 +20,13 @@ from scylla.real.harness.user import User
 
 
 @pytest.mark.smoke
-@qualifies(Job.RECOVERY, "2025.2", "2026.3")
+@qualifies(Job.RECOVERY, "2025.2", "2026.4")
 def test_one_of_three(user: User, program: str) -> None:
     """`recover --ssh` brings one survivor back to three nodes."""
     recover(user, one_of_three(user, program))
 
 
-@qualifies(Job.RECOVERY, "2025.2", "2026.3")
+@qualifies(Job.RECOVERY, "2025.2", "2026.4")
 def test_two_of_five(user: User, program: str) -> None:
     """One of the two survivors lags behind."""
     recover(user, two_of_five(user, program))

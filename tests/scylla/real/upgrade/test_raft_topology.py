@@ -11,6 +11,7 @@ from scylla.real.harness.cluster import Ended, until
 from scylla.real.harness.health import Writer
 from scylla.real.harness.kubernetes import Kubernetes
 from scylla.real.harness.marks import needs_new
+from scylla.real.harness.recover import release_of
 from scylla.real.harness.runbooks import carry_out
 from scylla.real.harness.settings import ON_GOSSIP
 from scylla.real.harness.upgrade import run
@@ -62,7 +63,7 @@ def test_by_operator(user: User, kubernetes: Kubernetes, data_centers: list[str]
             if node is cluster.nodes[0]:
                 user.expect(1, "MixedReleases")
                 user.record(f"mixed-{len(cluster.nodes)}", "Moved from gossip topology; the first node runs the next release.")
-        assert {it["release"][:6] for it in user.expect(0)["nodes"]} == {"2026.2"}
+        assert {it["release"][:6] for it in user.expect(0)["nodes"]} == {release_of(user.programs.new)[:6]}
         user.record(f"moved-{len(cluster.nodes)}", "Founded on gossip topology, moved, and restarted on this release.")
     cluster.nodes[-1].cql("ALTER TABLE shop.orders ADD price int")
     assert cluster.nodes[-1].cql("SELECT id FROM shop.by_item WHERE item = 'tea'") == [[1]]
