@@ -2,6 +2,7 @@
 
 The tests of a class share one database, which the first creates. It stays, so a later test can also continue in a run of its own.
 """
+import json
 from pathlib import Path
 
 import pytest
@@ -25,6 +26,7 @@ def pytest_addoption(parser):
     group.addoption("--patch-image", metavar="IMAGE", help="of the next patch level")
     group.addoption("--crashing-image", metavar="IMAGE", help="of the next release, with a server that crashes")
     group.addoption("--agent-image", metavar="IMAGE", help="of ScyllaDB Manager's agent")
+    group.addoption("--exporter-image", metavar="IMAGE", help="of the node exporter, if kind cannot pull the one that scylla-operator names")
     group.addoption("--operator-image", metavar="IMAGE", help="of scylla-operator")
     group.addoption("--operator-source", type=Path, metavar="FOLDER", help="the checkout of that scylla-operator, for its manifests")
     group.addoption("--on-raft", action="store_true", help="for TestManaged: leave the upgrade to Raft out, as releases from 2026.2 on must")
@@ -86,6 +88,11 @@ def scylla_operator(new_database, options):
     files = [path for pattern in patterns for path in sorted(options.operator_source.glob(f"deploy/operator/{pattern}"))]
     run("kubectl", "apply", "--server-side", "--force-conflicts", *(f"--filename={path}" for path in files))
     run("kubectl", "wait", "--for=condition=Established", "crd", "--all")
+
+    if options.exporter_image:
+        run("kubectl", "apply", "-f", "-", given=json.dumps({
+            "apiVersion": "scylla.scylladb.com/v1alpha1", "kind": "ScyllaOperatorConfig", "metadata": {"name": "cluster"},
+            "spec": {"scyllaUtilsImage": "", "scyllaDBNodeExporterImage": options.exporter_image}}))
 
     image = options.operator_image
     labels = {"app": "scylla-operator"}

@@ -121,7 +121,7 @@ class Database:
 
     @contextlib.contextmanager
     def client(self, pod=None, limit=120):
-        if self.namespace.endswith(("members", "usual", "foreign", "jump", "jump5")):
+        if self.namespace.endswith(("members", "usual", "lasting", "foreign", "jump", "jump5")):
             # No port-forward reaches the pod's IP. This route is in the network namespace of kind's engine.
             status = self.get(f"pod/{pod or self.pods[2]}")["status"]
             run("ip", "route", "replace", status["podIP"], "via", status["hostIP"])

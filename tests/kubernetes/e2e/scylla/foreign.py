@@ -21,7 +21,7 @@ def create(database: Database) -> None:
     seed = f"db-0.db.{database.namespace}.svc.cluster.local"
     server = {
         "name": database.container, "image": database.image, "lifecycle": HOOK, "readinessProbe": {"tcpSocket": {"port": 9042}},
-        "args": ["--seeds", seed, "--smp", "1", "--disable-version-check", *OPTIONS.split(), *settings],
+        "args": ["--seeds", seed, "--smp", "1", *OPTIONS.split(), *settings],
         "volumeMounts": [{"name": "data", "mountPath": "/var/lib/scylla"}],
     }
     labels = {"app": "scylla"}

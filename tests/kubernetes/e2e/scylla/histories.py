@@ -25,7 +25,7 @@ NEEDED = "/var/lib/scylla/needed-memory"
 SCRIPT = """printf 'dc=dc\\nrack=a\\n' >/etc/scylla/cassandra-rackdc.properties
 if [ "$(cat {needed} 2>/dev/null || echo 0)" -gt {memory} ]; then size=8M; else size={size}M; fi
 exec {server} --smp=1 --memory=$size {options}"""
-SUPERVISED = "/docker-entrypoint.py --disable-version-check --seeds={seed}"
+SUPERVISED = "/docker-entrypoint.py --seeds={seed}"
 DIRECT = ("env SCYLLA_CONF=/etc/scylla scylla --overprovisioned --developer-mode=1 --listen-address=$IP --rpc-address=$IP "
           "--seed-provider-parameters=seeds={seed}")
 

@@ -1,7 +1,7 @@
 """Real ScyllaDB pods under scylla-operator."""
 import pytest
 
-from kubernetes.e2e.scylla import drains, lasting, move, outages, synced
+from kubernetes.e2e.scylla import drains, lasting, managed, move, outages, synced, writes
 from kubernetes.e2e.scylla.marks import needs_next, needs_scylla_operator
 from scylla.qualify.catalogue import Job, Next, qualifies
 
@@ -59,7 +59,27 @@ def test_two_of_five_over_tls(new_database, scylla_operator, options):
 
 @qualifies(Job.KIND, "2026.1", further=Next.SERIES, scylla_operator=True)
 @needs_next
-def test_held_rollout(new_database, scylla_operator, options):
-    """The upgrade to --next-image is held at a crashed pod and before the last one. A revert does not end it."""
-    lasting.create_managed(new_database, options.agent_image)
-    lasting.hold(new_database, options.next_image)
+class TestHeldCluster:
+    """The pods have the readiness gate, and the Group0Upgrade has rollouts."""
+
+    def test_held_rollout(self, new_database, scylla_operator, options):
+        """The upgrade to --next-image is held at a crashed pod and before the last one. A revert does not end it."""
+        lasting.create_managed(new_database, options.agent_image)
+        lasting.hold(new_database, options.next_image)
+
+    def test_parallel_operations(self, database):
+        managed.enable_parallel_operations(database)
+
+    def test_replacement(self, database):
+        managed.replace_node(database)
+
+    def test_scaling(self, database):
+        managed.scale_out_and_in(database)
+
+    def test_drain(self, database):
+        managed.drain(database)
+
+    def test_recovery(self, database):
+        database.configure()
+        writes.forget(database)
+        outages.one_command(database)

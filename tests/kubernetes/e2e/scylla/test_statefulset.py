@@ -1,13 +1,13 @@
 """Real ScyllaDB pods in a StatefulSet that no other operator manages."""
 import pytest
 
-from kubernetes.e2e.scylla import drains, foreign, jump, lasting, membership, old, outages, upkeep, usual
+from kubernetes.e2e.scylla import drains, foreign, jump, lasting, membership, old, outages, upkeep, usual, writes
 from kubernetes.e2e.scylla.marks import needs_next
 from scylla.qualify.catalogue import Job, Next, qualifies
 
 
 @pytest.mark.smoke
-@qualifies(Job.KIND, "2026.1", "2026.3")
+@qualifies(Job.KIND, "2026.1", "2026.4")
 @pytest.mark.layout("plain")
 def test_lost_seed(new_database):
     """The StatefulSet loses its only seed with its majority. The leader crashes during the recovery."""
@@ -105,6 +105,27 @@ def test_rollout(new_database, options):
     """One object with default values makes the upgrades to Raft, and that to --next-image. With --crashing-image, five bad commits come first."""
     lasting.create(new_database)
     lasting.jump(new_database, options.next_image, options.crashing_image)
+
+
+@qualifies(Job.KIND, "2026.1", further=Next.SERIES)
+@needs_next
+@pytest.mark.layout("lasting")
+class TestCurrentReleases:
+    """The cluster of test_rollout is upgraded, and then loses one node and its majority. Nothing needs an override."""
+
+    def test_upgrade(self, new_database, options):
+        lasting.create(new_database)
+        lasting.jump(new_database, options.next_image, crashing=None)
+
+    def test_replacement(self, database):
+        with writes.application(database):
+            membership.lose_volume(database, "db-1")
+            membership.replace(database, "db-1")
+            membership.settled(database, 3)
+
+    def test_recovery(self, database):
+        writes.forget(database)
+        usual.recover(database)
 
 
 @qualifies(Job.KIND, "2025.1", further=Next.SERIES)

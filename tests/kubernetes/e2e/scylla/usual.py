@@ -42,7 +42,7 @@ def template(database, source, seed):
     mounts = [{"name": "files", "mountPath": it, "subPath": it.rpartition("/")[2]} for it in files]
     mounts += [{"name": "data", "mountPath": "/var/lib/scylla"}, {"name": "settings", "mountPath": "/etc/scylla/scylla.yaml", "subPath": "scylla.yaml"}]
     container = {"name": "scylla", "image": database.image, "readinessProbe": {"tcpSocket": {"port": 9042}}, "volumeMounts": mounts,
-                 "args": ["--seeds", f"{seed}.{database.namespace}.svc.cluster.local", "--smp", "1", "--disable-version-check", *OPTIONS.split()]}
+                 "args": ["--seeds", f"{seed}.{database.namespace}.svc.cluster.local", "--smp", "1", *OPTIONS.split()]}
     volumes = [{"name": "settings", "configMap": {"name": "scylla-config"}}, {"name": "files", "configMap": {"name": "files", "defaultMode": 0o755}}]
     labels = {"app": "scylla"}
     claim = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}

@@ -46,3 +46,8 @@ def application(database):
     lost = written - {key for key, in stored}
     say(f"{len(written)} writes, {len(lost)} lost; errors: {dict(errors)}")
     assert written and not lost
+
+
+def forget(database):
+    """Drops the rows of the application, so that a later test can count its own."""
+    connect(database, database.pods[0], 120).cql("DROP KEYSPACE IF EXISTS shop")
