@@ -147,11 +147,12 @@ impl<'a> Start<'a> {
 
             // The condition may be gone in a series whose source nobody has read.
             if self.release.is_newer_than_catalog() && releases.contains(catalog::newest()) {
+                let doubt = format!(
+                    " (ScyllaDB refuses that up to {}, and later releases are assumed to do the same)",
+                    usual_end()
+                );
                 for violation in &mut found {
-                    violation.cause += &format!(
-                        " (ScyllaDB refuses that up to {}, and later releases are assumed to do the same)",
-                        usual_end()
-                    );
+                    violation.cause += &doubt;
                 }
             }
             violations.extend(found);

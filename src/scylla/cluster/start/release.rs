@@ -72,12 +72,12 @@ pub(super) fn disabled_feature(start: &Start<'_>) -> Option<Violation> {
             return None;
         }
 
-        let switch = |key, default| {
+        let switch = |key: &str, default| {
             Some((start.options.flag(key, default)?, format!("Set {key} to true again.")))
         };
         let (is_supported, remedy) = match support {
             Support::Switch(key, default) => switch(key, *default)?,
-            Support::TabletsSwitch => switch(&"enable_tablets", false)?,
+            Support::TabletsSwitch => switch("enable_tablets", false)?,
             Support::Experimental(name) => (
                 start.options.lists(EXPERIMENTAL, name)?,
                 format!("Add {name} to {EXPERIMENTAL} again."),
