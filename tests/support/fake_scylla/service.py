@@ -21,12 +21,13 @@ from support.fake_scylla import scaled
 from support.fake_scylla.clients import Clients
 from support.fake_scylla.node import CLUSTER_NAME, RELEASE, Node, settings_in
 from support.fake_scylla.node_server import NodeServer, Write
-from support.fake_scylla.query import rows_of
+from support.fake_scylla.query import Row, rows_of
 from support.fake_scylla.recording import RecordedNode, Recording, load, path_of
 from support.fake_scylla.rest import failure, ok
 
 FOLDER = Path("/etc/scylla")
 DISK = Path("/var/tmp/scylla-disk.json")
+FEATURES_OF_6 = "SUPPORTS_CONSISTENT_TOPOLOGY_CHANGES,SUPPORTS_RAFT_CLUSTER_MANAGEMENT"
 
 
 class Service(NodeServer):
@@ -46,6 +47,14 @@ class Service(NodeServer):
 
     def recorded(self, node: Node) -> RecordedNode:
         return self.recorded_node
+
+    def rows(self, node: Node, table: str, recorded: list[Row]) -> list[Row]:
+        rows = super().rows(node, table, recorded)
+        if table != "system.scylla_local" or not node.release.startswith("6."):
+            return rows
+
+        # The recording is of a later release, and no cluster of 6.x has enabled its features.
+        return [row | {"value": FEATURES_OF_6} if row["key"] == "enabled_features" else row for row in rows]
 
     def api_address(self, node: Node) -> str:
         return node.settings.get("api_address", "127.0.0.1")
