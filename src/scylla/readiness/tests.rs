@@ -144,7 +144,7 @@ fn the_quorum_counts_voters_that_are_up() {
 #[test]
 fn the_report_has_a_row_for_each_node_and_the_next_command() {
     let report = |nodes: &[Node]| CheckReport::new(nodes, judge(nodes), 10000, &Shell::Machine);
-    expect![[r#"
+    expect![[r"
         cluster peer
 
         NODE        RELEASE  SCHEMA  TOPOLOGY  AUTH     VIEWS  UP
@@ -186,7 +186,7 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
 
         Afterwards, run this check again. Do not add, replace or remove nodes until one minute after the
         last node has upgraded its topology to Raft.
-    "#]]
+    "]]
     .assert_eq(&report(&recorded("a-legacy-healthy")).text(WIDTH));
     expect![["
         cluster peer
