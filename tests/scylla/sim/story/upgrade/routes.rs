@@ -49,7 +49,7 @@ fn an_install_that_began_on_gossip_ends_before_the_move() {
     let mut world = on_gossip(Family::V2025, Family::V2026_1);
     let line = INSTALL.replace("2026.2", "2026.1");
     expect(&mut world, &format!("{line} --postpone-move --stop-after 1"), 0, "--rollback");
-    expect(&mut world, &line, 0, "Ready for 2026.2");
+    expect(&mut world, &line, 0, "Ready for 2026.4");
 }
 
 #[test]
