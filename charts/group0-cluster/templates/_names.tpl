@@ -59,3 +59,9 @@ cert-manager is installed later: nodes could not connect to each other while the
 {{- define "cluster.tls.files" -}}
 {{ dict "certificate" "/etc/group0/tls/tls.crt" "keyfile" "/etc/group0/tls/tls.key" "truststore" "/etc/group0/tls/ca.crt" | toJson }}
 {{- end }}
+
+{{- /* The annotations of a generated Secret. The PVCs outlast the release, so the clients' credentials must do so, too. */}}
+{{- define "cluster.keptWithData" -}}
+helm.sh/resource-policy: keep
+argocd.argoproj.io/sync-options: Delete=false
+{{- end }}

@@ -8,6 +8,8 @@ metadata:
   name: {{ $name }}
   labels:
     {{- include "cluster.labels" . | nindent 4 }}
+  annotations:
+    {{- include "cluster.keptWithData" . | nindent 4 }}
 type: kubernetes.io/basic-auth
 data:
   {{- /* Keep the existing credentials, also if somebody has replaced them. */}}

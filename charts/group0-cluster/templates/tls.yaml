@@ -96,6 +96,8 @@ metadata:
   name: {{ include "cluster.tls.secret" . }}
   labels:
     {{- include "cluster.labels" . | nindent 4 }}
+  annotations:
+    {{- include "cluster.keptWithData" . | nindent 4 }}
 type: {{ $nodeHas.type | default "kubernetes.io/tls" }}
 data:
   {{- toYaml $node | nindent 2 }}
@@ -107,6 +109,8 @@ metadata:
   name: {{ $name }}-operator-tls
   labels:
     {{- include "cluster.labels" . | nindent 4 }}
+  annotations:
+    {{- include "cluster.keptWithData" . | nindent 4 }}
 type: {{ $operatorHas.type | default "kubernetes.io/tls" }}
 data:
   {{- toYaml $operator | nindent 2 }}

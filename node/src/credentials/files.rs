@@ -59,8 +59,11 @@ impl Accepted {
     }
 
     /// Compares in constant time. A wrong username takes as long as a wrong password.
+    ///
+    /// The files lose their line ends, but an application that reads the same Secret sends them along.
     pub fn includes(&self, username: &[u8], password: &[u8]) -> bool {
-        let password = digest(password);
+        let username = without_line_end(username);
+        let password = digest(without_line_end(password));
         let mut is_known = Choice::from(0);
         for known in &self.passwords {
             is_known |= known.ct_eq(&password);
@@ -68,6 +71,13 @@ impl Accepted {
 
         (is_known & self.username.ct_eq(&digest(username))).into()
     }
+}
+
+fn without_line_end(mut value: &[u8]) -> &[u8] {
+    while let [rest @ .., b'\r' | b'\n'] = value {
+        value = rest;
+    }
+    value
 }
 
 /// A digest would let the reader of a log test guesses, so `Debug` shows none.
@@ -125,6 +135,7 @@ mod tests {
         for (username, password, expected) in [
             ("ann", "a: wörd ", true),
             ("ann", "next", true),
+            ("ann\n", "a: wörd \r\n", true),
             ("ann", "a: wörd", false),
             ("ann", "nex", false),
             ("ann", "", false),
