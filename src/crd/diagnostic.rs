@@ -57,9 +57,9 @@ impl fmt::Display for Diagnostic {
 
 #[test]
 fn a_diagnostic_is_one_short_line_without_secrets() {
-    let line = Diagnostic::new(Level::Error, "log", "a\n\u{1b}[2Jb --password LEAK");
-    assert_eq!(line.to_string(), r"log: a \u{1b}[2Jb --password (left out)");
+    let line = Diagnostic::new(Level::Error, "log", "a\n\u{1b}[2J\u{7}b --password LEAK");
+    assert_eq!(line.to_string(), r"log: a \u{7}b --password (left out)");
 
-    let long = Diagnostic::new(Level::Info, "log", &"\u{1b}".repeat(400));
+    let long = Diagnostic::new(Level::Info, "log", &"\u{7}".repeat(400));
     assert_eq!(long.message.chars().count(), 320);
 }

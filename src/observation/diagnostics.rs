@@ -72,8 +72,7 @@ impl Diagnostics {
 
 /// Quotes the errors of a log, or else its last warning and its last lines.
 pub(crate) fn of_log(source: &str, log: &str) -> Vec<Diagnostic> {
-    // Seastar colours its first lines.
-    let log = console::strip_ansi_codes(log);
+    let log = crate::text::secrets::leave_out_blocks(log);
 
     let is_noise = |line: &str| ECHOES.iter().chain(&ROUTINE).any(|sign| line.contains(sign));
     let lines: Vec<_> =

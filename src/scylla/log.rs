@@ -31,7 +31,8 @@ pub(crate) fn is_end(line: &str) -> bool {
 }
 
 pub(crate) fn lines(log: &str) -> Vec<String> {
-    log.lines()
+    secrets::leave_out_blocks(log)
+        .lines()
         .filter(|line| !matches!(line.trim(), "" | "--"))
         .map(|line| shortened(&secrets::leave_out(line).0, 300))
         .collect()
