@@ -261,9 +261,14 @@ spec:
                   each safety check. A recovery plan for ScyllaDB that you approve is still carried out.
                 type: boolean
               eviction:
-                description: "For ScyllaDB clusters only: what a drain must keep working."
+                description: "For ScyllaDB clusters only: what each stop of a pod must keep working, in a drain or a rollout."
                 nullable: true
                 properties:
+                  allowDowntime:
+                    description: |-
+                      Let the only node of a cluster stop, although the cluster serves nobody meanwhile. It has no effect once
+                      the cluster has further nodes.
+                    type: boolean
                   consistency:
                     description: >-
                       The consistency levels that must keep working. If empty, QUORUM and
@@ -501,9 +506,7 @@ spec:
                       No eviction takes the majority of group 0, QUORUM, LOCAL_QUORUM or authentication away.
                     type: boolean
                   ignoreKeyspaces:
-                    description: >-
-                      Keyspaces that may become unavailable meanwhile, such as one with a single
-                      replica.
+                    description: "Deprecated: use eviction.ignoreKeyspaces. The keyspaces of both lists may become unavailable during any stop."
                     items:
                       maxLength: 192
                       minLength: 1
@@ -649,6 +652,13 @@ spec:
                           minimum: 0.0
                           nullable: true
                           type: integer
+                        guardedContainer:
+                          description: >-
+                            The container whose image no RollingUpdate may change. Absent unless the
+                            operator performs the rollouts.
+                          maxLength: 63
+                          nullable: true
+                          type: string
                         isManaged:
                           description: Whether scylla-operator manages it.
                           type: boolean
@@ -656,6 +666,11 @@ spec:
                           description: Its name.
                           maxLength: 253
                           type: string
+                        overrideUsed:
+                          description: >-
+                            Whether that annotation has served a request. It then permits no other, and the
+                            operator removes it.
+                          type: boolean
                         pvcPrefixes:
                           description: The names of its PVCs, without their ordinal.
                           items:
@@ -670,6 +685,13 @@ spec:
                             type: integer
                           maxItems: 100
                           type: array
+                        replicas:
+                          description: >-
+                            Its replicas. A lower number in the StatefulSet shows that the annotation has
+                            served a request.
+                          minimum: 0.0
+                          nullable: true
+                          type: integer
                       required:
                       - name
                       type: object
@@ -743,7 +765,7 @@ spec:
                 description: |-
                   The conditions. Each is always present, except ActionRequired, Healthy, ReadyForNextRelease,
                   RecoveryPossible, RestoreNeeded, MetadataKept and FieldsWithoutEffect, which only ScyllaDB
-                  clusters have, and RacksUnlisted and SecretUnusable, which are present only while they are true.
+                  clusters have, and RacksUnlisted, ProtectionOverridden and SecretUnusable, which are present only while they are true.
                   Ready, Reconciling and Stalled follow the conventions of kstatus.
                 items:
                   description: >-

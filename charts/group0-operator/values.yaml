@@ -28,18 +28,21 @@ admissionPolicy:
 crd:
   install: true
 
-# ScyllaDB's REST API listens only inside its pod, so the operator may forward ports in watchNamespaces.
-# That covers every port of every pod there. Set it to false if you run only group0-node.
 scylla:
+  # ScyllaDB's REST API listens only inside its pod, so the operator may forward ports in watchNamespaces.
+  # That covers every port of every pod there. Set it to false if you run only group0-node.
   portForward: true
+  # The service account of scylla-operator, as NAMESPACE/NAME. It may delete the PVCs and lower the replicas of the
+  # clusters that it manages, because it replaces and decommissions nodes that way. No other account may do so.
+  operatorServiceAccount: scylla-operator/scylla-operator
 
 # Makes the eviction of a pod wait until its node may stop (docs/scylladb/drains.md). It covers only the
 # clusters that have a Group0Upgrade. Set it to false only if the API server cannot reach any pod.
 evictionWebhook:
   enabled: true
-  # The API server must reach this port of the operator's pods. The firewall of a private GKE cluster
-  # admits 10250.
-  port: 8443
+  # The API server must reach this port of the operator's pods. The default is one that the firewall of a private
+  # GKE cluster admits.
+  port: 10250
 
 # The groups that may read the operator's Lease. `kubectl group0` sees by it whether an operator runs.
 leaseReaders: ["system:authenticated"]

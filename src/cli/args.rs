@@ -85,7 +85,7 @@ pub enum Command {
     Roll(RollArguments),
     /// Perform the Group0Upgrades of a Kubernetes cluster, from a pod or with KUBECONFIG.
     Run(RunArguments),
-    /// Save the rows of a ScyllaDB cluster in a folder, or load a snapshot and verify it.
+    /// Save the rows of a ScyllaDB cluster in a folder and load them, or list and delete snapshots.
     Snapshot(SnapshotArguments),
     /// Upgrade a ScyllaDB cluster on servers from gossip to Raft, and to its next release.
     Upgrade(UpgradeArguments),

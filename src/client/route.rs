@@ -11,7 +11,7 @@ use super::{
 use crate::error::api_error_text;
 use k8s_openapi::api::core::v1::Pod;
 use kube::{Api, ResourceExt as _, api::ListParams};
-use std::{fmt, net::IpAddr, time::Duration};
+use std::{collections::BTreeSet, fmt, net::IpAddr, time::Duration};
 use tokio::time::timeout;
 
 /// The way to one node.
@@ -22,6 +22,14 @@ pub enum Route {
     /// Directly, to a node whose CQL port differs from that of others.
     Port {
         /// The IP address or host name.
+        host: String,
+        /// The CQL port.
+        cql_port: u16,
+    },
+    /// Directly, to an address that a member has had, but that may belong to anybody by now. The server there gets
+    /// a password only if its certificate proves that it is of the cluster.
+    Former {
+        /// The IP address.
         host: String,
         /// The CQL port.
         cql_port: u16,
@@ -52,6 +60,17 @@ impl Route {
         match ssh {
             Some(ssh) => Self::Ssh { machine: ssh.machine(host), cql_port },
             None => Self::Port { host: host.to_owned(), cql_port },
+        }
+    }
+
+    /// Returns the route to a member that answers in no pod. `owned` has the addresses that are known to be the
+    /// cluster's.
+    pub(crate) fn to_member(address: IpAddr, cql_port: u16, owned: &BTreeSet<IpAddr>) -> Self {
+        let host = address.to_string();
+        if owned.contains(&address) {
+            Self::Port { host, cql_port }
+        } else {
+            Self::Former { host, cql_port }
         }
     }
 
@@ -112,7 +131,7 @@ impl Route {
     ) -> Result<Stream, String> {
         let connected = async {
             match self {
-                Self::Direct(_) | Self::Port { .. } | Self::Ssh { .. } => {
+                Self::Direct(_) | Self::Port { .. } | Self::Former { .. } | Self::Ssh { .. } => {
                     direct(&self.to_string(), port).await.map_err(|error| describe(&error))
                 }
                 Self::Pod { pods, name, address: None } => forwarded(pods, name, port).await,
@@ -148,7 +167,10 @@ impl Route {
 
     /// Returns the CQL port of the node, if it is not the usual one of its cluster.
     pub(crate) const fn cql_port(&self) -> Option<u16> {
-        if let Self::Port { cql_port, .. } | Self::Ssh { cql_port, .. } = self {
+        if let Self::Port { cql_port, .. }
+        | Self::Former { cql_port, .. }
+        | Self::Ssh { cql_port, .. } = self
+        {
             Some(*cql_port)
         } else {
             None
@@ -167,7 +189,9 @@ impl Route {
             Self::Pod { pods, name, .. } => {
                 Self::Pod { pods: pods.clone(), name: name.clone(), address: None }
             }
-            Self::Direct(_) | Self::Port { .. } | Self::Ssh { .. } => self.clone(),
+            Self::Direct(_) | Self::Port { .. } | Self::Former { .. } | Self::Ssh { .. } => {
+                self.clone()
+            }
         }
     }
 }
@@ -175,7 +199,9 @@ impl Route {
 impl fmt::Display for Route {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Direct(host) | Self::Port { host, .. } => f.write_str(host),
+            Self::Direct(host) | Self::Port { host, .. } | Self::Former { host, .. } => {
+                f.write_str(host)
+            }
             Self::Ssh { machine, .. } => f.write_str(machine.host()),
             Self::Pod { name, .. } => f.write_str(name),
         }

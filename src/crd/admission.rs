@@ -3,6 +3,11 @@
 use kube::KubeSchema;
 use serde::{Deserialize, Serialize};
 
+/// The condition that is true while an annotation overrules a protection.
+pub(crate) const PROTECTION_OVERRIDDEN: &str = "ProtectionOverridden";
+/// The annotation with which a person overrules the refusal of one scale-down, or of the deletion of a PVC.
+pub(crate) const ALLOW_MEMBER_LOSS: &str = "group0.dev/allow-member-loss";
+
 /// The pods and volumes that no member needs. The API server refuses to remove any others, also while
 /// no operator runs.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq)]
@@ -42,6 +47,16 @@ pub struct ProtectedSet {
     /// Whether it has the annotation group0.dev/allow-member-loss=true.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub allows_member_loss: bool,
+    /// Whether that annotation has served a request. It then permits no other, and the operator removes it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub override_used: bool,
+    /// Its replicas. A lower number in the StatefulSet shows that the annotation has served a request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replicas: Option<u32>,
+    /// The container whose image no RollingUpdate may change. Absent unless the operator performs the rollouts.
+    #[schemars(length(max = 63))]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guarded_container: Option<String>,
     /// Whether scylla-operator manages it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_managed: bool,
@@ -60,5 +75,10 @@ impl ProtectedSet {
     /// Returns `None` for a pod of another StatefulSet.
     pub(crate) fn ordinal_of(&self, pod: &str) -> Option<u32> {
         pod.strip_prefix(&self.name)?.strip_prefix('-')?.parse().ok()
+    }
+
+    /// The same for a PVC.
+    pub(crate) fn ordinal_of_pvc(&self, pvc: &str) -> Option<u32> {
+        self.pvc_prefixes.iter().find_map(|prefix| pvc.strip_prefix(prefix)?.parse().ok())
     }
 }

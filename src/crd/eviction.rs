@@ -4,7 +4,11 @@ use kube::KubeSchema;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The needs of the clients of a ScyllaDB cluster, by which the eviction webhook judges a drain.
+/// The annotation with which a person overrules the refusal to evict a pod. It ends with that pod.
+pub(crate) const ALLOW_EVICTION: &str = "group0.dev/allow-eviction";
+
+/// The needs of the clients of a ScyllaDB cluster. They apply to every stop: drains, rollouts, the upgrade to
+/// Raft, and kubectl group0 ok-to-stop.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct EvictionSpec {
@@ -16,6 +20,25 @@ pub struct EvictionSpec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(min = 1, max = 192)))]
     pub ignore_keyspaces: Vec<String>,
+    /// Let the only node of a cluster stop, although the cluster serves nobody meanwhile. It has no effect once
+    /// the cluster has further nodes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allow_downtime: bool,
+}
+
+impl super::Group0UpgradeSpec {
+    /// Returns the needs of the clients with their defaults, and with the keyspaces that `spec.roll` names.
+    pub(crate) fn client_needs(&self) -> EvictionSpec {
+        let mut needs = self.eviction.clone().unwrap_or_default();
+        if needs.consistency.is_empty() {
+            needs.consistency = Consistency::USUAL.into();
+        }
+
+        needs
+            .ignore_keyspaces
+            .extend(self.roll.iter().flat_map(|roll| roll.ignore_keyspaces.clone()));
+        needs
+    }
 }
 
 /// A consistency level of CQL.

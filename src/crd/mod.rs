@@ -21,8 +21,10 @@ mod spec_parts;
 mod status;
 mod status_parts;
 
+pub(crate) use admission::{ALLOW_MEMBER_LOSS, PROTECTION_OVERRIDDEN};
 pub use admission::{Admission, ProtectedSet};
 pub use diagnostic::{Diagnostic, Level};
+pub(crate) use eviction::ALLOW_EVICTION;
 pub use eviction::{Consistency, EvictionSpec};
 pub(crate) use generate::definition;
 pub use generate::{FILE_NAME, yaml};

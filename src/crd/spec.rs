@@ -135,7 +135,7 @@ pub struct Group0UpgradeSpec {
     /// It is a special case of rollout, which includes it. roll.enabled alone declines all other rollouts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub roll: Option<RollSpec>,
-    /// For ScyllaDB clusters only: what a drain must keep working.
+    /// For ScyllaDB clusters only: what each stop of a pod must keep working, in a drain or a rollout.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub eviction: Option<super::EvictionSpec>,
     /// The operator rolls out each change of the image, the pod template or scylla.yaml. A new object needs no such field.
@@ -144,6 +144,13 @@ pub struct Group0UpgradeSpec {
 }
 
 impl Group0Upgrade {
+    /// Returns the hosts that have last answered in one of the pods.
+    pub(crate) fn hosts_in_pods(&self) -> std::collections::BTreeSet<uuid::Uuid> {
+        let members = self.status.iter().flat_map(|status| &status.members);
+        let local = members.filter(|member| member.pod_name.is_some());
+        local.filter_map(|member| member.host_id.parse().ok()).collect()
+    }
+
     /// Returns the hosts that the journal knows to be of the ScyllaDB cluster.
     pub(crate) fn own_hosts(&self) -> std::collections::BTreeSet<uuid::Uuid> {
         let journal = self.status.as_ref().and_then(|status| status.journal.as_ref());

@@ -169,7 +169,7 @@ pub struct RollSpec {
     /// No eviction takes the majority of group 0, QUORUM, LOCAL_QUORUM or authentication away.
     #[serde(default)]
     pub enabled: bool,
-    /// Keyspaces that may become unavailable meanwhile, such as one with a single replica.
+    /// Deprecated: use eviction.ignoreKeyspaces. The keyspaces of both lists may become unavailable during any stop.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(min = 1, max = 192)))]
     pub ignore_keyspaces: Vec<String>,

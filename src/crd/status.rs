@@ -196,7 +196,7 @@ pub struct Group0UpgradeStatus {
     pub history: Vec<Run>,
     /// The conditions. Each is always present, except ActionRequired, Healthy, ReadyForNextRelease,
     /// RecoveryPossible, RestoreNeeded, MetadataKept and FieldsWithoutEffect, which only ScyllaDB
-    /// clusters have, and RacksUnlisted and SecretUnusable, which are present only while they are true.
+    /// clusters have, and RacksUnlisted, ProtectionOverridden and SecretUnusable, which are present only while they are true.
     /// Ready, Reconciling and Stalled follow the conventions of kstatus.
     #[schemars(length(max = 32))]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["type".into()]))]

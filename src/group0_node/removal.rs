@@ -17,10 +17,11 @@ use crate::{
         DatabaseRecoveryReport, Plan,
         approval::{Approval, Remover},
         blocker::Blocker,
+        effects::Effect,
         record::unresponsive::still_holds_its_pod,
     },
-    stored::journal::{Action, RemovalApproval, Step, approval_hash},
-    text::{listed, outline::Section},
+    stored::journal::{Action, Journal, RemovalApproval, Step, approval_hash},
+    text::outline::Section,
 };
 
 /// The name of the step in `status.recovery`, from the approval to the end of the removal.
@@ -30,12 +31,14 @@ const REMOVING: &str = "RemoveHosts";
 pub(super) fn follow(input: &PlanInput<'_>, plan: &mut Plan, has_group: bool) {
     let spec = &input.spec.recovery;
     let hash = plan_hash(input);
-    if spec.approved_plan_hash.as_ref() == Some(&hash) && is_enabled(input) {
-        let approval =
-            RemovalApproval { plan_hash: hash.clone(), replaces: spec.replace_lost_nodes };
-        for lost in input.cluster.removable() {
+    let is_approved = spec.approved_plan_hash.as_ref() == Some(&hash);
+    for lost in input.cluster.removable().filter(|_| is_enabled(input)) {
+        if is_approved || (lost.is_proven && is_automatic(input)) {
             plan.journal.unresponsive.entry(lost.host).or_default().approval =
-                Some(approval.clone());
+                Some(RemovalApproval {
+                    plan_hash: hash.clone(),
+                    replaces: spec.replace_lost_nodes,
+                });
         }
     }
 
@@ -108,30 +111,22 @@ fn steps(input: &PlanInput<'_>) -> Vec<Section> {
     let mut steps = Vec::new();
 
     for DeadHost { host, pod, .. } in input.cluster.removable() {
-        steps.push(format!("remove the host {host} from the cluster: it can never return"));
+        steps.push(Effect::RemoveHost(*host).to_string());
 
         let Some(pod) = pod else { continue };
         if input.journal.node(pod).host != Some(*host) {
             steps.push(format!("leave {pod} as it is: a new node runs there"));
         } else if input.spec.recovery.replace_lost_nodes {
-            steps.push(format!("delete {}, so that a new node starts there", place(input, pod)));
+            let pvcs_of = |pod: &str| input.observed.environment.pvcs_of(pod);
+            steps.push(Effect::whole_pod(&pod.name).text(pvcs_of));
         } else {
-            steps.push(format!("keep {}, because replaceLostNodes is false", place(input, pod)));
+            steps.push(format!(
+                "keep the pod {pod} and its PVCs, because replaceLostNodes is false"
+            ));
         }
     }
 
     steps.into_iter().map(Section::text).collect()
-}
-
-fn place(input: &PlanInput<'_>, pod: &NodeName) -> String {
-    let places = input.observed.environment.places.as_ref();
-    let volumes = places.and_then(|places| places.volumes.get(pod));
-    let pvcs: Vec<_> = volumes.into_iter().flatten().map(|volume| &volume.pvc).collect();
-
-    if pvcs.is_empty() {
-        return format!("the pod {pod} and its PVCs");
-    }
-    format!("the pod {pod} and the PVC {}", listed(&pvcs))
 }
 
 /// The request also names all other lost hosts, so that the nodes do not wait for their agreement.
@@ -163,7 +158,18 @@ pub(super) fn replace(input: &PlanInput<'_>, plan: &mut Plan) {
     if !input.spec.recovery.replace_lost_nodes || !may_act(input, plan) {
         return;
     }
-    let places = free_places(input)
+
+    // A person may have removed a host whose loss is proven. The mode `Automatic` then approves the rest.
+    for (host, record) in &mut plan.journal.unresponsive {
+        if is_automatic(input) && record.evidence.is_some() && input.cluster.removed.contains(host)
+        {
+            record
+                .approval
+                .get_or_insert(RemovalApproval { plan_hash: String::new(), replaces: true });
+        }
+    }
+
+    let places = free_places(input, &plan.journal)
         .into_iter()
         .filter_map(|node| Some((node, input.pod(node)?.uid.clone())));
     plan.actions.extend(places.map(|(node, uid)| Action::Replace { node: node.clone(), uid }));
@@ -174,11 +180,13 @@ pub(super) fn replace(input: &PlanInput<'_>, plan: &mut Plan) {
 /// - A person has approved that, or the loss of its host is proven and the mode is `Automatic`.
 /// - No host answers from the pod now.
 /// - No other host has answered from the pod since the loss.
-fn free_places<'a>(input: &PlanInput<'a>) -> Vec<&'a NodeName> {
+fn free_places<'a>(input: &PlanInput<'a>, approvals: &Journal) -> Vec<&'a NodeName> {
     let open = input.journal.unresponsive.iter().filter(|(host, record)| {
-        let is_approved = record.approval.as_ref().is_some_and(|approval| approval.replaces);
+        let approval =
+            approvals.unresponsive.get(*host).and_then(|record| record.approval.as_ref());
+        let is_approved = approval.is_some_and(|approval| approval.replaces);
         input.cluster.removed.contains(*host)
-            && (is_approved || is_automatic(input))
+            && is_approved
             && !record.replaced
             && still_holds_its_pod(input.journal, **host, record)
     });

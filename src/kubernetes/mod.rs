@@ -52,7 +52,7 @@ pub struct RunArguments {
     #[arg(long, value_name = "NAME")]
     pub webhook: Option<String>,
     /// The address that serves that webhook, with TLS.
-    #[arg(long, default_value = "0.0.0.0:8443", value_name = "ADDRESS", requires = "webhook")]
+    #[arg(long, default_value = "0.0.0.0:10250", value_name = "ADDRESS", requires = "webhook")]
     pub webhook_address: SocketAddr,
 }
 

@@ -5,6 +5,7 @@ use super::Census;
 use crate::{
     crd::{Admission, MemberStatus, MemberVolume},
     observation::{NodeFacts, NodeName},
+    plan::effects::Effect,
 };
 use std::collections::BTreeSet;
 
@@ -14,11 +15,23 @@ const REMOVABLE_VOLUMES_MAX: usize = 400;
 
 /// The facts beside the members.
 pub(crate) struct Losses<'a> {
-    /// The hosts whose declaration of loss is in force.
+    /// The hosts that count as lost, by a declaration that is in force or by a proof.
     pub declared: &'a [String],
-    pub is_recovering: bool,
+    /// The entries of the approved plans. A declaration alone releases nothing.
+    pub approved: &'a [Effect],
     /// The last decision.
     pub before: Option<&'a Admission>,
+}
+
+impl Losses<'_> {
+    fn gives_up(&self, member: &MemberStatus) -> bool {
+        let is_listed = |entry: &Effect| matches!(entry, Effect::RemoveHost(host) if host.to_string() == member.host_id);
+        self.declared.contains(&member.host_id) && self.approved.iter().any(is_listed)
+    }
+
+    fn empties(&self, pod: &NodeName) -> bool {
+        self.approved.iter().any(|entry| entry.covers(&Effect::whole_pod(&pod.name)))
+    }
 }
 
 /// The hosts that still need their place, and those that have given it up.
@@ -48,18 +61,14 @@ impl Tenants<'_> {
 
 impl<N: NodeFacts> Census<'_, N> {
     pub fn admission(&self, losses: &Losses<'_>) -> Admission {
-        let (lost, staying): (Vec<_>, Vec<_>) = self
-            .members
-            .values()
-            .partition(|member| !member.answers && losses.declared.contains(&member.host_id));
+        let (lost, staying): (Vec<_>, Vec<_>) =
+            self.members.values().partition(|member| !member.answers && losses.gives_up(member));
         let gone = lost.into_iter().cloned().chain(self.former_members()).collect();
         let tenants = Tenants { staying, gone };
 
         // A member that is down, and that has never answered in a pod, may belong into any of them.
         let is_located = |(host, member): (_, &MemberStatus)| {
-            member.pod_name.is_some()
-                || self.seen_up.contains(host)
-                || losses.declared.contains(&member.host_id)
+            member.pod_name.is_some() || self.seen_up.contains(host) || losses.gives_up(member)
         };
         let are_all_located = !self.members.is_empty() && self.members.iter().all(is_located);
 
@@ -74,7 +83,7 @@ impl<N: NodeFacts> Census<'_, N> {
             }
 
             // A recovery may empty a pod several times, until a replacement has joined in it.
-            if losses.is_recovering
+            if losses.empties(pod)
                 || tenants.have_left(&pod.name, present)
                 || was_released(losses.before, pod, present)
             {

@@ -2,7 +2,7 @@
 
 use super::{Census, RUNBOOK};
 use crate::{
-    crd::{Dialect, MemberStatus},
+    crd::{Dialect, MemberStatus, PROTECTION_OVERRIDDEN},
     observation::{HostId, NodeFacts, NodeName},
     text::{listed, manual},
 };
@@ -17,7 +17,8 @@ pub(crate) struct MemberFinding {
 }
 
 /// The reasons that a [`MemberFinding`] can have.
-pub(crate) const REASONS: [&str; 4] = [EMPTY_VOLUME, WITHOUT_POD, LEFT, UNLISTED];
+pub(crate) const REASONS: [&str; 5] =
+    [EMPTY_VOLUME, WITHOUT_POD, LEFT, UNLISTED, PROTECTION_OVERRIDDEN];
 const EMPTY_VOLUME: &str = "EmptyVolume";
 const WITHOUT_POD: &str = "MemberWithoutPod";
 const LEFT: &str = "ClaimOfRemovedHost";
@@ -87,6 +88,21 @@ impl<N: NodeFacts> Census<'_, N> {
              no rollout reaches them. If its nodes have left, scale it to zero. Otherwise it is a \
              new rack",
         )
+    }
+
+    /// Names the annotations that overrule a protection, with the commands that remove them.
+    pub fn overrides(&self) -> Option<MemberFinding> {
+        let namespace = &self.observed.object.namespace;
+        let describe = |(object, annotation): &(String, &str)| {
+            format!(
+                "{object} has the annotation {annotation}, which lets one request pass without a \
+                 check. To withdraw it, run `kubectl annotate -n {namespace} {object} {annotation}-`"
+            )
+        };
+
+        let sentences: Vec<_> = self.places.overrides.iter().map(describe).collect();
+        (!sentences.is_empty())
+            .then(|| MemberFinding { reason: PROTECTION_OVERRIDDEN, message: sentences.join(". ") })
     }
 
     fn addition(&self, sets: &[&str], harm: &str) -> Option<MemberFinding> {

@@ -29,3 +29,16 @@ pub struct Environment {
     /// Why a Secret or a ConfigMap of `spec.clusterRef` cannot be used.
     pub unusable_secret: Option<String>,
 }
+
+impl Environment {
+    /// Returns the names of the PVCs that its StatefulSet gives this pod.
+    pub(crate) fn pvcs_of(&self, pod: &str) -> Vec<String> {
+        let mut names = Vec::new();
+        for set in self.places.iter().flat_map(|places| &places.sets) {
+            if let Some(ordinal) = set.ordinal_of(pod) {
+                names.extend(set.pvc_prefixes.iter().map(|prefix| format!("{prefix}{ordinal}")));
+            }
+        }
+        names
+    }
+}

@@ -32,6 +32,8 @@ pub(crate) struct Places {
     pub neighbours: BTreeMap<String, Neighbour>,
     /// The StatefulSets of the cluster, without their removable ordinals.
     pub sets: Vec<ProtectedSet>,
+    /// The objects on which an annotation overrules a protection, as `KIND/NAME`, each with that annotation.
+    pub overrides: BTreeSet<(String, &'static str)>,
     /// The pods whose server has never started, and cannot start now.
     pub stuck: BTreeSet<NodeName>,
     /// The volumes whose pod is neither wanted nor present, each with the name of that pod.

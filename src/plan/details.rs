@@ -38,6 +38,10 @@ pub(crate) struct ForStatus {
     pub pods: BTreeMap<NodeName, RolloutPod>,
     /// The value of `status.recovery.keepsGroup`.
     pub keeps_group: bool,
+    /// The entries of the approved plans, which release pods and volumes.
+    pub approved: Vec<super::effects::Effect>,
+    /// Why the mode `Automatic` could not carry out a replacement.
+    pub limit_of_automatic: Option<String>,
 }
 
 /// One pod on the screen of a rollout.

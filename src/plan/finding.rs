@@ -111,6 +111,7 @@ codes! {
         RunOpen,
         RunHalted,
         NotCovered,
+        SingleNode,
         SnapshotKept,
         RowsOnlyInSnapshot,
         JoinFailed,

@@ -4,6 +4,7 @@ pub mod act;
 pub(crate) mod approval;
 pub mod blocker;
 pub(crate) mod details;
+pub mod effects;
 pub mod finding;
 pub(crate) mod patch;
 pub(crate) mod profile;

@@ -90,6 +90,8 @@ pub(crate) struct RecoveryReport {
 /// Whether the operator could recover the cluster from a loss of its majority.
 pub(crate) enum Preparation {
     Prepared,
+    /// They are, but the mode `Automatic` would wait for a person, for this reason.
+    NeedsPerson(String),
     /// The text says what is missing.
     NotPrepared(String),
     /// The text says which node was not checked, and why.

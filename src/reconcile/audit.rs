@@ -6,9 +6,9 @@
 
 use super::database::Database;
 use crate::{
-    crd::{Dialect, Group0UpgradeSpec},
+    crd::{Dialect, Group0UpgradeSpec, Recovery},
     observation::{NodeFacts, Observation, Part},
-    plan::Plan,
+    plan::{Plan, effects},
     stored::journal::{Action, Journal},
 };
 use k8s_openapi::jiff::Timestamp;
@@ -30,6 +30,7 @@ pub fn audit(
         no_action_while_paused(spec, plan),
         completion_was_observed(has_all_pods(pods) && have_completed(answers), before, plan),
         recorded_facts_stay(is_owned(pods), before, plan),
+        effects::unlisted(&spec.recovery, before, &plan.journal, &plan.actions),
     ];
     rules.into_iter().flatten().chain(observed.audit(spec, before, plan, now)).collect()
 }
@@ -37,12 +38,14 @@ pub fn audit(
 /// Returns the violations of the same rules by a plan for servers, which have no spec and no owner.
 pub(crate) fn of_servers<'a, N: NodeFacts>(
     answers: impl Iterator<Item = &'a Part<N>>,
+    recovery: &Recovery,
     before: &Journal,
     plan: &Plan,
 ) -> Vec<String> {
     let rules = [
         completion_was_observed(have_completed(answers), before, plan),
         recorded_facts_stay(true, before, plan),
+        effects::unlisted(recovery, before, &plan.journal, &plan.actions),
     ];
     rules.into_iter().flatten().collect()
 }

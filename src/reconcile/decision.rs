@@ -7,6 +7,7 @@ use crate::{
     plan::{
         Plan,
         act::{Event, Order},
+        effects,
     },
     stored::journal::{Failure, Journal},
 };
@@ -140,6 +141,8 @@ pub fn decide(
     if plan.new_run {
         plan.journal = plan.journal.next(run_id.into(), now);
     }
+
+    plan.report.status.approved = effects::approved(&object.spec.recovery, &plan.journal);
 
     let frozen = plan.journal.recovery.as_ref().map(|recovery| recovery.plan.clone());
     let order =

@@ -8,22 +8,25 @@ use super::{
     },
     facts::states::Work,
     findings::{self, STUCK_AFTER},
-    stop_check::verdict::StopReason,
+    stop_check::verdict::{StopReason, StopRemedy},
     upgrade::roll::{self, options::RollOptions},
 };
 use crate::{
     crd::Group0Upgrade,
     plan::{finding::Code, timing::RESERVED_FOR},
     stored::{
-        journal::{Action, Journal, TurnStage},
+        journal::{Action, Journal, RunState, TurnStage},
         request::Goal,
     },
     text::listed,
 };
 use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt as _;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
+
+const STARTS_AGAIN: &str = "Its replacement pod would start the node again.";
 
 /// A yes, which is stored before it is sent. The disruption budget may still refuse that eviction.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,8 +95,8 @@ impl Eviction<'_> {
             && self.journal().is_none_or(|it| it.active_database_recovery().is_none())
     }
 
-    /// A pod gets a change only in its turn, and only the change of that run.
-    pub fn of_change(&self, next: &ReplacementPod) -> Result<(), String> {
+    /// A pod gets only the change of the present run, and only in its turn, unless that run has waited for long.
+    pub fn of_change(&self, next: &ReplacementPod, now: Timestamp) -> Result<(), String> {
         let stored = self.journal().and_then(|it| it.rollout.as_ref());
         let loaded = stored.and_then(|it| it.history.loaded.values().find(|it| it.pod == next.of));
         let is_wanted =
@@ -114,7 +117,9 @@ impl Eviction<'_> {
             });
 
         if (next.keeps_template && keeps_file && !awaits_release)
-            || (has_turn && is_wanted(&next.template) && is_wanted(&next.file))
+            || ((has_turn || self.may_change_early(now))
+                && is_wanted(&next.template)
+                && is_wanted(&next.file))
         {
             return Ok(());
         }
@@ -124,7 +129,12 @@ impl Eviction<'_> {
     }
 
     /// Returns the answer if the state of the container and the operator's own work decide it.
-    pub fn at_once(&self, is_running: bool, now: Timestamp) -> Option<Result<(), String>> {
+    pub fn at_once(
+        &self,
+        is_running: bool,
+        is_discarded: bool,
+        now: Timestamp,
+    ) -> Option<Result<(), String>> {
         if let Some((journal, recovery)) =
             self.journal().and_then(|it| Some((it, it.active_database_recovery()?)))
         {
@@ -142,7 +152,7 @@ impl Eviction<'_> {
                     .ok_or_else(|| "A recovery of group 0 is running, and needs this pod.".into()),
             );
         } else if !is_running {
-            return Some(Ok(()));
+            return Some(if is_discarded { Ok(()) } else { self.require_safe_start() });
         }
         let journal = self.journal()?;
         let moves = self.moves_topology(journal, now);
@@ -185,8 +195,18 @@ impl Eviction<'_> {
                 .ok_or_else(|| "Its node does not answer, and is not known to be down.".into());
         };
         if member.state.is_dead() {
-            return Ok(None);
+            return if stops.is_discarded {
+                Ok(None)
+            } else {
+                self.require_safe_start().map(|()| None)
+            };
         }
+        if self.ends_rollback_unapproved(view, member.host_id) {
+            return Err("It is the last pod with the former release, so its restart needs your \
+                        approval: `kubectl group0 status` shows it."
+                .into());
+        }
+
         let granted = stops.grants.iter().filter(|it| it.is_open(view, stops)).map(|it| it.host);
         let deleted =
             view.members.iter().filter(|it| stops.deleted.contains(&it.node)).map(|it| it.host_id);
@@ -203,6 +223,8 @@ impl Eviction<'_> {
                 at: view.cluster_facts.at,
             }));
         }
+        let needs_downtime =
+            reasons.iter().any(|reason| reason.remedies.contains(&StopRemedy::AllowDowntime));
         let others: Vec<_> =
             hosts.iter().filter(|it| **it != member.host_id).map(|it| view.name(*it)).collect();
         let first = (!others.is_empty())
@@ -210,6 +232,7 @@ impl Eviction<'_> {
         Err(first
             .into_iter()
             .chain(reasons.iter().map(StopReason::in_eviction))
+            .chain(needs_downtime.then(|| self.downtime_command()))
             .collect::<Vec<_>>()
             .join(" "))
     }
@@ -232,25 +255,78 @@ impl Eviction<'_> {
         })
     }
 
-    /// The eviction of `spec.roll` has the terms that were approved for it.
+    fn has_turn(&self) -> bool {
+        let roll = self.journal().and_then(|journal| journal.roll.as_ref());
+        roll.is_some_and(|roll| {
+            roll.in_stage(TurnStage::Restarting).any(|turn| turn.node == self.pod)
+        })
+    }
+
+    /// The eviction of the upgrade to Raft may fix the findings that keep gossip.
     fn terms(&self) -> RollOptions {
-        let (spec, record) = (&self.object.spec, self.journal().and_then(|it| it.roll.as_ref()));
-        let has_turn = record
-            .is_some_and(|it| it.in_stage(TurnStage::Restarting).any(|it| it.node == self.pod));
-        if let Some(roll) = self.object.enabled_roll().filter(|_| has_turn) {
-            return RollOptions {
-                ignored: roll.ignore_keyspaces,
-                ..RollOptions::new(Goal::WithoutForcedGossip)
-            };
-        }
-        let (wanted, usual) =
-            (spec.eviction.clone().unwrap_or_default(), RollOptions::new(Goal::Restart));
-        let levels = if wanted.consistency.is_empty() {
-            usual.levels.clone()
-        } else {
-            wanted.consistency.clone()
+        let is_approved = self.has_turn() && self.object.enabled_roll().is_some();
+        let mut terms =
+            RollOptions::new(if is_approved { Goal::WithoutForcedGossip } else { Goal::Restart });
+
+        let needs = self.object.spec.client_needs();
+        terms.allowed.extend(needs.allowed());
+        RollOptions { levels: needs.consistency, ignored: needs.ignore_keyspaces, ..terms }
+    }
+
+    /// Whether a rollout that has waited for long lets a drain bring its change to this pod. For a new release,
+    /// the operator first prepares the pod, as soon as its Kubernetes node is cordoned.
+    fn may_change_early(&self, now: Timestamp) -> bool {
+        let Some(journal) = self.journal().filter(|_| !self.object.spec.paused) else {
+            return false;
         };
-        RollOptions { levels, ignored: wanted.ignore_keyspaces, ..usual }
+        let yields = journal.rollout.as_ref().is_some_and(|rollout| {
+            rollout.history.yields_to_drains(now) && rollout.history.reported.is_none()
+        });
+
+        let run = RunState::load(journal);
+        let is_prepared =
+            run.turns().any(|turn| turn.node == self.pod && turn.stage == TurnStage::Prepared);
+        yields && run.job.as_ref().is_some_and(|job| is_prepared || !job.installs())
+    }
+
+    /// The journal can be older than the last drain, so the nodes must show that this is not the last pod of the
+    /// former release.
+    fn ends_rollback_unapproved(&self, view: &View<'_>, host: Uuid) -> bool {
+        let Some(journal) = self.journal().filter(|_| self.guards_changes()) else { return false };
+        let is_approved = self.object.spec.approved_run_id.as_ref() == Some(&journal.run_id);
+        let is_waiting =
+            journal.rollout.as_ref().is_some_and(|rollout| rollout.history.idle_since.is_some());
+
+        let own = roll::release(view, host);
+        let mut others = view.members.iter().filter(|member| member.host_id != host).peekable();
+        let is_last = others.peek().is_some()
+            && others.all(|member| roll::release(view, member.host_id) > own);
+        is_waiting && is_last && !is_approved && !self.has_turn()
+    }
+
+    /// Refuses if the last status shows that a start of this pod's node would bring deleted rows back.
+    fn require_safe_start(&self) -> Result<(), String> {
+        let Some(status) = &self.object.status else { return Ok(()) };
+        let member =
+            status.members.iter().find(|member| member.pod_name.as_deref() == Some(self.pod));
+        let Some(member) = member.filter(|member| !member.answers) else { return Ok(()) };
+
+        let mut findings = status.health.iter().flat_map(|health| &health.findings);
+        let expired = findings.find(|finding| {
+            finding.code == Code::TombstonesExpired.name()
+                && finding.hosts.contains(&member.host_id)
+        });
+        expired.map_or(Ok(()), |finding| Err(format!("{STARTS_AGAIN} {}", finding.message)))
+    }
+
+    /// Returns the command that gives a cluster of one node its lasting setting.
+    fn downtime_command(&self) -> String {
+        format!(
+            "The command for that is `kubectl patch -n {} group0upgrade/{} --type=merge -p \
+             '{{\"spec\":{{\"eviction\":{{\"allowDowntime\":true}}}}}}'`.",
+            self.object.metadata.namespace.as_deref().unwrap_or("default"),
+            self.object.name_any()
+        )
     }
 }
 
@@ -267,7 +343,7 @@ fn a_pause_does_not_lift_the_protection_of_the_move() {
         let mut object = Group0Upgrade::new("db", spec);
         object.status.get_or_insert_default().journal = Some(journal.clone().into());
         Eviction { object: &object, pod: "db-0" }
-            .at_once(true, at(second))
+            .at_once(true, false, at(second))
             .is_some_and(|it| it.is_err())
     };
     let mut journal = Journal::default();

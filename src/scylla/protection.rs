@@ -305,8 +305,7 @@ fn drain_gaps(pods: &[Pod<'_>], webhook: &Webhook) -> Vec<Protection> {
     const ENABLE: &str =
         "Install the operator's chart for this namespace, and leave evictionWebhook.enabled on.";
     const OPEN: &str = "Let the API server reach the operator's pods at the chart's \
-                        evictionWebhook.port, which is 8443 by default. The firewall of a private \
-                        GKE cluster admits 10250.";
+                        evictionWebhook.port, which is 10250 by default.";
     const VOUCH: &str = "If it never decommissions the node, give the StatefulSet the annotation \
                          group0.dev/safe-stop-hook=true.";
 

@@ -3,7 +3,8 @@
 use super::coverage::Capability;
 use crate::{
     crd::{
-        ClusterRef, Consistency, Dialect, Group0UpgradeSpec, Pacing, Recovery, Restarts, Window,
+        ClusterRef, Consistency, Dialect, EvictionSpec, Group0UpgradeSpec, Pacing, Recovery,
+        Restarts, Window,
     },
     plan::{
         finding::Code,
@@ -42,9 +43,17 @@ pub(crate) struct PlanRequest {
     /// The names of the racks. This and the following fields concern only pods.
     pub stateful_sets: Vec<String>,
     pub restarts: Restarts,
+    pub client_needs: EvictionSpec,
     pub pacing: Pacing,
     pub pod_ready: SignedDuration,
     pub connection: ConnectionSettings,
+}
+
+impl EvictionSpec {
+    /// Returns the findings that these needs accept.
+    pub(crate) fn allowed(&self) -> Vec<Code> {
+        Vec::from_iter(self.allow_downtime.then_some(Code::SingleNode))
+    }
 }
 
 impl PlanRequest {
@@ -65,6 +74,7 @@ impl PlanRequest {
             no_progress: spec.deadlines.no_progress.into(),
             stateful_sets: spec.cluster_ref.stateful_sets.clone(),
             restarts: spec.restarts(),
+            client_needs: spec.client_needs(),
             pacing: spec.pacing.clone(),
             pod_ready: signed(spec.deadlines.pod_ready.into()),
             connection: ConnectionSettings {

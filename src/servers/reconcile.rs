@@ -24,8 +24,12 @@ pub(crate) async fn once(platform: &mut impl ServerPlatform) -> Result<Plan, Fai
     };
 
     let mut plan = scylla::planner::plan(request, inventory, &before, now);
-    let mut violations =
-        audit::of_servers(inventory.nodes().map(|(_, answer)| answer), &before, &plan);
+    let mut violations = audit::of_servers(
+        inventory.nodes().map(|(_, answer)| answer),
+        &request.recovery,
+        &before,
+        &plan,
+    );
     violations.extend(scylla::audit::audit(request, inventory, &before, &plan));
     if !violations.is_empty() {
         plan = plan.refused(&before, violations.join("; "));

@@ -176,7 +176,7 @@ impl Risk {
     ];
 
     pub const fn is_only_of_pods(self) -> bool {
-        matches!(self, Self::OtherUser | Self::Unwatched)
+        matches!(self, Self::OtherUser)
     }
 
     /// Its word after `--accept`.

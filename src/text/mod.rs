@@ -143,6 +143,17 @@ pub fn near(text: &str, known: impl IntoIterator<Item = String>) -> Option<Strin
     (best.0 >= SIMILAR).then_some(best.1)
 }
 
+/// Returns a size with the decimal unit that fits it, such as `1.5 GB`.
+pub(crate) fn byte_size(bytes: u64) -> String {
+    let units =
+        [(1_000_000_000_000, "TB"), (1_000_000_000, "GB"), (1_000_000, "MB"), (1_000, "kB")];
+
+    match units.into_iter().find(|(unit, _)| bytes >= *unit) {
+        Some((unit, name)) => format!("{}.{} {name}", bytes / unit, bytes % unit / (unit / 10)),
+        None => format!("{bytes} bytes"),
+    }
+}
+
 /// Returns SHA-256 of these bytes in hexadecimal digits, as `sha256sum` prints it.
 pub(crate) fn sha256(bytes: impl AsRef<[u8]>) -> String {
     data_encoding::HEXLOWER.encode(&Sha256::digest(bytes))

@@ -44,11 +44,8 @@ spec:
       expression: dyn(params).?status.?admission.?statefulSets.orValue([])
     - name: members
       expression: dyn(params).?status.?members.orValue([])
-    # scylla-operator may have any account. The garbage collector has one in kube-system.
-    - name: isOfAnOperator
-      expression: >-
-        request.userInfo.username.startsWith('system:serviceaccount:') &&
-        !request.userInfo.username.startsWith('system:serviceaccount:kube-system:')
+    - name: isScyllaOperator
+      expression: request.userInfo.username == {{ $root.Values.scylla.operatorServiceAccount | replace "/" ":" | printf "system:serviceaccount:%s" | squote }}
     - name: kubectlNamespace
       expression: "'-n ' + request.namespace"
     - name: endProtection

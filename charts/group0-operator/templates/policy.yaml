@@ -71,7 +71,8 @@ spec:
       expression: >-
         variables.isScylla && (variables.rollsOut && !variables.rolledOut ||
         (variables.rollsOut || variables.spec.?roll.?enabled.orValue(false)) &&
-        (variables.old.?roll != variables.spec.?roll || variables.old.?clusterRef != variables.spec.?clusterRef))
+        (variables.old.?roll != variables.spec.?roll || variables.old.?eviction != variables.spec.?eviction ||
+        variables.old.?clusterRef != variables.spec.?clusterRef))
     - name: mayApprove
       expression: >-
         authorizer.group('group0.dev').resource('group0upgrades').namespace(request.namespace)

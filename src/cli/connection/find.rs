@@ -9,11 +9,16 @@ use super::{
 };
 use crate::{
     client::{route::Route, scylla::sample::Sampler, ssh::Ssh},
+    scylla::facts::addresses::in_use,
     scylla::facts::{answer::Node, node::Facts},
 };
 use futures::{StreamExt as _, future::join_all, stream::FuturesUnordered};
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
-use std::{collections::BTreeSet, net::SocketAddr, time::Duration};
+use std::{
+    collections::BTreeSet,
+    net::{IpAddr, SocketAddr},
+    time::Duration,
+};
 use tokio::{
     net::lookup_host,
     sync::Semaphore,
@@ -39,7 +44,10 @@ pub(crate) async fn locate(
         (Address { host: host.name.clone(), port }, only)
     };
     let given = join_all(hosts.iter().filter(|host| !host.name.is_empty()).map(resolve)).await;
-    let found = run(sampler, Search::new(given, access.cql_port), &[], ssh).await;
+    let found = run(sampler, Search::new(given, access.cql_port), &[], |at| {
+        Route::to_machine(&at.host, at.port, ssh)
+    })
+    .await;
     // The search may have reached a machine by several addresses.
     let used: BTreeSet<_> = found.iter().map(|(_, route)| route.to_string()).collect();
     if let Some(ssh) = ssh {
@@ -48,23 +56,33 @@ pub(crate) async fn locate(
     found
 }
 
-/// Finds and queries the members that these nodes list, but that are none of them.
-pub(super) async fn others(sampler: &Sampler<'_>, nodes: &[Node]) -> Vec<Located> {
+/// Finds and queries the members that these nodes list, but that are none of them. `owned` has the present
+/// addresses of the cluster's pods.
+pub(super) async fn others(
+    sampler: &Sampler<'_>,
+    nodes: &[Node],
+    mut owned: BTreeSet<IpAddr>,
+) -> Vec<Located> {
     let known: Vec<_> = nodes.iter().filter_map(|node| node.answer.as_ref().ok()).collect();
     let mut search = Search::new(Vec::new(), sampler.access.cql_port);
     for facts in &known {
         search.follow(facts, None);
     }
-    run(sampler, search, &known, None).await
+
+    owned.extend(in_use(known.iter().copied(), &BTreeSet::new()));
+    let route = |at: &Address| match at.host.parse() {
+        Ok(address) => Route::to_member(address, at.port, &owned),
+        Err(_) => Route::to_machine(&at.host, at.port, None),
+    };
+    run(sampler, search, &known, route).await
 }
 
 async fn run(
     sampler: &Sampler<'_>,
     mut search: Search,
     known: &[&Facts],
-    ssh: Option<&Ssh>,
+    route: impl Fn(&Address) -> Route,
 ) -> Vec<Located> {
-    let route = |at: &Address| Route::to_machine(&at.host, at.port, ssh);
     let (turns, bar) = (Semaphore::new(AT_ONCE), progress());
     let ask = async |address: Address| {
         let _turn = turns.acquire().await;

@@ -279,8 +279,12 @@ impl Namespace {
         }
 
         keep_strangers_out(&mut nodes, &sampler.own_hosts);
+        let owned = running
+            .iter()
+            .flat_map(|pod| network.present_addresses(&pod.name_any(), Some(pod)))
+            .collect();
         let Found { nodes: mut remote, mut routes, .. } =
-            Found::of_machines(find::others(sampler, &nodes).await);
+            Found::of_machines(find::others(sampler, &nodes, owned).await);
         for node in &mut remote {
             if let Err(ReadFailure::Other(why)) = &mut node.answer {
                 *why = format!("it has no pod in this namespace, and at its address: {why}");
@@ -434,9 +438,16 @@ impl Namespace {
     }
 
     /// Asks Kubernetes whether it would bring this pod back.
-    pub(super) async fn next_pod(&self, name: &str) -> NextPod {
+    pub(super) async fn next_pod(&self, name: &str, is_drain: bool) -> NextPod {
         match objects::find(Api::<Pod>::namespaced(self.client.clone(), &self.name), name).await {
-            Ok(Some(pod)) => next_pod::check(&self.client, &pod, Stop::Restart).await,
+            Ok(Some(pod)) => {
+                next_pod::check(
+                    &self.client,
+                    &pod,
+                    if is_drain { Stop::Drain } else { Stop::Restart },
+                )
+                .await
+            }
             Ok(None) => NextPod::Unknown(format!("The pod {name} has just been deleted.")),
             Err(error) => NextPod::Unknown(error),
         }

@@ -73,6 +73,8 @@ pub(crate) struct Source {
     pub sessions: Option<Sessions>,
     /// The hosts that the journal of a `Group0Upgrade` knows to be of the cluster.
     pub own_hosts: BTreeSet<Uuid>,
+    /// What the `Group0Upgrade` says about the needs of the clients.
+    pub client_needs: Option<crate::crd::EvictionSpec>,
     /// See [`Sampler::lost`].
     pub lost: BTreeSet<Uuid>,
     pub warnings: Warnings,
@@ -126,6 +128,7 @@ impl Source {
             warnings,
             gap: arguments.gap,
             reads_files: true,
+            client_needs: None,
             lists_snapshots: false,
             stuck_after: STUCK_AFTER,
             sessions: None,
@@ -154,6 +157,7 @@ impl Source {
             warnings: Warnings::default(),
             gap: GAP,
             reads_files: false,
+            client_needs: None,
             lists_snapshots: false,
             stuck_after: STUCK_AFTER,
             sessions: None,
@@ -190,9 +194,13 @@ impl Source {
     }
 
     /// Asks Kubernetes whether it would bring these pods back.
-    pub async fn next_pods(&self, names: &[String]) -> Vec<NextPod> {
+    pub async fn next_pods(&self, names: &[String], is_drain: bool) -> Vec<NextPod> {
         let Place::Namespace(namespace) = &self.place else { return Vec::new() };
-        stream::iter(names).map(|name| namespace.next_pod(name)).buffered(AT_ONCE).collect().await
+        stream::iter(names)
+            .map(|name| namespace.next_pod(name, is_drain))
+            .buffered(AT_ONCE)
+            .collect()
+            .await
     }
 
     /// Whether another reading can have another result.

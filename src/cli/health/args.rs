@@ -86,6 +86,9 @@ pub(crate) struct Stop {
     /// The code of a finding of these nodes that this restart fixes. Voters and replicas still count.
     #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code)]
     pub allow: Vec<Code>,
+    /// For pods: judge the stop as a part of a drain, which keeps the pod away from its Kubernetes node.
+    #[arg(long)]
+    pub drain: bool,
     #[command(flatten)]
     pub options: StopCheckOptions,
 }

@@ -10,6 +10,7 @@ use crate::{
         options::stop_check::StopCheckOptions,
         terminal::{self, Output, text_width, wrapped},
     },
+    crd::Consistency,
     error::Error,
     kubernetes::observe::next_pod::NextPod,
     scylla::{
@@ -61,7 +62,8 @@ pub(crate) async fn answer(
             source.add_volumes(cluster).await;
         }
         let mut answer = question.judge(&clusters, &source).await?;
-        answer.add_next_pods(&source).await;
+        let is_drain = matches!(question, Question::Stop(stop) if stop.drain);
+        answer.add_next_pods(&source, is_drain).await;
 
         let Some(StopReason { message, .. }) = answer.verdict.reasons.first() else {
             break answer;
@@ -83,8 +85,8 @@ pub(crate) async fn answer(
 }
 
 impl Answer {
-    async fn add_next_pods(&mut self, source: &Source) {
-        for next in source.next_pods(&self.running_pods).await {
+    async fn add_next_pods(&mut self, source: &Source, is_drain: bool) {
+        for next in source.next_pods(&self.running_pods, is_drain).await {
             match next {
                 NextPod::Returns => {}
                 NextPod::Blocked(reason) => self.verdict.refuse(StopCode::Unhealthy, reason),
@@ -155,7 +157,7 @@ impl Question<'_> {
                 continue;
             };
             match self.hosts(&view, source).await {
-                Ok(hosts) => answers.push(self.of(&view, hosts)),
+                Ok(hosts) => answers.push(self.of(&view, hosts, source)),
                 Err(why) => mistake = Some(why),
             }
         }
@@ -169,7 +171,7 @@ impl Question<'_> {
         answers.pop().ok_or_else(|| Error::mistake(printable(&mistake.unwrap_or_default())))
     }
 
-    fn of(self, view: &View<'_>, hosts: BTreeSet<Uuid>) -> Answer {
+    fn of(self, view: &View<'_>, hosts: BTreeSet<Uuid>, source: &Source) -> Answer {
         let StopCheckOptions { consistency, ignore_keyspace, .. } = self.options();
         let allowed = if let Self::Stop(stop) = self { &stop.allow[..] } else { &[] };
         // A user who allows a finding may have seen it with a shorter --stuck-after.
@@ -177,8 +179,19 @@ impl Question<'_> {
             view,
             if allowed.is_empty() { STUCK_AFTER } else { SignedDuration::ZERO },
         );
-        let gate =
-            StopCheck { view, findings, levels: consistency, ignored: ignore_keyspace, allowed };
+
+        // A removal lasts, so it gets none of the exceptions that the object makes for a stop.
+        let (mut levels, mut ignored, mut allowed) =
+            (consistency, ignore_keyspace.clone(), allowed.to_vec());
+        if let (Self::Stop(_), Some(needs)) = (self, &source.client_needs) {
+            if *levels == Consistency::USUAL {
+                levels = &needs.consistency;
+            }
+            ignored.extend(needs.ignore_keyspaces.clone());
+            allowed.extend(needs.allowed());
+        }
+
+        let gate = StopCheck { view, findings, levels, ignored: &ignored, allowed: &allowed };
         let mut names: Vec<_> = hosts.iter().map(|host| view.name(*host)).collect();
         names.sort();
         let (verb, verdict) = match (self, hosts.first()) {

@@ -85,9 +85,9 @@ pub enum PluginCommand {
     Recover(RecoverArguments),
     /// Let the node of a pod leave its cluster, before you scale down.
     Decommission(DecommissionArguments),
-    /// Save the rows of a ScyllaDB cluster in a folder, or load a snapshot and verify it.
+    /// Save the rows of a ScyllaDB cluster in a folder and load them, or list and delete snapshots.
     Snapshot(SnapshotTarget),
-    /// Declare that a host is permanently lost. It can then never return.
+    /// Declare that a host is permanently lost, so that the operator plans its removal or replacement.
     ConfirmDead(ConfirmDeadArguments),
     /// Withdraw the declaration that a host is permanently lost.
     ConfirmAlive(ConfirmAliveArguments),

@@ -92,6 +92,7 @@ pub(super) async fn source(
 
     let mut source = Source::of_namespace(namespace.by(&cluster.choice), access);
     source.own_hosts = object.map_or_default(Group0Upgrade::own_hosts);
+    source.client_needs = object.map(|object| object.spec.client_needs());
     Ok(source)
 }
 

@@ -226,7 +226,9 @@ fn doubts(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Vec<String> {
     }
     let is_behind = status.observed_generation < generation;
     let text = "the operator has not reconciled the last change of spec yet";
-    let fields = status.conditions.iter().filter(|it| it.type_ == "FieldsWithoutEffect");
+    let fields = status.conditions.iter().filter(|it| {
+        ["FieldsWithoutEffect", crate::crd::PROTECTION_OVERRIDDEN].contains(&it.type_.as_str())
+    });
     is_behind
         .then(|| text.to_owned())
         .into_iter()

@@ -4,12 +4,13 @@
 use crate::{
     cli::connection::source::{ClusterReading, Source},
     scylla::{
+        instance::SnapshotLife,
         procedure::request::Request,
         recovery::{RecoveryPlan, safety_snapshot},
         stop_check::{room::vnode_space, verdict::Verdict},
     },
     text::{
-        listed,
+        byte_size, listed,
         outline::{Entry, Section},
     },
 };
@@ -33,7 +34,7 @@ pub(crate) async fn of_removals(
     }
 
     let mut verdict = Verdict::default();
-    verdict.covers.extend(of_snapshots(cluster, plan));
+    verdict.covers.extend(of_snapshots(cluster, plan, accepts_little_space)?);
     if !removed.is_empty() {
         match (cluster.view(), &cluster.placement) {
             (Some(view), Ok(placement)) => vnode_space(&view, placement, &removed, &mut verdict),
@@ -52,23 +53,49 @@ pub(crate) async fn of_removals(
     Ok(covers.into_iter().chain(warnings.into_iter().map(|warning| warning.message)).collect())
 }
 
-/// Names the survivors whose snapshots can outgrow their disks. That takes days, so it refuses nothing.
-fn of_snapshots(cluster: &ClusterReading, plan: &RecoveryPlan) -> Option<String> {
+/// Refuses if a survivor has too little room for its snapshot. Returns sentences about what is left unchecked.
+fn of_snapshots(
+    cluster: &ClusterReading,
+    plan: &RecoveryPlan,
+    accepts_little_space: bool,
+) -> Result<Vec<String>, Section> {
     let cluster_facts = &cluster.cluster_facts;
-    let is_tight = |name: &&String| {
-        let node = cluster_facts.nodes.iter().find(|node| node.name == **name);
-        let volume = node.and_then(|node| cluster_facts.volumes.get(&node.host_id?));
-        volume.is_some_and(|volume| volume.free < volume.data)
-    };
-    let tight: Vec<_> = safety_snapshot::open(plan).filter(is_tight).collect();
+    let mut tight = Vec::new();
+    let mut unread = Vec::new();
 
-    (!tight.is_empty()).then(|| {
-        format!(
-            "The snapshot can fill the disk of {}, which has more data than free space. Watch that \
-             disk, and delete the snapshot soon after the recovery.",
-            listed(&tight)
-        )
-    })
+    for name in safety_snapshot::open(plan) {
+        let node = cluster_facts.nodes.iter().find(|node| node.name == *name);
+        let Some(volume) = node.and_then(|node| cluster_facts.volumes.get(&node.host_id?)) else {
+            unread.push(name);
+            continue;
+        };
+
+        let needed = SnapshotLife::Short.needed_space(volume.data);
+        if volume.free < needed {
+            tight.push(format!(
+                "The snapshot can fill the disk of {name}, which has {} free, and should have {}.",
+                byte_size(volume.free),
+                byte_size(needed)
+            ));
+        }
+    }
+
+    if !tight.is_empty() && !accepts_little_space {
+        let title = "A survivor has little room for its snapshot. This run has changed nothing.";
+        let next_step = "Free some space, or add --accept little-space and watch that disk.";
+        return Err(Section::new(
+            title,
+            tight.into_iter().map(Entry::Item).chain([Entry::item(next_step)]),
+        ));
+    }
+
+    if !unread.is_empty() {
+        tight.push(format!(
+            "The room for the snapshot is unchecked on {}, because `df` could not be run there.",
+            listed(&unread)
+        ));
+    }
+    Ok(tight)
 }
 
 /// Returns the sentences for a plan whose disks could not be judged.

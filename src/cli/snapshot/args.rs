@@ -1,11 +1,15 @@
 //! The arguments of `snapshot`.
 
-use crate::cli::{connection::args::CheckArguments, consent::Consent};
+use crate::cli::{
+    connection::args::CheckArguments, consent::Consent, options::recover::LITTLE_SPACE,
+};
 use clap::{Arg, Args, ValueEnum};
 use std::path::PathBuf;
 
+pub(super) const DELETED_ROWS: &str = "deleted-rows";
+
 const EXIT_CODES: &str = "After a kill or a failure, run the same command again.\n\n\
-    Exit code: 0 if the rows are saved, or loaded and verified, 2 if they are not, or if there are none.";
+    Exit code: 0 if the command has done its work, and 2 if it has not, or if there are no rows to save or to load.";
 
 /// Arguments of `snapshot`.
 #[derive(Args, Debug)]
@@ -32,32 +36,42 @@ pub struct SnapshotTarget {
 pub(in crate::cli) struct SnapshotOptions {
     /// What to do.
     #[arg(value_enum)]
-    pub(super) direction: Direction,
+    pub(super) operation: Operation,
     /// The folder on this computer. Without it, `load` takes the snapshot --name from the nodes themselves.
     pub(super) folder: Option<PathBuf>,
-    /// A snapshot that the nodes have already. Without it, `save` takes a new one.
+    /// A snapshot that the nodes have already. Without it, `save` takes a new one. `delete` needs this option.
     #[arg(long, value_name = "SNAPSHOT", value_parser = snapshot)]
     pub(super) name: Option<String>,
     /// Only these tables.
     #[arg(long, value_name = "KEYSPACE.TABLE", value_delimiter = ',')]
     pub(super) table: Vec<String>,
-    /// Save only the rows of these nodes, also if they have no CQL. In a namespace with several
+    /// Only these nodes. `save` also reads a node that has no CQL. In a namespace with several
     /// clusters, it also chooses the cluster.
     #[arg(long, value_name = "NODE", value_delimiter = ',')]
     pub(super) node: Vec<String>,
-    /// Load although deleted rows can return.
-    #[arg(long, value_name = "RISK", value_parser = ["deleted-rows"])]
-    pub(super) accept: Option<String>,
+    /// Continue although deleted rows can return, or although the disk of a node can fill.
+    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = [DELETED_ROWS, LITTLE_SPACE])]
+    pub(super) accept: Vec<String>,
     #[command(flatten)]
     pub(super) consent: Consent,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(super) enum Direction {
+pub(super) enum Operation {
     /// Copy the rows, the schema and the roles into the folder.
     Save,
     /// Load rows into the cluster. A new cluster gets the schema and the roles, too.
     Load,
+    /// Show the snapshots on the nodes, with their sizes.
+    List,
+    /// Delete a snapshot of group0 from the nodes.
+    Delete,
+}
+
+impl SnapshotOptions {
+    pub(super) fn accepts(&self, risk: &str) -> bool {
+        self.accept.iter().any(|accepted| accepted == risk)
+    }
 }
 
 fn snapshot(name: &str) -> Result<String, &'static str> {

@@ -1,10 +1,13 @@
 //! `snapshot` saves the rows of a ScyllaDB cluster in a folder, and loads them into a cluster: from that
-//! folder, or from a snapshot that its nodes have.
+//! folder, or from a snapshot that its nodes have. It also lists and deletes the snapshots that are [`kept`]
+//! on the nodes.
 
 pub(super) mod args;
+mod kept;
 
 use super::{
     connection::source::{ClusterReading, Purpose, Source},
+    options::recover::LITTLE_SPACE,
     terminal,
 };
 use crate::{
@@ -12,8 +15,9 @@ use crate::{
         route::Route,
         scylla::load::{
             Transfer,
-            folder::{Manifest, Saving},
+            folder::Manifest,
             loader::{Loaded, Loader},
+            save::Saving,
         },
     },
     error::Error,
@@ -23,10 +27,11 @@ use crate::{
         instance::Configuration,
     },
     servers::host::{hooks::Hooks, inspections},
+    signals::Signals,
     stored::journal::SnapshotLoad,
     text::{counted, listed, printable},
 };
-use args::{Direction, SnapshotArguments, SnapshotOptions};
+use args::{DELETED_ROWS, Operation, SnapshotArguments, SnapshotOptions};
 use k8s_openapi::jiff::Timestamp;
 use std::{path::Path, sync::Arc};
 
@@ -34,7 +39,8 @@ pub async fn run(SnapshotArguments { options, cluster }: &SnapshotArguments) -> 
     if cluster.from.is_some() {
         return Err(Error::mistake("saved facts have no rows. Give --hosts or --namespace"));
     }
-    if cluster.namespace.is_none() && !cluster.ssh {
+    let needs_files = matches!(options.operation, Operation::Save | Operation::Load);
+    if needs_files && cluster.namespace.is_none() && !cluster.ssh {
         return Err(Error::mistake("only ssh reaches the files of the nodes, so add --ssh"));
     }
 
@@ -42,13 +48,13 @@ pub async fn run(SnapshotArguments { options, cluster }: &SnapshotArguments) -> 
 }
 
 pub(super) async fn of_source(mut source: Source, options: &SnapshotOptions) -> Result<u8, Error> {
-    let outcome = match (options.direction, &options.folder, &options.name) {
-        (Direction::Save, Some(folder), _) => Box::pin(save(&mut source, options, folder)).await,
-        (Direction::Save, None, _) => Err("name the folder that gets the rows".into()),
-        (Direction::Load, Some(folder), None) => {
+    let outcome = match (options.operation, &options.folder, &options.name) {
+        (Operation::Save, Some(folder), _) => Box::pin(save(&mut source, options, folder)).await,
+        (Operation::Save, None, _) => Err("name the folder that gets the rows".into()),
+        (Operation::Load, Some(folder), None) => {
             Box::pin(load_folder(&mut source, options, folder)).await
         }
-        (Direction::Load, None, Some(name)) if !options.table.is_empty() => {
+        (Operation::Load, None, Some(name)) if !options.table.is_empty() => {
             let load = SnapshotLoad {
                 snapshot: name.clone(),
                 tables: options.table.clone(),
@@ -56,7 +62,21 @@ pub(super) async fn of_source(mut source: Source, options: &SnapshotOptions) -> 
             };
             Box::pin(load_snapshot(&mut source, options, &load)).await
         }
-        (Direction::Load, ..) => Err("give either a folder, or --name and --table".into()),
+        (Operation::Load, ..) => Err("give either a folder, or --name and --table".into()),
+        (Operation::List, None, _) => {
+            let table = Box::pin(kept::list(&mut source, options)).await;
+            terminal::write(&table.map_err(|why| Error::mistake(printable(&why)))?);
+            return Ok(0);
+        }
+        (Operation::List, Some(_), _) => {
+            Err("`list` reads the nodes, so it takes no folder".into())
+        }
+        (Operation::Delete, None, Some(name)) => {
+            Box::pin(kept::delete(&mut source, options, name)).await
+        }
+        (Operation::Delete, ..) => {
+            Err("name the snapshot with --name. `snapshot list` shows the names".into())
+        }
     };
 
     say(outcome.map_err(|why| Error::mistake(printable(&why)))?);
@@ -70,7 +90,15 @@ fn say(text: String) {
 
 /// Returns the cluster that has these nodes, or else the only one.
 async fn read(source: &mut Source, nodes: &[String]) -> Result<ClusterReading, String> {
-    let mut clusters = source.read(Purpose::Recovery).await.map_err(|why| why.to_string())?;
+    read_for(Purpose::Recovery, source, nodes).await
+}
+
+async fn read_for(
+    purpose: Purpose,
+    source: &mut Source,
+    nodes: &[String],
+) -> Result<ClusterReading, String> {
+    let mut clusters = source.read(purpose).await.map_err(|why| why.to_string())?;
     let names = clusters.iter().flat_map(|cluster| cluster.found.routes.keys().cloned());
     let known = listed(&names.collect::<Vec<_>>());
 
@@ -84,13 +112,35 @@ async fn read(source: &mut Source, nodes: &[String]) -> Result<ClusterReading, S
     }
 }
 
-fn transfer(source: &Source, cluster: &ClusterReading, accepts_deleted_rows: bool) -> Transfer {
+/// Without `options`, it is the load of a recovery, which accepts no risk.
+fn transfer(
+    source: &Source,
+    cluster: &ClusterReading,
+    options: Option<&SnapshotOptions>,
+) -> Transfer {
+    let accepts = |risk| options.is_some_and(|options| options.accepts(risk));
+
     Transfer {
-        access: Arc::new(source.settings.access.clone()),
         container: cluster.found.container.clone(),
-        accepts_deleted_rows,
-        say: Arc::new(say),
+        accepts_deleted_rows: accepts(DELETED_ROWS),
+        accepts_little_space: accepts(LITTLE_SPACE),
+        ..Transfer::of_recovery(Arc::new(source.settings.access.clone()), Arc::new(say))
     }
+}
+
+/// Handles the signals from now on, so call it only after the last question. The future returns the error
+/// with which an interrupted command ends.
+fn interrupt() -> Result<impl Future<Output = String>, String> {
+    let mut signals =
+        Signals::new().and_then(Signals::with_terminal).map_err(|error| error.to_string())?;
+
+    Ok(async move {
+        let signal = signals.next().await;
+        say(format!("cleaning up after {signal}. A second one ends this command at once"));
+        signals.exit_at_next(2);
+
+        format!("{signal} has interrupted this command. Run it again to begin anew")
+    })
 }
 
 fn routes(cluster: &ClusterReading, is_wanted: impl Fn(&Node) -> bool) -> Vec<Route> {
@@ -155,7 +205,7 @@ async fn save(
         tables: &options.table,
         is_for_new_cluster: is_whole,
     };
-    let count = transfer(source, &cluster, false).save(&saving).await?;
+    let count = transfer(source, &cluster, Some(options)).save(&saving, interrupt()?).await?;
 
     let mut text = format!("Saved {} in {}.", counted(count, "SSTable"), folder.display());
     let silent = cluster.cluster_facts.nodes.iter().filter(|node| is_whole && node.answer.is_err());
@@ -186,29 +236,53 @@ async fn configured_data_folder(source: &Source, route: &Route) -> String {
 async fn connect(
     source: &Source,
     cluster: &ClusterReading,
-    accepts: bool,
+    options: Option<&SnapshotOptions>,
 ) -> Result<Loader, String> {
-    Loader::connect(transfer(source, cluster, accepts), answering(cluster)?).await
+    Loader::connect(transfer(source, cluster, options), answering(cluster)?).await
 }
 
-/// Shows what the load of these `rows` does, asks, and connects.
-async fn confirmed(
-    source: &mut Source,
+/// Shows the `plan`, and asks for the name of the cluster.
+fn confirm(
+    cluster: &ClusterReading,
     options: &SnapshotOptions,
-    rows: &str,
-) -> Result<Loader, String> {
-    let cluster = read(source, &options.node).await?;
-    let nodes: Vec<_> = answering(&cluster)?.iter().map(Route::to_string).collect();
+    plan: &[String],
+) -> Result<(), String> {
+    let nodes: Vec<_> = answering(cluster)?.iter().map(Route::to_string).collect();
     let mut answers = cluster.cluster_facts.nodes.iter().flat_map(|node| &node.answer);
-    let name = answers.next().map_or_else(String::new, |facts| printable(&facts.cluster));
+    let name = answers.next().map_or_default(|facts| printable(facts.cluster.trim()));
 
+    let place = if name.is_empty() { String::new() } else { format!(" {name}") };
     say(format!(
-        "This writes the rows of {rows} into the cluster {name}, with the nodes {}. That cannot be undone.",
+        "This command makes these changes in the cluster{place} with the nodes {}. They cannot be undone.",
         listed(&nodes)
     ));
-    options.consent.require("cluster", &name).map_err(|why| why + "; nothing was loaded")?;
+    for line in plan {
+        terminal::write(&format!("  - {}\n", printable(line)));
+    }
 
-    connect(source, &cluster, options.accept.is_some()).await
+    // ScyllaDB's shipped configuration gives the cluster no name, and a mere Enter must confirm nothing.
+    let confirmed = match nodes.first() {
+        Some(node) if name.is_empty() => options.consent.require("first node", node),
+        _ => options.consent.require("cluster", &name),
+    };
+    confirmed.map_err(|why| why + "; nothing was changed")
+}
+
+/// Runs a load, and cleans up after a signal.
+async fn interruptible(
+    mut loader: Loader,
+    load: impl AsyncFnOnce(&mut Loader) -> Result<Loaded, String>,
+) -> Result<String, String> {
+    let interrupt = interrupt()?;
+    let outcome = tokio::select! {
+        outcome = load(&mut loader) => outcome,
+        reason = interrupt => Err(reason),
+    };
+
+    if let Err(left) = loader.clean_up().await {
+        say(left);
+    }
+    concluded(outcome?)
 }
 
 async fn load_snapshot(
@@ -216,8 +290,12 @@ async fn load_snapshot(
     options: &SnapshotOptions,
     load: &SnapshotLoad,
 ) -> Result<String, String> {
-    let rows = format!("{} in the snapshot {}", listed(&load.tables), load.snapshot);
-    concluded(confirmed(source, options, &rows).await?.load_in_place(load).await?)
+    let cluster = read(source, &options.node).await?;
+    let loader = connect(source, &cluster, Some(options)).await?;
+
+    let entry = |table| format!("load the snapshot {} into the table {table}", load.snapshot);
+    confirm(&cluster, options, &load.tables.iter().map(entry).collect::<Vec<_>>())?;
+    interruptible(loader, async |loader| loader.load_in_place(load).await).await
 }
 
 async fn load_folder(
@@ -226,9 +304,12 @@ async fn load_folder(
     folder: &Path,
 ) -> Result<String, String> {
     let manifest = Manifest::read(folder)?;
-    let mut loader = confirmed(source, options, &folder.display().to_string()).await?;
+    let cluster = read(source, &options.node).await?;
+    let mut loader = connect(source, &cluster, Some(options)).await?;
 
-    concluded(loader.load_folder((folder, &manifest), &options.table).await?)
+    let plan = Box::pin(loader.plan_folder((folder, &manifest), &options.table)).await?;
+    confirm(&cluster, options, &plan.lines())?;
+    interruptible(loader, async |loader| loader.load_folder(plan).await).await
 }
 
 /// Loads the snapshot of an approved recovery. `nodes` choose the cluster.
@@ -238,7 +319,7 @@ pub(super) async fn load_in_place(
     load: &SnapshotLoad,
 ) -> Result<Loaded, String> {
     let cluster = read(source, nodes).await?;
-    connect(source, &cluster, false).await?.load_in_place(load).await
+    connect(source, &cluster, None).await?.load_in_place(load).await
 }
 
 fn concluded(Loaded { tables, sstables, verified }: Loaded) -> Result<String, String> {

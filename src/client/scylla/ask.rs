@@ -148,6 +148,7 @@ impl Access {
         let is_forwarded = matches!(route, Route::Pod { .. });
         let credentials =
             self.login.as_ref().filter(|login| is_forwarded || !login.is_only_for_pods);
+        let is_stranger_possible = matches!(route, Route::Former { .. }) && self.tls.is_none();
         let log_in = async |mut stream: Stream| {
             if let Some(tls) = &self.tls {
                 stream = tls.handshake(stream, &route.names(self.limit).await, self.limit).await?;
@@ -158,12 +159,19 @@ impl Access {
         let attempt = async || {
             let link = self.connect_cql(route, port).await;
             let link = link.map_err(|why| CqlFailure::Unreachable(why.to_string()))?;
-            let Some(why) = link.tunnel_failure else { return log_in(link.stream).await };
+            let refusal = match link.tunnel_failure {
+                Some(why) => format!(
+                    "the server asks for a password, which goes only through ssh or TLS, but {why}"
+                ),
+                None if is_stranger_possible => format!(
+                    "a server at {route} asks for a password, and has got none, because that address \
+                     may no longer belong to the cluster. Find out what runs there"
+                ),
+                None => return log_in(link.stream).await,
+            };
 
             match Connection::open(link.stream, None, self.limit).await {
-                Err(CqlFailure::Login(_)) => Err(CqlFailure::Login(format!(
-                    "the server asks for a password, which goes only through ssh or TLS, but {why}"
-                ))),
+                Err(CqlFailure::Login(_)) => Err(CqlFailure::Login(refusal)),
                 other => other,
             }
         };

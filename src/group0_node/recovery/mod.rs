@@ -20,15 +20,20 @@ mod withdraw;
 
 use super::input::PlanInput;
 use crate::{
-    observation::Part,
+    observation::{NodeName, Part},
     plan::{Plan, blocker::Blocker},
-    stored::journal::StallClass,
+    stored::journal::{Recovery, StallClass},
 };
+use std::collections::BTreeSet;
 
 /// Plans the next step of the active recovery. If no recovery is active, plans the cleanup of nodes
 /// that were unreachable when a recovery plan was withdrawn.
 pub(super) fn follow(input: &PlanInput<'_>) -> Option<Plan> {
     let mut plan = by_plan(input)?;
+    if let Some(recovery) = plan.journal.recovery.as_mut().filter(|recovery| recovery.is_active()) {
+        list_emptied_pods(input, recovery);
+    }
+
     // No action of the recovery begins if another `Group0Upgrade` owns one of the StatefulSets.
     // Even an outdated observation of a StatefulSet counts here, because the other `Group0Upgrade`
     // may still be the owner.
@@ -54,6 +59,11 @@ fn by_plan(input: &PlanInput<'_>) -> Option<Plan> {
         return Some(report::plan(input, adopted, vec![adoption]));
     }
     match input.journal.active_recovery() {
+        Some(recovery) if recovery.emptied.is_none() => {
+            let mut listed = recovery.clone();
+            list_emptied_pods(input, &mut listed);
+            Some(steps::next(input, &listed))
+        }
         Some(recovery) => Some(steps::next(input, recovery)),
         None => withdraw::leftovers(input),
     }
@@ -63,11 +73,33 @@ fn by_plan(input: &PlanInput<'_>) -> Option<Plan> {
 /// forbid a recovery, reports a blocker for each of them instead. Nothing is sent to the nodes yet.
 pub(super) fn begin(input: &PlanInput<'_>, plan: &mut Plan, trigger: StallClass) {
     match freeze::plan(input, trigger) {
-        Ok(recovery) => {
+        Ok(mut recovery) => {
+            list_emptied_pods(input, &mut recovery);
             plan.report.blockers.splice(0..0, approval::missing(input, &recovery));
             plan.journal.nodes.values_mut().for_each(|node| node.backed_up = false);
             plan.journal.recovery = Some(recovery);
         }
         Err(refused) => plan.report.blockers.splice(0..0, refused).for_each(drop),
     }
+}
+
+/// Records the pods whose PVCs the plan deletes, unless an approval has fixed that list. If the pod of a lost host
+/// is unknown, each pod in which no host has ever answered may be that pod.
+fn list_emptied_pods(input: &PlanInput<'_>, recovery: &mut Recovery) {
+    if recovery.approved_at.is_some() && recovery.emptied.is_some() {
+        return;
+    }
+
+    let has_unknown_pod = recovery.pods.values().any(Option::is_none);
+    let may_be_lost = |pod: &&NodeName| match input.journal.node(pod).host {
+        Some(host) => recovery.pods.get(&host).is_some_and(|lost| lost.as_ref() == Some(*pod)),
+        None => has_unknown_pod,
+    };
+
+    let pods = input.observed.nodes.keys().chain(recovery.pods.values().flatten());
+    let mut emptied: BTreeSet<_> = pods.filter(may_be_lost).cloned().collect();
+    if !input.spec.recovery.replace_lost_nodes {
+        emptied.clear();
+    }
+    recovery.emptied = Some(emptied);
 }

@@ -316,7 +316,10 @@ fn replace(context: &mut StepContext<'_>) -> Option<Missing> {
     let left = gone.map(|(_, pod)| pod).filter(|pod| is_left_behind(input, pod));
     let to_be = left
         .chain(pods_without_known_host(context))
-        .filter(|pod| !context.recovery.replaced.contains(*pod));
+        .filter(|pod| !context.recovery.replaced.contains(*pod))
+        .filter(|pod| {
+            context.recovery.emptied.as_ref().is_some_and(|listed| listed.contains(*pod))
+        });
     let actions = to_be.map(|pod| Action::Replace { node: pod.clone(), uid: uid(pod) }).collect();
     if input.spec.recovery.replace_lost_nodes { Missing::actions(actions) } else { None }
 }

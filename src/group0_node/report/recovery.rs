@@ -8,6 +8,7 @@ use crate::{
     plan::{
         Plan, RECONCILE_EVERY,
         blocker::Blocker,
+        effects::{self, Effect},
         report::{RecoveryReport, recovery_id},
     },
     stored::journal::{Donor, Loss, Recovery, Step, UnresponsiveHost, plan_hash},
@@ -69,7 +70,8 @@ fn lines(plan: &Plan, observed: &Observation) -> Vec<String> {
         Part::Known { value, age } => Some(survivor(name, value, *age)),
         Part::Unknown(_) => None,
     });
-    let decided = plan.journal.active_recovery().map(|recovery| decisions(plan, recovery));
+    let decided =
+        plan.journal.active_recovery().map(|recovery| decisions(plan, observed, recovery));
     unresponsive.chain(survivors).chain(decided.unwrap_or_default()).collect()
 }
 
@@ -110,7 +112,7 @@ fn survivor(name: &NodeName, node: &ObservedNode, age: SignedDuration) -> String
     )
 }
 
-fn decisions(plan: &Plan, recovery: &Recovery) -> Vec<String> {
+fn decisions(plan: &Plan, observed: &Observation, recovery: &Recovery) -> Vec<String> {
     let name = |host: &HostId| {
         let lost_in = recovery.pods.get(host).and_then(Option::as_ref);
         named(*host, lost_in.or_else(|| plan.journal.pod_of(*host)))
@@ -135,17 +137,23 @@ fn decisions(plan: &Plan, recovery: &Recovery) -> Vec<String> {
             recovery.plan.number,
             hosts(&recovery.plan.survivors)
         ),
-        format!(
-            "recovery plan {}: permanently removed, can never rejoin: {}",
-            recovery.plan.number,
-            hosts(&recovery.plan.excluded)
-        ),
         format!("recovery plan {}: {donor}", recovery.plan.number),
         "would be lost: schema changes that have reached only the lost nodes".into(),
         "expected: each survivor is restarted twice, one at a time; schema changes may fail until \
          the recovery ends"
             .into(),
     ];
+    let entries = effects::of_node_plan(recovery).into_iter().map(|effect| {
+        let text = match effect {
+            Effect::RemoveHost(host) => {
+                format!("permanently removed, can never rejoin: {}", name(&host))
+            }
+            other => other.text(|pod| observed.environment.pvcs_of(pod)),
+        };
+        format!("recovery plan {}: {text}", recovery.plan.number)
+    });
+    lines.splice(1..1, entries);
+
     let to_come = Step::ALL
         .iter()
         .filter(|step| **step >= recovery.step)

@@ -54,6 +54,15 @@ pub async fn own(
     annotate_set(sets, name, version, OWNED_BY, uid.map_or(Value::Null, Value::from)).await
 }
 
+/// Removes the annotation with which a person has overruled the refusal of a scale-down.
+pub async fn end_override(
+    sets: &Api<StatefulSet>,
+    name: &str,
+    version: u64,
+) -> Result<(), Failure> {
+    annotate_set(sets, name, version, crate::crd::ALLOW_MEMBER_LOSS, Value::Null).await
+}
+
 /// Gives a StatefulSet a new `resourceVersion` by changing one of its annotations. Fails if the
 /// current `resourceVersion` differs from `version`.
 pub async fn touch_set(

@@ -64,6 +64,8 @@ pub async fn reconcile_until_deleted(
             Ok(Reconciled::Planned(plan, status)) => {
                 context.metrics.reconciled(&object, &plan.report.blockers, &status);
                 (pause, failures) = (FIRST_PAUSE, 0);
+                platform.end_used_overrides(&status).await;
+
                 let needs = &plan.report.needs;
                 if needs.traffic.is_none() {
                     wait(&platform, &plan, &mut context.changed).await;

@@ -1,4 +1,4 @@
-//! Reads between two reconciles what only a rollout needs: the requests of clients, and the
+//! Reads between two reconciles what only a rollout or a recovery needs: the requests of clients, and the
 //! settings and the space of a server.
 
 use super::{capacity, reader::Reader};

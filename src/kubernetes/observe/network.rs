@@ -85,6 +85,16 @@ impl Network {
         Names { services, announced: members.map(|member| member.peer).collect() }
     }
 
+    /// Returns the addresses that lead to this pod now: its own, and that of the Service with its name.
+    pub fn present_addresses(
+        &self,
+        name: &str,
+        pod: Option<&Pod>,
+    ) -> impl Iterator<Item = IpAddr> + use<> {
+        let of_service = self.services.get(name).and_then(cluster_ip);
+        pod.and_then(super::pod::present_address).into_iter().chain(of_service)
+    }
+
     /// Whether the NetworkPolicy that isolates this pod is known to exist.
     pub fn isolates(&self, pod: &str) -> bool {
         self.policies.contains(&policy_of(pod))

@@ -86,6 +86,12 @@ pub(crate) fn address(pod: &ApiPod) -> Option<IpAddr> {
     pod.status.as_ref()?.pod_ip.as_ref()?.parse().ok()
 }
 
+/// The same, unless the pod has ended. Its status then keeps the address, which any other pod may have by now.
+pub(crate) fn present_address(pod: &ApiPod) -> Option<IpAddr> {
+    let has_ended = matches!(pod.status.as_ref()?.phase.as_deref(), Some("Failed" | "Succeeded"));
+    if has_ended { None } else { address(pod) }
+}
+
 fn container_status<'a>(pod: &'a ApiPod, container: &str) -> Option<&'a ContainerStatus> {
     let statuses = pod.status.as_ref()?.container_statuses.as_ref()?;
     statuses.iter().find(|status| status.name == container)

@@ -4,18 +4,17 @@ use super::{
     pod,
     reader::{Cached, Reader},
     scylla_operator,
-    server_container::container_of,
+    server_container::{container_of, server_of},
     stateful_set,
 };
 use crate::{
-    crd::{ClusterRef, Group0Upgrade, ProtectedSet},
+    crd::{ALLOW_EVICTION, ALLOW_MEMBER_LOSS, ClusterRef, Group0Upgrade, ProtectedSet},
     observation::{NodeName, Part, Places, PodState},
 };
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::ResourceExt as _;
+use std::collections::BTreeMap;
 
-/// The annotation with which a person overrules the refusal of a scale-down.
-const OVERRULE: &str = "group0.dev/allow-member-loss";
 /// The limit of `pvcPrefixes` in the status.
 const PREFIXES_MAX: usize = 16;
 
@@ -31,13 +30,15 @@ pub(crate) fn add(reader: &Reader, cached: &Cached, object: &Group0Upgrade, plac
         }
 
         // The PVCs of a deleted StatefulSet stay protected.
+        let mut former = stored.iter().flat_map(|admission| &admission.stateful_sets);
+        let former = former.find(|set| set.name == *name);
         let Ok(set) = reader.set(name) else {
-            let mut former = stored.iter().flat_map(|admission| &admission.stateful_sets);
-            places.sets.extend(former.find(|set| set.name == *name).cloned());
+            places.sets.extend(former.cloned());
             continue;
         };
 
-        let protected = described(&set);
+        let protected = described(&set, object, former);
+        add_overrides(reader, &protected, places);
         add_spare_volumes(reader, &set, &protected, places);
         places.sets.push(protected);
     }
@@ -74,7 +75,11 @@ fn waits_for_its_turn(reader: &Reader, cached: &Cached, name: &NodeName) -> bool
     set.is_some_and(|set| !set.parallel) && earlier.any(is_unready)
 }
 
-fn described(set: &StatefulSet) -> ProtectedSet {
+fn described(
+    set: &StatefulSet,
+    object: &Group0Upgrade,
+    former: Option<&ProtectedSet>,
+) -> ProtectedSet {
     let name = set.name_any();
     let templates = set.spec.iter().flat_map(|spec| &spec.volume_claim_templates).flatten();
     let prefixes = templates.map(|template| format!("{}-{name}-", template.name_any()));
@@ -83,14 +88,55 @@ fn described(set: &StatefulSet) -> ProtectedSet {
         spec.persistent_volume_claim_retention_policy.as_ref()?.when_scaled.as_deref()
     });
 
+    let ordinals = stateful_set::ordinals(set);
+    let first_ordinal = Some(ordinals.start).filter(|start| *start != 0);
+    let replicas = Some(ordinals.end - ordinals.start);
+
+    let allows_member_loss = is_set(set.annotations(), ALLOW_MEMBER_LOSS);
+    let has_lost_pods = former.is_some_and(|former| {
+        former.override_used || replicas < former.replicas || first_ordinal != former.first_ordinal
+    });
+
+    let is_managed = scylla_operator::manages(set);
+    let rolls_out = object.wants_rollouts() && !object.spec.dry_run && !is_managed;
+    let server = server_of(set, &object.spec.cluster_ref).ok().filter(|_| rolls_out);
+
     ProtectedSet {
         pvc_prefixes: prefixes.take(PREFIXES_MAX).collect(),
         removable_ordinals: Vec::new(),
-        first_ordinal: Some(stateful_set::ordinals(set).start).filter(|start| *start != 0),
+        first_ordinal,
         deletes_scaled_pvcs: policy == Some("Delete"),
-        allows_member_loss: set.annotations().get(OVERRULE).is_some_and(|value| value == "true"),
-        is_managed: scylla_operator::manages(set),
+        allows_member_loss,
+        override_used: allows_member_loss && has_lost_pods,
+        replicas,
+        guarded_container: server.map(|container| container.name.clone()),
+        is_managed,
         name,
+    }
+}
+
+fn is_set(annotations: &BTreeMap<String, String>, key: &str) -> bool {
+    annotations.get(key).is_some_and(|value| value == "true")
+}
+
+/// Adds the objects of this StatefulSet on which an annotation overrules a protection.
+fn add_overrides(reader: &Reader, set: &ProtectedSet, places: &mut Places) {
+    if set.allows_member_loss {
+        places.overrides.insert((format!("statefulset/{}", set.name), ALLOW_MEMBER_LOSS));
+    }
+
+    for pvc in reader.caches.pvcs.all().into_iter().flatten() {
+        let name = pvc.name_any();
+        if is_set(pvc.annotations(), ALLOW_MEMBER_LOSS) && set.ordinal_of_pvc(&name).is_some() {
+            places.overrides.insert((format!("pvc/{name}"), ALLOW_MEMBER_LOSS));
+        }
+    }
+
+    for pod in reader.caches.pods.all().into_iter().flatten() {
+        let name = pod.name_any();
+        if is_set(pod.annotations(), ALLOW_EVICTION) && set.ordinal_of(&name).is_some() {
+            places.overrides.insert((format!("pod/{name}"), ALLOW_EVICTION));
+        }
     }
 }
 
@@ -105,9 +151,7 @@ fn add_spare_volumes(
     let Ok(pvcs) = reader.caches.pvcs.all() else { return };
 
     for pvc in pvcs {
-        let name = pvc.name_any();
-        let mut prefixes = protected.pvc_prefixes.iter();
-        let ordinal = prefixes.find_map(|prefix| name.strip_prefix(prefix)?.parse::<u32>().ok());
+        let ordinal = protected.ordinal_of_pvc(&pvc.name_any());
         let volume = pvc.spec.as_ref().and_then(|spec| spec.volume_name.clone());
         let (Some(ordinal), Some(volume)) = (ordinal, volume) else { continue };
 

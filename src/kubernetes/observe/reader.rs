@@ -192,7 +192,8 @@ impl Reader {
             now: Timestamp::now(),
         };
         Member {
-            admin: pod::address(&pod).map(|ip| SocketAddr::new(ip, spec.cluster_ref.admin_port)),
+            admin: pod::present_address(&pod)
+                .map(|ip| SocketAddr::new(ip, spec.cluster_ref.admin_port)),
             pod: known(pod::observed(&pod, context)),
             is_missing: false,
         }

@@ -28,7 +28,7 @@ use crate::{
     scylla::{
         NodeView, ScyllaNode,
         facts::{
-            addresses::addresses,
+            addresses::{addresses, in_use},
             identity::{belongs, main_cluster},
             rows::HOSTS_MAX,
         },
@@ -51,6 +51,10 @@ use tokio::sync::Notify;
 /// The time between two reads of the Secrets. A changed Secret is used after this time at the
 /// latest.
 const READ_EVERY: Duration = Duration::from_mins(1);
+
+/// An older answer no longer shows which addresses are in use. The nodes of a calm cluster are asked less often.
+const WITNESS_MAX: k8s_openapi::jiff::SignedDuration =
+    k8s_openapi::jiff::SignedDuration::from_mins(1);
 
 /// Whether a pod is unresponsive, or runs a node of another cluster than the rest.
 pub(crate) fn lacks_a_member(nodes: &BTreeMap<NodeName, NodeView>) -> bool {
@@ -81,6 +85,8 @@ struct Connection {
 struct Remote {
     /// The addresses at which it is sought.
     addresses: Vec<IpAddr>,
+    /// Those of them that may get the password.
+    owned: BTreeSet<IpAddr>,
     refuses: Refuses,
     follow: Follow<ScyllaNode>,
 }
@@ -130,13 +136,13 @@ impl Nodes {
     }
 
     /// Returns these pods with the last answers of their nodes. Polls them, and the other members
-    /// that they list.
+    /// that they list. `own_addresses` are those that the pods and their Services have now.
     pub async fn observe(
         &mut self,
         cached: &Cached,
         object: &Group0Upgrade,
-        client: &Client,
-        namespace: &str,
+        (client, namespace): (&Client, &str),
+        own_addresses: BTreeSet<IpAddr>,
     ) -> BTreeMap<NodeName, NodeView> {
         let limit = object.spec.deadlines.rpc.into();
         self.refresh_access(client, namespace, &object.spec.cluster_ref, limit).await;
@@ -151,8 +157,13 @@ impl Nodes {
         let is_direct = self.reaches_pod_ips;
         let address =
             |member: &Member| if is_direct { member.admin.map(|admin| admin.ip()) } else { None };
-        let is_current = |connection: &Connection, member: &Member| {
-            address(member).is_none_or(|address| connection.route.leads_to(address))
+        let is_current = |connection: &Connection, member: &Member| match address(member) {
+            Some(address) => connection.route.leads_to(address),
+            // The former address of the pod may belong to any other pod by now.
+            None if member.is_missing || member.pod.known().is_some() => {
+                matches!(connection.route, Route::Pod { address: None, .. })
+            }
+            None => true,
         };
         let pods = Api::namespaced(self.forwards.clone(), namespace);
         self.followed.update(cached, is_current, |name, member| {
@@ -164,7 +175,7 @@ impl Nodes {
         self.followed.first_answers(limit).await;
 
         if is_direct && let Ok(shared) = &shared {
-            self.follow_remote(shared);
+            self.follow_remote(shared, object.hosts_in_pods(), own_addresses);
         }
 
         let views = self.followed.views(cached);
@@ -175,12 +186,20 @@ impl Nodes {
     }
 
     /// Polls the members that the pods list, but that answer in none of them.
-    fn follow_remote(&mut self, shared: &Shared) {
+    fn follow_remote(
+        &mut self,
+        shared: &Shared,
+        local: BTreeSet<uuid::Uuid>,
+        mut owned: BTreeSet<IpAddr>,
+    ) {
         let mut in_pods = BTreeSet::new();
         let mut members = BTreeMap::new();
         for follower in self.followed.all() {
-            let Part::Known { value: node, .. } = follower.follow.last() else { continue };
+            let Part::Known { value: node, age } = follower.follow.last() else { continue };
             in_pods.insert(node.facts.host_id);
+            if age < WITNESS_MAX {
+                owned.extend(in_use([&node.facts], &local));
+            }
 
             for (host, addresses) in addresses(&node.facts) {
                 if !addresses.is_empty() && members.len() < HOSTS_MAX {
@@ -193,11 +212,15 @@ impl Nodes {
         members.retain(|host, _| !in_pods.contains(host));
 
         // A member whose addresses have changed gets a new poll.
-        self.remote.retain(|host, remote| members.get(&host.0) == Some(&remote.addresses));
+        let owned_of = |addresses: &[IpAddr]| &owned & &addresses.iter().copied().collect();
+        self.remote.retain(|host, remote| {
+            members.get(&host.0) == Some(&remote.addresses)
+                && remote.owned == owned_of(&remote.addresses)
+        });
         for (host, addresses) in members {
             self.remote.entry(HostId(host)).or_insert_with(|| {
-                let (refuses, follow) = poll::remote(shared, (host, &addresses), is_large);
-                Remote { addresses, refuses, follow }
+                let (refuses, follow) = poll::remote(shared, (host, &addresses), &owned, is_large);
+                Remote { owned: owned_of(&addresses), addresses, refuses, follow }
             });
         }
     }
@@ -362,7 +385,7 @@ impl Nodes {
             }
         }
 
-        for (host, Remote { addresses, refuses, follow }) in &self.remote {
+        for (host, Remote { addresses, refuses, follow, .. }) in &self.remote {
             let address = addresses.first().map_or_else(|| host.to_string(), IpAddr::to_string);
             let node = RemoteNode { address, node: follow.last(), refuses: refuses.get() };
             pods.remote.insert(*host, node);

@@ -1,96 +1,85 @@
 //! Finds out on which Kubernetes nodes the volume of a pod can be used.
 
 use super::pod;
-use crate::observation::KubernetesNode;
 use k8s_openapi::api::core::v1::{Node, NodeSelectorTerm, PersistentVolume};
 use kube::ResourceExt as _;
 use std::sync::Arc;
 
 pub(super) const HOSTNAME: &str = "kubernetes.io/hostname";
 
-/// Whether this volume is lost, because every Kubernetes node that can use it is out of service.
-///
-/// Only a volume whose node affinity lists Kubernetes nodes by name, such as a local volume, can
-/// count as lost. A volume that is available to a whole zone cannot: the zone may contain a machine
-/// that still uses the volume although its Node object was deleted.
-pub fn is_out_of_service(volume: &PersistentVolume, nodes: &[Arc<Node>]) -> bool {
-    let affinity =
-        volume.spec.as_ref().and_then(|spec| spec.node_affinity.as_ref()?.required.as_ref());
-    let terms = affinity.map_or_default(|affinity| affinity.node_selector_terms.as_slice());
-    let is_out = |name: &String| {
-        let mut named =
-            nodes.iter().filter(|node| node.labels().get(HOSTNAME) == Some(name)).peekable();
-        named.peek().is_some()
-            && named.all(|node| {
-                pod::kubernetes_node(Some(name), Some(node), false) == KubernetesNode::OutOfService
-            })
-    };
-    !terms.is_empty()
-        && terms
-            .iter()
-            .all(|term| kubernetes_nodes(term).is_some_and(|names| names.iter().all(is_out)))
+/// A machine on which a volume lies. Drivers for local disks name it by a label of their own, such as
+/// `local.csi.scylladb.com/node`.
+pub(super) struct Home<'a> {
+    label: &'a str,
+    pub name: &'a str,
 }
 
-/// Whether the volume names the machines that can use it, and none of them is a Kubernetes node.
-pub(super) fn has_no_kubernetes_node(volume: &PersistentVolume, nodes: &[Arc<Node>]) -> bool {
+impl Home<'_> {
+    /// A driver sets its own label only some time after its Kubernetes node has registered, and a node that is off
+    /// may have lost it. So the name of the Node counts, too, unless that label has another value.
+    pub fn is(&self, node: &impl kube::Resource) -> bool {
+        match node.labels().get(self.label) {
+            Some(value) => value == self.name,
+            None => node.name_any() == self.name,
+        }
+    }
+}
+
+fn terms(volume: &PersistentVolume) -> &[NodeSelectorTerm] {
     let affinity =
         volume.spec.as_ref().and_then(|spec| spec.node_affinity.as_ref()?.required.as_ref());
-    let Some(terms) = affinity.map(|affinity| &affinity.node_selector_terms) else { return false };
-
-    // A driver sets its own label only some time after its Kubernetes node has registered.
-    let exists = |key: &str, name: &String| {
-        nodes.iter().any(|node| node.name_any() == *name || node.labels().get(key) == Some(name))
-    };
-    let is_orphaned = |term: &NodeSelectorTerm| {
-        term.match_expressions.iter().flatten().any(|requirement| {
-            let names = requirement.values.as_deref().unwrap_or_default();
-            names_machine(&requirement.key)
-                && requirement.operator == "In"
-                && !names.is_empty()
-                && !names.iter().any(|name| exists(&requirement.key, name))
-        })
-    };
-
-    !nodes.is_empty() && !terms.is_empty() && terms.iter().all(is_orphaned)
+    affinity.map_or_default(|affinity| affinity.node_selector_terms.as_slice())
 }
 
 fn names_machine(label: &str) -> bool {
     matches!(label.rsplit('/').next(), Some("hostname" | "node" | "nodename"))
 }
 
-/// Whether the volume lies on one machine. Drivers for local disks name it by a label of their own, such as
-/// `local.csi.scylladb.com/node`.
+/// Returns the machines that can use this volume. It returns none unless each term of its node affinity lists
+/// machines by name: a volume of a whole zone may be in use on a machine whose Node object was deleted. The other
+/// requirements of a term can only exclude some of the named machines, so they are ignored.
+pub(super) fn homes(volume: &PersistentVolume) -> Vec<Home<'_>> {
+    let mut homes = Vec::new();
+
+    for term in terms(volume) {
+        let mut requirements = term.match_expressions.iter().flatten();
+        let named = requirements.find(|rule| names_machine(&rule.key) && rule.operator == "In");
+        let Some((rule, names @ [_, ..])) =
+            named.and_then(|rule| Some((rule, rule.values.as_deref()?)))
+        else {
+            return Vec::new();
+        };
+        homes.extend(names.iter().map(|name| Home { label: &rule.key, name }));
+    }
+
+    homes
+}
+
+/// Whether this volume is lost, because every Kubernetes node that can use it is out of service.
+pub fn is_out_of_service(volume: &PersistentVolume, nodes: &[Arc<Node>]) -> bool {
+    let is_out = |home: &Home<'_>| {
+        let mut named = nodes.iter().filter(|node| home.is(&***node)).peekable();
+        named.peek().is_some() && named.all(|node| pod::has_taint(node, pod::OUT_OF_SERVICE))
+    };
+
+    let homes = homes(volume);
+    !homes.is_empty() && homes.iter().all(is_out)
+}
+
+/// Whether the volume names the machines that can use it, and none of them is a Kubernetes node.
+pub(super) fn has_no_kubernetes_node(volume: &PersistentVolume, nodes: &[Arc<Node>]) -> bool {
+    let exists =
+        |home: &Home<'_>| nodes.iter().any(|node| home.is(&**node) || node.name_any() == home.name);
+
+    let homes = homes(volume);
+    !nodes.is_empty() && !homes.is_empty() && !homes.iter().any(exists)
+}
+
+/// Whether the volume lies on one machine.
 pub(crate) fn is_local(volume: &PersistentVolume) -> bool {
-    let Some(spec) = &volume.spec else { return false };
-    let terms = spec
-        .node_affinity
-        .iter()
-        .flat_map(|it| &it.required)
-        .flat_map(|it| &it.node_selector_terms);
-    let mut labels = terms.flat_map(|it| &it.match_expressions).flatten();
-    spec.local.is_some()
-        || spec.host_path.is_some()
-        || labels.any(|label| names_machine(&label.key))
-}
-
-/// Returns the hostname of the one Kubernetes node that can use this volume, if it names one.
-pub(super) fn hostname(volume: &PersistentVolume) -> Option<&String> {
-    let required = volume.spec.as_ref()?.node_affinity.as_ref()?.required.as_ref()?;
-    let [term] = &required.node_selector_terms[..] else { return None };
-    let [name] = &kubernetes_nodes(term)?[..] else { return None };
-    Some(name)
-}
-
-/// Returns the names of the Kubernetes nodes that this selector term allows, or `None` if the term
-/// names none. Other requirements of the term are ignored, because they can only exclude some of
-/// the named Kubernetes nodes.
-fn kubernetes_nodes(term: &NodeSelectorTerm) -> Option<&Vec<String>> {
-    let mut requirements = term.match_expressions.iter().flatten();
-    requirements
-        .find(|it| it.key == HOSTNAME && it.operator == "In")?
-        .values
-        .as_ref()
-        .filter(|names| !names.is_empty())
+    let is_on_disk =
+        volume.spec.as_ref().is_some_and(|spec| spec.local.is_some() || spec.host_path.is_some());
+    is_on_disk || !homes(volume).is_empty()
 }
 
 #[cfg(test)]
@@ -127,6 +116,7 @@ mod tests {
         assert!(
             !lost(label(HOSTNAME, "In", &["w2"])) && !lost(label(HOSTNAME, "In", &["w1", "w2"]))
         );
+        assert!(lost(label("local.csi.scylladb.com/node", "In", &["w1"])));
         let either = |second: Value| json!([label(HOSTNAME, "In", &["w1"])[0], second[0]]);
         assert!(
             lost(either(label(HOSTNAME, "In", &["w3"])))

@@ -32,6 +32,7 @@ use super::{
     },
 };
 use crate::{
+    crd::ALLOW_EVICTION,
     crd::Dialect,
     group0_node::eviction::Eviction as NodeEviction,
     scylla::eviction::{Eviction, Stops},
@@ -45,8 +46,6 @@ use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 use watchers::Watchers;
 
-/// The annotation of a pod with which a person overrules the answer.
-const OVERRULE: &str = "group0.dev/allow-eviction";
 /// The API server takes a late answer for a missing operator, so the chart's `timeoutSeconds` must
 /// be longer.
 const ANSWER_MAX: Duration = Duration::from_secs(13);
@@ -57,7 +56,7 @@ fn refusal_text(namespace: &str, pod: &str, reason: &str) -> String {
     let reason = shortened(&printable(reason), REASON_CHARS_MAX);
     format!(
         "{pod} must not stop now. {reason} To overrule this: kubectl annotate -n {namespace} \
-         pod/{pod} {OVERRULE}=true"
+         pod/{pod} {ALLOW_EVICTION}=true"
     )
 }
 
@@ -144,7 +143,8 @@ impl Webhook {
         let pods = Api::<Pod>::namespaced(self.client.clone(), namespace);
         let Some(pod) = find(pods, name).await? else { return Ok(None) };
 
-        let is_overruled = pod.annotations().get(OVERRULE).is_some_and(|value| value == "true");
+        let is_overruled =
+            pod.annotations().get(ALLOW_EVICTION).is_some_and(|value| value == "true");
         if is_overruled || pod.metadata.deletion_timestamp.is_some() {
             return Ok(None);
         }
@@ -172,7 +172,7 @@ impl Webhook {
         };
 
         let is_running = pod::is_running(pod, &container_of(pod, &object.spec.cluster_ref));
-        if let Some(answer) = eviction.at_once(is_running, Timestamp::now()) {
+        if let Some(answer) = eviction.at_once(is_running, is_discarded, Timestamp::now()) {
             answer?;
             return check_volumes().await;
         }

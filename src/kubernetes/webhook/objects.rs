@@ -57,12 +57,15 @@ pub(super) async fn check_rollout(
         Revisions::read(client, namespace_of(pod), &[&set], std::slice::from_ref(pod)).await;
     let keeps_template = template::is_outdated(&set, pod, revisions.of(&set, pod)) == Ok(false);
 
-    eviction.of_change(&ReplacementPod {
-        of: pod.uid().unwrap_or_default(),
-        keeps_template,
-        template: template::of_set(&set),
-        file: fingerprint,
-    })
+    eviction.of_change(
+        &ReplacementPod {
+            of: pod.uid().unwrap_or_default(),
+            keeps_template,
+            template: template::of_set(&set),
+            file: fingerprint,
+        },
+        k8s_openapi::jiff::Timestamp::now(),
+    )
 }
 
 /// Fails if the end of this pod would destroy a volume that a member needs. That also holds while its

@@ -18,7 +18,7 @@ use crate::{
         observe::{
             layout::{Disks, Rack, Revisions},
             network::Network,
-            pod::address,
+            pod::present_address,
             stateful_set::ordinal,
         },
     },
@@ -26,7 +26,7 @@ use crate::{
     scylla::{
         cluster::view::View,
         facts::{
-            addresses::addresses,
+            addresses::{addresses, in_use},
             answer::{self, Node, ReadFailure},
             cluster::ClusterFacts,
             identity::{add_remote, keep_strangers_out, unlisted},
@@ -149,8 +149,11 @@ impl Reader {
         let mut routes = BTreeMap::new();
         let mut deleted = BTreeSet::new();
         for pod in &pods {
-            let route =
-                Route::Pod { pods: api.clone(), name: pod.name_any(), address: address(pod) };
+            let route = Route::Pod {
+                pods: api.clone(),
+                name: pod.name_any(),
+                address: present_address(pod),
+            };
             routes.insert(pod.name_any(), route);
             if pod.metadata.deletion_timestamp.is_some() {
                 deleted.insert(pod.name_any());
@@ -216,11 +219,21 @@ async fn nodes(
         }
     }
 
-    let remote = remote_members(sampler, &nodes, &Vec::from_iter(missing)).await;
+    let mut owned = in_use(nodes.iter().flat_map(|node| &node.answer), &object.hosts_in_pods());
+    for route in routes.values() {
+        if let Route::Pod { address, .. } = route {
+            owned.extend(address);
+        }
+    }
+
+    let remote = remote_members(sampler, &nodes, &Vec::from_iter(missing), &owned).await;
     for node in &remote {
         // A member without an address is named by its host id.
-        if node.name.parse::<IpAddr>().is_ok() {
-            routes.insert(node.name.clone(), Route::Direct(node.name.clone()));
+        if let Ok(address) = node.name.parse() {
+            routes.insert(
+                node.name.clone(),
+                Route::to_member(address, sampler.access.cql_port, &owned),
+            );
         }
     }
 
@@ -229,7 +242,12 @@ async fn nodes(
 }
 
 /// Asks these hosts at the addresses that their peers report.
-async fn remote_members(sampler: &Sampler<'_>, peers: &[Node], hosts: &[Uuid]) -> Vec<Node> {
+async fn remote_members(
+    sampler: &Sampler<'_>,
+    peers: &[Node],
+    hosts: &[Uuid],
+    owned: &BTreeSet<IpAddr>,
+) -> Vec<Node> {
     if hosts.is_empty() {
         return Vec::new();
     }
@@ -240,7 +258,8 @@ async fn remote_members(sampler: &Sampler<'_>, peers: &[Node], hosts: &[Uuid]) -
     }
 
     // A host without a known address stays in the result, as one that does not answer.
-    let ask = |host: &Uuid| member(sampler, *host, directory.get(host).map_or(&[], Vec::as_slice));
+    let ask =
+        |host: &Uuid| member(sampler, *host, directory.get(host).map_or(&[], Vec::as_slice), owned);
     let mut members = Vec::new();
     for batch in hosts.chunks(AT_ONCE) {
         members.extend(join_all(batch.iter().map(ask)).await);
@@ -248,10 +267,15 @@ async fn remote_members(sampler: &Sampler<'_>, peers: &[Node], hosts: &[Uuid]) -
     members
 }
 
-async fn member(sampler: &Sampler<'_>, host: Uuid, addresses: &[IpAddr]) -> Node {
+async fn member(
+    sampler: &Sampler<'_>,
+    host: Uuid,
+    addresses: &[IpAddr],
+    owned: &BTreeSet<IpAddr>,
+) -> Node {
     let mut failure = None;
     for address in addresses {
-        let node = sampler.ask(&Route::Direct(address.to_string())).await;
+        let node = sampler.ask(&Route::to_member(*address, sampler.access.cql_port, owned)).await;
         if node.host_id == Some(host) {
             return node;
         }

@@ -2,7 +2,7 @@
 
 use super::{bounded, bounded_hosts, faults::Conditions};
 use crate::{
-    crd::{Group0UpgradeStatus, MemberStatus},
+    crd::{Group0UpgradeStatus, MemberStatus, PROTECTION_OVERRIDDEN},
     members::{Census, admission::Losses, faults::MemberFinding},
     observation::NodeFacts,
     plan::{Plan, blocker::Blocker},
@@ -34,17 +34,12 @@ pub(super) fn add(
     status.unlisted_stateful_sets =
         census.unlisted_sets().into_iter().take(UNLISTED_MAX).map(String::from).collect();
 
-    // A proven loss gives up its PVCs only with the approval of its plan.
-    let journal = &plan.journal;
     let mut declared = status.declared_lost.clone();
-    if journal.active_database_recovery().is_some() {
-        declared.extend(journal.proven_loss.map(|host| host.to_string()));
-    }
+    declared.extend(plan.journal.proven_loss.map(|host| host.to_string()));
 
     status.admission = Some(census.admission(&Losses {
         declared: &declared,
-        is_recovering: journal.active_recovery().is_some()
-            || journal.active_database_recovery().is_some(),
+        approved: &plan.report.status.approved,
         before: before.admission.as_ref(),
     }));
 
@@ -84,6 +79,10 @@ pub(super) fn add(
         conditions.set("Degraded", "True", &fault);
         let message = "a member or its volume is not in place: see the condition Degraded".into();
         conditions.set("Ready", "False", &MemberFinding { message, ..fault });
+    }
+
+    if let Some(notice) = census.overrides() {
+        conditions.set(PROTECTION_OVERRIDDEN, "True", &notice);
     }
 
     let cannot_evict = matches!(

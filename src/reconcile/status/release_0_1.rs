@@ -184,6 +184,7 @@ fn recovery(status: &RecoveryStatus, member: Member<'_>) -> Option<Recovery> {
         reset_at: at(frozen.reset_at.as_ref()),
         leaving_at: at(frozen.leaving_at.as_ref()),
         verified_at: at(frozen.verified_at.as_ref()),
+        emptied: None,
         replaced: frozen.replaced.iter().filter_map(|name| member(name)).collect(),
         withdrawn: frozen.withdrawn.clone(),
         ended_at: at(frozen.ended_at.as_ref()),

@@ -10,7 +10,7 @@ use crate::{
         request::PlanRequest,
     },
     stored::journal::{
-        Action, DatabaseTask, Journal, LeaderPlan, MaintenanceTask, RecoveryState, Write,
+        Action, DatabaseTask, Journal, LeaderPlan, MaintenanceTask, Mark, RecoveryState, Write,
     },
 };
 
@@ -49,6 +49,9 @@ pub(super) fn permits_maintenance(
             recovery.owns(task) && work.settings.is_empty() && work.command.is_none()
         }
         MaintenanceTask::SaveSchema { .. } | MaintenanceTask::CheckSuperuser { .. } => true,
+        MaintenanceTask::DeleteSnapshot { .. } => {
+            recovery.has(&Mark::ReadKeyspaces) && recovery.is_whole() && recovery.loads().is_empty()
+        }
         MaintenanceTask::TidySettings { lost, seeds } => {
             let mut members = inventory.answers().flat_map(|node| node.facts.member_ids());
             let have_left = members.all(|host| !recovery.lost.contains(&HostId(host)));

@@ -67,6 +67,9 @@ pub(in crate::scylla) fn audit(
             | Task::TidySettings { .. }
             | Task::CheckSuperuser { .. }
             | Task::MovePeer { .. } => false,
+            Task::DeleteSnapshot { .. } => {
+                run.approved.is_some() && is_whole && super::has_one_release(inventory)
+            }
             Task::SaveSchema { .. } => has("saveSchema"),
             Task::Prepare(work) => rolls(node).zip(host_of(node)).is_some_and(|(it, host)| {
                 (it.settings(host), &it.changes.prepare) == (&work.settings, &work.command)

@@ -9,7 +9,9 @@ pub(super) mod roll;
 mod rollout;
 mod topology;
 
-use super::{instance::Configuration, inventory::Inventory, request::PlanRequest};
+use super::{
+    instance::Configuration, inventory::Inventory, release::Release, request::PlanRequest,
+};
 use crate::{observation::NodeName, plan::Plan, stored::journal::Journal};
 use k8s_openapi::jiff::SignedDuration;
 
@@ -35,4 +37,10 @@ fn would_start(
     let file = inventory.inspection(node).and_then(|seen| seen.configuration.as_ref());
     !inventory.is_outdated(node, SignedDuration::ZERO)
         && file.is_none_or(|file| file.as_deref().is_ok_and(fits))
+}
+
+/// Whether all nodes that answer run the same release, so that no upgrade is unfinished.
+fn has_one_release(inventory: &Inventory<'_>) -> bool {
+    let releases = || inventory.answers().map(|node| node.facts.version.parse::<Release>().ok());
+    releases().min() == releases().max()
 }

@@ -3,6 +3,7 @@
 
 use crate::{
     crd::Consistency,
+    plan::finding::Code,
     scylla::cluster::view::View,
     stored::journal::{Roll, TurnStage},
 };
@@ -14,6 +15,8 @@ pub(in crate::scylla) struct Limits<'a> {
     pub levels: &'a [Consistency],
     /// The keyspaces that may become unavailable.
     pub ignored: &'a [String],
+    /// The findings that the user has overruled.
+    pub allowed: &'a [Code],
     pub is_parallel: bool,
     /// The failed nodes that may restart although they are down.
     pub restarts_first: &'a BTreeSet<Uuid>,
@@ -50,7 +53,13 @@ pub(in crate::scylla) fn stop(
         .as_ref()
         .map_or(std::slice::from_ref(&view.reference.voters), |sets| sets);
     let any_serves = !racks.is_empty();
+    let may_go_down = view.members.len() == 1 && limits.allowed.contains(&Code::SingleNode);
+    let revives_rows = view.unsafe_to_start().iter().any(|member| hosts.contains(&member.host_id));
     let broken = [
+        (
+            revives_rows && !limits.allowed.contains(&Code::TombstonesExpired),
+            "to start a node that was down for longer than gc_grace_seconds",
+        ),
         (
             !hosts.iter().all(is_open),
             "to stop a node that is down, has restarted already, or is not part of the run",
@@ -69,13 +78,14 @@ pub(in crate::scylla) fn stop(
         ),
         (
             any_serves
+                && !may_go_down
                 && voters
                     .iter()
                     .any(|all| !all.is_empty() && all.intersection(&up).count() * 2 <= all.len()),
             "to take the majority of group 0 away",
         ),
         (
-            any_serves && !keeps_replicas(view, limits, hosts, &up),
+            any_serves && !may_go_down && !keeps_replicas(view, limits, hosts, &up),
             "to take replicas away that clients need",
         ),
     ];
@@ -127,6 +137,7 @@ mod tests {
         let limits = Limits {
             levels: &Consistency::USUAL,
             ignored: &[],
+            allowed: &[],
             is_parallel: false,
             restarts_first: &BTreeSet::new(),
         };

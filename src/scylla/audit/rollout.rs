@@ -40,6 +40,9 @@ pub(super) fn permits(
         [Action::Maintain { task: Task::Prepare(work), .. }] => {
             work.settings.is_empty() && replaces_own_snapshots(before, work)
         }
+        [Action::Maintain { task: Task::DeleteSnapshot { .. }, .. }] => {
+            super::has_one_release(inventory)
+        }
         [Action::Maintain { task: Task::RaiseLogins { .. }, .. }] => owes_repair(&plan.journal),
         [Action::Recreate { node, uid, .. }] => {
             let away = plan.journal.roll.iter().flat_map(|it| it.in_stage(TurnStage::Restarting));

@@ -37,6 +37,31 @@ pub(crate) fn addresses(facts: &Facts) -> BTreeMap<Uuid, Vec<IpAddr>> {
     known.into_iter().map(usable).collect()
 }
 
+/// Returns the addresses of the members that one of these nodes sees up, except for the `local` hosts. Kubernetes
+/// gives the address of a deleted pod to other pods, and the peers see the node of that pod up for some more time.
+pub(crate) fn in_use<'a>(
+    nodes: impl IntoIterator<Item = &'a Facts>,
+    local: &BTreeSet<Uuid>,
+) -> BTreeSet<IpAddr> {
+    let mut used = BTreeSet::new();
+
+    for facts in nodes {
+        let mut known = addresses(facts);
+        for member in facts.members.iter().filter(|member| member.up) {
+            let host = member.host_id.filter(|host| !local.contains(host));
+            let Some(mut all) = host.and_then(|host| known.remove(&host)) else { continue };
+
+            // A row of `system.peers` with another address than that of gossip is outdated.
+            let mut present = facts.peers.iter().filter(|peer| peer.peer == member.peer);
+            let for_clients = present.find_map(|peer| peer.rpc_address);
+            all.retain(|address| *address == member.peer || Some(*address) == for_clients);
+            used.extend(all);
+        }
+    }
+
+    used
+}
+
 /// Whether a login may be sent to an address that a server has named for a member. A node on another
 /// machine that announces a loopback address to clients does not mean this machine.
 fn is_usable(address: IpAddr, of_gossip: IpAddr) -> bool {

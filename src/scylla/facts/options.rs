@@ -78,6 +78,7 @@ pub(crate) const SEEDS: &str = "seeds";
 /// The names under which the values of the snitch's file stand beside the options.
 pub(crate) const DATA_CENTER: &str = "snitch.dc";
 pub(crate) const RACK: &str = "snitch.rack";
+pub(crate) const SNITCH_DEFECT: &str = "snitch.defect";
 
 /// The most characters that are kept of a value.
 const VALUE_CHARS_MAX: usize = 1000;
@@ -259,7 +260,12 @@ impl FileOptions {
         }
 
         let mut options = Self::of(&file.keys);
-        for (key, value) in [(DATA_CENTER, &file.snitch.data_center), (RACK, &file.snitch.rack)] {
+        let snitch = &file.snitch;
+        for (key, value) in [
+            (DATA_CENTER, &snitch.data_center),
+            (RACK, &snitch.rack),
+            (SNITCH_DEFECT, &snitch.defect),
+        ] {
             options.0.extend(value.as_deref().map(|value| (key.to_owned(), kept(value))));
         }
         Some(options)

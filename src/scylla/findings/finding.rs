@@ -210,7 +210,7 @@ impl Finding {
         let is_named = |member: &&Member| self.hosts.contains(&member.host_id);
         match ban {
             Ban::No => false,
-            Ban::Own => self.is_certain() && members.iter().any(is_named),
+            Ban::Own | Ban::Harmful => self.is_certain() && members.iter().any(is_named),
             Ban::Lasting => self.is_certain(),
             Ban::Living => members.iter().any(|member| !member.state.is_dead()),
             Ban::Unknown | Ban::Yes => true,

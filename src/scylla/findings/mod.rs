@@ -24,7 +24,7 @@ mod replicas;
 mod restart;
 mod runs;
 pub(super) mod shortfall;
-mod snapshots;
+pub(crate) mod snapshots;
 mod start;
 pub(crate) mod storage;
 pub(crate) mod table;
@@ -81,6 +81,7 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<Finding> {
         findings.extend(cluster.of_group0());
     }
     findings.extend(cluster.of_voters());
+    findings.extend(cluster.single_node());
     findings.extend(cluster.shortfalls());
 
     findings.extend(cluster.of_pods());

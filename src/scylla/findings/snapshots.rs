@@ -9,10 +9,11 @@ use crate::{
 };
 use std::collections::BTreeMap;
 
-/// The name becomes a part of a command that a person may run.
-fn is_ours(name: &str) -> bool {
-    name.starts_with(&snapshot_name(""))
-        && name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-.".contains(letter))
+/// Returns the tag of a snapshot that this program has taken. The name may become a part of a command or a URL.
+pub(crate) fn own_tag(name: &str) -> Option<&str> {
+    let is_plain =
+        name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-.".contains(letter));
+    name.strip_prefix(&snapshot_name("")).filter(|_| is_plain)
 }
 
 pub(super) fn unloaded(cluster_facts: &ClusterFacts) -> Vec<Finding> {
@@ -47,7 +48,7 @@ pub(super) fn unloaded(cluster_facts: &ClusterFacts) -> Vec<Finding> {
 pub(super) fn kept(cluster_facts: &ClusterFacts) -> Option<Finding> {
     let mut sizes_by_name = BTreeMap::<&str, Vec<u64>>::new();
     for (name, size) in cluster_facts.snapshots.values().flatten() {
-        if is_ours(name) {
+        if own_tag(name).is_some() {
             sizes_by_name.entry(name).or_default().push(*size);
         }
     }
@@ -62,9 +63,8 @@ pub(super) fn kept(cluster_facts: &ClusterFacts) -> Option<Finding> {
         entries.push(format!("{name} (on {nodes}, up to {megabytes} MB)"));
     }
 
-    let mut remedy = "Once you trust the cluster, run `nodetool clearsnapshot -t NAME` on those \
-                      nodes."
-        .to_owned();
+    let mut remedy =
+        "Once you trust the cluster, delete each with `snapshot delete --name NAME`.".to_owned();
     if sizes_by_name.keys().any(|name| name.starts_with(&snapshot_name("before-"))) {
         remedy += " A snapshot with `before` in its name can have the only copy of rows that a \
                    recovery has dropped. Load those first.";

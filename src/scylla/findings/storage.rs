@@ -183,6 +183,9 @@ pub(crate) fn of_pvc(storage: &Storage, pvc: &str) -> Option<Finding> {
     let cause = match storage.pvcs.as_ref().ok()?.get(pvc) {
         Some(PvcState::Lasting) => return None,
         Some(PvcState::OnGoingMachine) => return of_local_volume(storage, pvc),
+        Some(PvcState::VolumeDeleted) => {
+            "has a PersistentVolume that is being deleted, which no new pod can attach"
+        }
         Some(PvcState::Deleted) => "is being deleted, and lasts only as long as the pod",
         Some(PvcState::OwnedByPod) => "belongs to the pod, and is deleted with it",
         None => "does not exist any more",

@@ -33,6 +33,8 @@ pub(crate) enum Ban {
     No,
     /// Once it is certain, for the nodes that it names.
     Own,
+    /// The same, even for the restart of a node that has failed, because its start would damage data.
+    Harmful,
     /// Once it is certain, for every node.
     Lasting,
     /// For every node that is not dead.
@@ -45,7 +47,7 @@ pub(crate) enum Ban {
 #[rustfmt::skip]
 #[expect(clippy::match_same_arms, reason = "the rows are grouped by their meaning")]
 pub(crate) const fn policy(code: Code) -> Policy {
-    use {Ban::{Lasting, Living, No, Own, Unknown, Yes}, Code as C, RefusalCode as R};
+    use {Ban::{Harmful, Lasting, Living, No, Own, Unknown, Yes}, Code as C, RefusalCode as R};
     use {Severity::{Note, Problem, Risk}, Shown::{As, Both, Check, Health}};
     let (severity, shown, stop, removal, upgrade, recovery) = match code {
         //                                                 severity shown             stop     removal  upgrade  recovery
@@ -63,7 +65,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::DiskFull                                    => (Problem, Both,             No,      No,      Yes,     None),
         // A node was away for long. A restart of a node that is down would start it.
         C::HintsExpired                                => (Risk,    Health,           No,      No,      No,      None),
-        C::TombstonesExpired                           => (Problem, Health,           Own,     No,      No,      None),
+        C::TombstonesExpired                           => (Problem, Health,           Harmful, No,      No,      None),
         // A node is not what it should be.
         C::OtherHost | C::Stranger | C::Removed        => (Problem, Both,             No,      No,      Yes,     None),
         C::WouldBeJoiner | C::GhostInGroup0            => (Problem, Both,             No,      No,      Yes,     None),
@@ -76,7 +78,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::MissingFile | C::InvalidYaml | C::BadImage  => (Risk,    Both,             Own,     No,      Yes,     None),
         C::OtherClusterName | C::GossipKeyInFile       => (Risk,    Both,             Own,     No,      Yes,     None),
         C::StartRefused | C::UpgradeRefused            => (Risk,    Both,             Own,     No,      Yes,     None),
-        C::StopHook | C::DataNotKept                   => (Risk,    Both,             Own,     No,      Yes,     None),
+        C::StopHook | C::DataNotKept                   => (Risk,    Both,             Harmful, No,      Yes,     None),
         // Group 0 does not work, or is not one.
         C::QuorumLost                                  => (Problem, Both,             Living,  Yes,     Yes,     None),
         C::InRecovery                                  => (Problem, Both,             Yes,     Yes,     Yes,     None),
@@ -108,7 +110,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::LoginsAudited                               => (Risk,    Health,           No,      No,      No,      None),
         C::RunHalted | C::OutdatedPod                  => (Risk,    Both,             No,      No,      No,      None),
         C::RunOpen                                     => (Note,    Both,             No,      No,      No,      None),
-        C::NotCovered                                  => (Note,    Health,           No,      No,      No,      None),
+        C::NotCovered | C::SingleNode                  => (Note,    Health,           No,      No,      No,      None),
         C::RowsOnlyInSnapshot                          => (Problem, Health,           No,      No,      No,      None),
         C::SnapshotKept                                => (Note,    Health,           No,      No,      No,      None),
         C::NoRecovery                                  => (Risk,    Health,           No,      No,      No,      Some(R::Tablets)),

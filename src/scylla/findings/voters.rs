@@ -19,6 +19,17 @@ use crate::{
 use std::collections::BTreeSet;
 
 impl Cluster<'_> {
+    pub(super) fn single_node(&self) -> Option<Finding> {
+        if self.members.len() != 1 || self.reference.is_group0_node() {
+            return None;
+        }
+
+        let message = "The cluster has one node, so each stop is an outage.";
+        let remedy = "Drains and restarts are refused unless you accept that, with --allow SingleNode, \
+                      or with spec.eviction.allowDowntime of a Group0Upgrade.";
+        Some(Finding::new(Code::SingleNode, message).remedy(remedy))
+    }
+
     pub(super) fn of_voters(&self) -> impl Iterator<Item = Finding> {
         [self.lost_quorum(), self.in_one_domain(), self.non_voters()].into_iter().flatten()
     }

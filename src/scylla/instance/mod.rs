@@ -16,7 +16,7 @@ pub(crate) use layout::{
 };
 pub use packages::Packages;
 pub(crate) use snitch::SnitchFile;
-pub use space::Space;
+pub use space::{SnapshotLife, Space};
 pub(crate) use storage::{Backing, Mount, PvcState, Storage};
 
 use crate::stored::{names::Pvc, traffic::Traffic};

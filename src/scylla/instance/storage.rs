@@ -42,6 +42,12 @@ pub(crate) struct Storage {
     pub claimed_at: Option<Timestamp>,
     /// The pod's Kubernetes node, if that is about to be deleted.
     pub going_machine: Option<String>,
+    /// Whether the pod's Kubernetes node is cordoned, as it is before a drain.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_cordoned: bool,
+    /// Why the PersistentVolumes of these claims could not be read.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unread_volumes: Option<String>,
     /// Whether a person vouches that the successor finds the data, whatever the template shows.
     pub is_vouched: bool,
 }
@@ -54,6 +60,8 @@ pub(crate) enum PvcState {
     OnGoingMachine,
     /// Only the running pod keeps it.
     Deleted,
+    /// Its PersistentVolume is being deleted, and no CSI driver attaches such a volume again.
+    VolumeDeleted,
     /// The garbage collector deletes it with the pod.
     OwnedByPod,
 }

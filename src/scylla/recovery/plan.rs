@@ -1,9 +1,17 @@
 //! The plan of a recovery, as programs get it.
 
 use super::{losses::ReplicaLoss, steps::RecoveryStep};
-use crate::stored::journal::{Completion, LeaderPlan, TableLoss};
+use crate::{
+    observation::HostId,
+    plan::effects::{self, Effect},
+    scylla::procedure::request::Request,
+    stored::journal::{Completion, LeaderPlan, TableLoss},
+};
 use serde::Serialize;
-use std::{collections::BTreeMap, fmt::Debug};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Debug,
+};
 use uuid::Uuid;
 
 /// The procedure that fits the cluster. It follows from where the topology is stored.
@@ -53,4 +61,25 @@ pub struct RecoveryPlan {
     /// The tables of which ScyllaDB drops a last surviving replica.
     #[serde(skip)]
     pub dropped: Vec<String>,
+}
+
+impl RecoveryPlan {
+    /// Returns the hosts, the PVCs and the tables that the plan removes, deletes or loads.
+    pub(crate) fn effects(&self) -> Vec<Effect> {
+        let lost = self.lost.keys().copied().map(HostId);
+        let mut all = effects::of_database_plan(lost, self.led.as_ref(), self.completion.as_ref());
+
+        all.extend(self.loaded_tables().into_iter().cloned().map(Effect::LoadTable));
+        all
+    }
+
+    pub(super) fn loaded_tables(&self) -> BTreeSet<&String> {
+        let mut loaded = BTreeSet::new();
+        for order in self.steps.iter().flat_map(|step| &step.orders) {
+            if let Request::Load { tables, .. } = &order.request {
+                loaded.extend(tables);
+            }
+        }
+        loaded
+    }
 }

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     scylla::{facts::placement::Placement, procedure::commands::Commands},
-    stored::journal::{RecoveryState, loaded_name, snapshot_name},
+    stored::journal::{Mark, RecoveryState, loaded_name, snapshot_name},
     text::{
         listed,
         outline::{Entry, Section},
@@ -54,7 +54,7 @@ pub(super) fn step<'s>(
     }
 
     let note = "It keeps each row that the survivors have now. It takes no space at first, and \
-                grows to the size of the node's data until you delete it.";
+                can grow to the size of the node's data until it is deleted.";
     Some(RecoveryStep::new(kind, "Take a snapshot on every survivor", note, orders))
 }
 
@@ -119,16 +119,23 @@ pub(crate) fn to_delete(recovery: &RecoveryState) -> Vec<Section> {
     let loads = recovery.loads();
     let mut sections = Vec::new();
 
-    for (tag, nodes) in recovery.snapshots() {
+    for (tag, mut nodes) in recovery.snapshots() {
+        nodes.retain(|node| {
+            !recovery.has(&Mark::DeletedSnapshot { tag: tag.clone(), node: (*node).into() })
+        });
+        if nodes.is_empty() {
+            continue;
+        }
+
         let name = snapshot_name(&tag);
         let mut text = format!(
             "The snapshot {name} on {} has the rows from before the recovery. Once you trust the \
-             cluster, free the disks of these nodes with `nodetool clearsnapshot -t {name}`",
+             cluster, free the disks of these nodes with `snapshot delete --name {name}`",
             listed(&nodes)
         );
         if loads.iter().any(|load| load.snapshot == name) {
             text.extend([
-                " and, for the loaded tables, `nodetool clearsnapshot -t ",
+                " and, for the loaded tables, `snapshot delete --name ",
                 &loaded_name(&name),
                 "`",
             ]);

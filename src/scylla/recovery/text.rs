@@ -7,7 +7,7 @@ use super::{
     steps::{RecoveryStep, StepKind},
 };
 use crate::{
-    observation::HostId,
+    plan::effects::Effect,
     scylla::procedure::{
         commands::Commands,
         pods,
@@ -19,7 +19,6 @@ use crate::{
         outline::{Entry, Section},
     },
 };
-use std::collections::BTreeSet;
 
 const OF_MINORITY: &str = "Group 0 has its majority, and stays. A survivor restarts only to end audit writes that block \
      the plan, and only if the pre-stop check allows it.";
@@ -205,13 +204,30 @@ fn lost(plan: &RecoveryPlan) -> Vec<Section> {
         return Vec::new();
     }
 
-    let hosts = plan.lost.iter().map(|(host, address)| {
-        let fate = plan.led.as_ref().and_then(|led| led.fates.get(&HostId(*host)));
-        let fate = fate.map_or_default(|fate| format!("  {}", of_fate(fate)));
-        Entry::Item(format!("{host}  {address}{fate}"))
-    });
+    let mut hosts = Vec::new();
+    let mut others = Vec::new();
+    for effect in plan.effects() {
+        match &effect {
+            Effect::RemoveHost(host) => {
+                let address = plan.lost.get(&host.0).map_or_default(String::as_str);
+                let fate = plan.led.as_ref().and_then(|led| led.fates.get(host));
+                let fate = fate.map_or_default(|fate| format!("  {}", of_place(fate)));
+                hosts.push(Entry::Item(format!("{host}  {address}{fate}")));
+            }
+            // A server has no PVC, and that of a pod may be gone already.
+            Effect::EmptyPod { pvcs, .. } if pvcs.is_empty() => {}
+            other => others.push(Entry::Item(other.to_string())),
+        }
+    }
+
     let mut sections =
         vec![Section::new("These hosts are declared lost, and must never return:", hosts)];
+    if !others.is_empty() {
+        sections.push(Section::new(
+            "The plan also makes these changes, which cannot be undone:",
+            others,
+        ));
+    }
 
     if let Some(data) = &plan.data {
         sections.push(Section::new(
@@ -230,15 +246,16 @@ fn lost(plan: &RecoveryPlan) -> Vec<Section> {
     sections
 }
 
-pub(super) fn of_fate(fate: &Fate) -> String {
-    if !fate.is_replaced {
-        return "is removed".into();
+fn of_place(fate: &Fate) -> String {
+    match fate {
+        Fate { is_replaced: false, .. } => "is removed".into(),
+        Fate { node, .. } if pods::is_pod(node) => format!("is replaced in {node}"),
+        Fate { .. } => "is replaced".into(),
     }
+}
 
-    let mut text = "is replaced".to_owned();
-    if pods::is_pod(&fate.node) {
-        text.extend([" in ", &fate.node]);
-    }
+pub(super) fn of_fate(fate: &Fate) -> String {
+    let mut text = of_place(fate);
     for pvc in &fate.pvcs {
         text.extend([", and loses the PVC ", &pvc.name]);
     }
@@ -264,12 +281,7 @@ fn of_loss(loss: &ReplicaLoss, names: &str) -> Entry {
 }
 
 fn of_dropped(plan: &RecoveryPlan) -> Option<String> {
-    let mut loaded = BTreeSet::new();
-    for order in plan.steps.iter().flat_map(|step| &step.orders) {
-        if let Request::Load { tables, .. } = &order.request {
-            loaded.extend(tables);
-        }
-    }
+    let loaded = plan.loaded_tables();
     let (kept, lost): (Vec<_>, Vec<_>) =
         plan.dropped.iter().partition(|table| loaded.contains(table));
 

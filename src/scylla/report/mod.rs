@@ -297,7 +297,10 @@ fn preparation(plan: &Plan, observed: &Observation) -> Preparation {
     }
 
     if observed.every(|node| node.rehearsal.is_some()) == Some(true) {
-        return Preparation::Prepared;
+        return match &plan.report.status.limit_of_automatic {
+            Some(limit) => Preparation::NeedsPerson(limit.clone()),
+            None => Preparation::Prepared,
+        };
     }
     let failure = observed.nodes.iter().find_map(|(name, view)| match &view.node {
         Part::Unknown(why) => Some(format!("{name} cannot be checked: {why}")),

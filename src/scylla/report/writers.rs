@@ -1,7 +1,7 @@
 //! Names the other writers of `scylla.yaml` in the plan of a roll or a recovery, and at its end.
 
 use crate::{
-    crd::{OtherWriter, Phase},
+    crd::{OtherWriter, Phase, RecoveryMode},
     observation::Writer,
     plan::{
         Report,
@@ -13,7 +13,7 @@ use crate::{
         input::{Draft, PlanInput},
         inventory::Pods,
         observation::answers,
-        recovery::steps::StepKind,
+        recovery::{run::automatic, steps::StepKind},
         release::Behavior,
     },
     stored::journal::RecoveryState,
@@ -24,6 +24,15 @@ pub(in crate::scylla) fn report(input: &PlanInput<'_>, Draft { report, state, ..
     let Some(pods) = input.inventory.pods() else { return };
     let input = &input.with(state);
     remind_of_sync(pods, report);
+
+    if input.request.recovery.mode == RecoveryMode::Automatic
+        && let Some(file) = automatic::syncing(&pods.observed.environment.shared)
+    {
+        report.status.limit_of_automatic = Some(format!(
+            "The mode Automatic will wait for a person, because a replacement changes scylla.yaml. \
+             {file}, which would undo that change unless it is suspended first"
+        ));
+    }
 
     let recovered_at = state.recovery.as_ref().and_then(RecoveryState::ended_at);
     let ended_at = recovered_at.max(state.completed_at);

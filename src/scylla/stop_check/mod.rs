@@ -62,12 +62,33 @@ impl StopCheck<'_> {
             return verdict;
         }
 
-        self.check_voters(hosts, &mut verdict);
+        if self.view.members.len() == 1 {
+            self.check_downtime(&mut verdict);
+        } else {
+            self.check_voters(hosts, &mut verdict);
+        }
         self.check_findings(hosts, &members, &mut verdict);
         self.check_operations(hosts, &running, &mut verdict);
         self.check_repairs(&mut verdict);
         self.check_next_start(hosts, &members, &mut verdict);
-        self.check_replicas(hosts, &running, &mut verdict);
+        if self.view.members.len() > 1 {
+            self.check_replicas(hosts, &running, &mut verdict);
+        }
+        verdict
+    }
+
+    /// Says whether these members may restart although they have failed. Their other findings are the reason for
+    /// that restart, so only a start that would damage data is refused.
+    pub fn revival(&self, hosts: &BTreeSet<Uuid>) -> Verdict {
+        let members = self.view.those(|member| hosts.contains(&member.host_id));
+        let mut verdict = Verdict::default();
+
+        for finding in self.forbidding(|policy| policy.stop, &members) {
+            if policy(finding.code).stop == Ban::Harmful {
+                self.refuse_for(finding, hosts, &mut verdict);
+            }
+        }
+        self.check_volumes(&members, &mut verdict);
         verdict
     }
 
@@ -108,6 +129,19 @@ impl StopCheck<'_> {
         }
 
         verdict
+    }
+
+    /// The only node of a cluster has all votes and all replicas, so one decision covers both.
+    fn check_downtime(&self, verdict: &mut Verdict) {
+        if self.allows(Code::SingleNode) {
+            let message =
+                "The cluster has one node, and you accept that it serves nobody meanwhile.";
+            verdict.warn(WarningCode::Clients, message);
+        } else {
+            let message =
+                "The cluster has only this node, so it would serve nobody during the stop.";
+            verdict.refuse_with(StopCode::Voters, message.into(), vec![StopRemedy::AllowDowntime]);
+        }
     }
 
     fn check_voters(&self, hosts: &BTreeSet<Uuid>, verdict: &mut Verdict) {
@@ -156,15 +190,13 @@ impl StopCheck<'_> {
 
     fn check_findings(&self, hosts: &BTreeSet<Uuid>, members: &[&Member], verdict: &mut Verdict) {
         for finding in self.forbidding(|policy| policy.stop, members) {
-            let fixed = is_fixed_by_stop(finding, hosts).then_some(finding.code);
-            self.unless_allowed(
-                StopCode::Unhealthy,
-                finding.described(),
-                Vec::new(),
-                fixed,
-                verdict,
-            );
+            self.refuse_for(finding, hosts, verdict);
         }
+    }
+
+    fn refuse_for(&self, finding: &Finding, hosts: &BTreeSet<Uuid>, verdict: &mut Verdict) {
+        let fixed = is_fixed_by_stop(finding, hosts).then_some(finding.code);
+        self.unless_allowed(StopCode::Unhealthy, finding.described(), Vec::new(), fixed, verdict);
     }
 
     fn check_operations(

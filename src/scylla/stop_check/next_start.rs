@@ -10,10 +10,11 @@ use crate::{
     scylla::{
         cluster::{layout_reasons::REMOVE_HOOK, members::Member},
         facts::{cluster::UnusableFile, gossip_key::disables_raft, node::Facts, pod::PodFacts},
+        findings::storage,
         instance::{FileSource, Layout},
     },
 };
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 impl StopCheck<'_> {
@@ -44,6 +45,23 @@ impl StopCheck<'_> {
 
     fn layout(&self, member: &Member) -> Option<&Layout> {
         self.pod(member)?.layout.as_ref()
+    }
+
+    /// The findings leave out the volumes of a node that is down, because its replacement deletes them on purpose.
+    pub(super) fn check_volumes(&self, members: &[&Member], verdict: &mut Verdict) {
+        for member in members.iter().filter(|member| member.failure.is_some()) {
+            let Some(volumes) = self.layout(member).and_then(|layout| layout.storage.as_ref())
+            else {
+                continue;
+            };
+
+            let mut pvcs = volumes.pvcs.iter().flat_map(BTreeMap::keys);
+            if let Some(finding) = pvcs.find_map(|pvc| storage::of_pvc(volumes, pvc)) {
+                let message =
+                    format!("A restart of {} would lose its node. {}", member.node, finding.text());
+                verdict.refuse(StopCode::Unhealthy, message);
+            }
+        }
     }
 
     fn check_stop_hooks(&self, members: &[&Member], verdict: &mut Verdict) {
@@ -103,7 +121,9 @@ impl StopCheck<'_> {
         }
 
         let mut storages = answering().filter_map(|member| self.layout(member)?.storage.as_ref());
-        if let Some(error) = storages.find_map(|storage| storage.pvcs.as_ref().err()) {
+        if let Some(error) = storages
+            .find_map(|storage| storage.pvcs.as_ref().err().or(storage.unread_volumes.as_ref()))
+        {
             let message = format!("It is unknown whether the PVCs outlast the pod: {error}.");
             verdict.warn(WarningCode::Configuration, message);
         }

@@ -36,6 +36,8 @@ pub(crate) enum StopRemedy {
     Wait,
     /// Demand a lower consistency level, or ignore a keyspace. This ends the last sentence of the cause.
     LowerNeeds,
+    /// Accept that a cluster of one node is down during each stop.
+    AllowDowntime,
     /// Vouch that the stop fixes this finding.
     Allow(Code),
 }
@@ -60,12 +62,17 @@ impl StopRemedy {
             (Self::LowerNeeds, Audience::Command | Audience::WaitingCommand) => {
                 ", or accept that with --consistency LEVEL or --ignore-keyspace NAME.".into()
             }
-            (Self::LowerNeeds, Audience::Status) => {
-                ", or accept that with spec.roll.ignoreKeyspaces.".into()
-            }
-            (Self::LowerNeeds, Audience::Eviction) => {
+            (Self::LowerNeeds, Audience::Status | Audience::Eviction) => {
                 ", or accept that with spec.eviction.consistency or spec.eviction.ignoreKeyspaces \
                  of the Group0Upgrade."
+                    .into()
+            }
+            (Self::AllowDowntime, Audience::Command | Audience::WaitingCommand) => {
+                format!(" Add nodes, or accept that with --allow {}.", Code::SingleNode)
+            }
+            (Self::AllowDowntime, Audience::Status | Audience::Eviction) => {
+                " Add nodes, or accept that for every stop with spec.eviction.allowDowntime of the \
+                 Group0Upgrade."
                     .into()
             }
             (Self::Allow(name), Audience::Status | Audience::Eviction) => format!(

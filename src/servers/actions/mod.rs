@@ -113,6 +113,7 @@ impl Execution<'_> {
                 self.executor.job.compare_metadata(access.clone(), routes, self.action).await
             }
             MaintenanceTask::SaveSchema { file } => self.save_schema(file).await,
+            MaintenanceTask::DeleteSnapshot { tag } => self.delete_snapshot(tag).await,
             MaintenanceTask::TidySettings { lost, seeds } => self.tidy_settings(lost, seeds).await,
             MaintenanceTask::Prepare(work) if is_roll => {
                 let outcome = Box::pin(self.prepare_restart(work)).await;

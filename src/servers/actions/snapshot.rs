@@ -48,6 +48,23 @@ impl Execution<'_> {
         }
     }
 
+    /// It asks no person, because the last message of the command names a snapshot that has stayed.
+    pub(super) async fn delete_snapshot(&self, tag: &str) -> Result<(), Failure> {
+        let Host { access, route, .. } = self.host;
+
+        match access.delete_snapshot(route, tag).await {
+            Err(_)
+                if matches!(self.method(TaskKind::Request), Ok(Method::Hook(_) | Method::Ssh)) =>
+            {
+                self.host
+                    .nodetool(&format!("clear{}", snapshot_arguments(tag, &[])))
+                    .await
+                    .map(drop)
+            }
+            outcome => outcome,
+        }
+    }
+
     /// Loads the tables that the journal lists under this tag. Without ssh, it asks the person, and
     /// fails with [`Failure::Running`] until the nodes show the load.
     pub(super) async fn load_snapshot(&mut self, tag: &str) -> Result<(), Failure> {

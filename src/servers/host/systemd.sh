@@ -154,7 +154,7 @@ inspect)
   if [ "$state" = busy ]; then echo; else claim; fi
   mishap
   downtime
-  grep -sE '^[[:space:]]*(dc|rack)[[:space:]]*=' -- "$(snitch_folder)/cassandra-rackdc.properties" | tr '\n' '\r'
+  grep -savE '^[[:space:]]*(#|$)' -- "$(snitch_folder)/cassandra-rackdc.properties" | tr '\n' '\r'
   echo
   echo "$file"
   real=$(readlink -f -- "$file" || true)

@@ -212,6 +212,7 @@ impl RollJournal {
         if let Some(stored) = &self.job {
             trust::check_job(&stored.job)?;
         }
+        trust::check_tags(&self.run.expiring_snapshots.keys().cloned().collect())?;
         trust::check_tags(&self.run.snapshot_tags)
     }
 
@@ -268,7 +269,7 @@ impl RollJournal {
             }
 
             // A former release has stored no tags.
-            if !stored.job.snapshots.is_empty() {
+            if !stored.job.snapshots.is_empty() && run.is_open {
                 run.snapshot_tags.insert(stored.job.tag());
             }
             run.job = Some(stored.job);

@@ -32,6 +32,8 @@ pub struct Maintenance {
     /// The tags of the snapshots that this run, or one that it continues or undoes, has requested.
     #[serde(default)]
     pub(crate) snapshot_tags: BTreeSet<String>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) expiring_snapshots: BTreeMap<String, ExpiringSnapshot>,
     /// Whether machines have stored packages for a rollback.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) has_kept_packages: bool,
@@ -60,6 +62,16 @@ pub struct Maintenance {
     /// A task with its error, which ends this run.
     #[serde(skip)]
     pub(crate) failure: Option<(MaintenanceTask, String)>,
+}
+
+/// The snapshot of an upgrade, which is deleted at the end of its run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub(crate) struct ExpiringSnapshot {
+    /// The hosts that have taken it, and that were not asked to delete it yet.
+    pub hosts: BTreeSet<uuid::Uuid>,
+    /// Whether a deletion has failed, so that a person must finish the work.
+    pub is_left: bool,
 }
 
 impl Hash for Maintenance {
@@ -105,6 +117,8 @@ pub enum MaintenanceTask {
     CheckSuperuser { since: Timestamp },
     /// Give the row of a peer in `system.peers` its `present` address.
     MovePeer { former: std::net::IpAddr, present: std::net::IpAddr },
+    /// Delete the snapshot with this `tag` on the node.
+    DeleteSnapshot { tag: String },
 }
 
 /// The work on a node between its stop and its start.
@@ -183,6 +197,9 @@ impl MaintenanceTask {
             }
             Self::MovePeer { former, present } => {
                 write!(f, "tell {node} that its peer {former} has the address {present} now")
+            }
+            Self::DeleteSnapshot { tag } => {
+                write!(f, "delete the snapshot {} on {node}", snapshot_name(tag))
             }
             Self::Prepare(work) if work.only_takes_snapshot() => {
                 write!(f, "take a snapshot on {node}")

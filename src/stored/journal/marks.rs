@@ -55,6 +55,19 @@ pub(crate) enum Mark {
         tag: Option<String>,
         node: String,
     },
+    /// The approved plan deletes the snapshot with this tag at its end.
+    ExpiringSnapshot {
+        tag: String,
+    },
+    DeletedSnapshot {
+        tag: String,
+        node: String,
+    },
+    /// The deletion has failed, so a person must do it.
+    UndeletedSnapshot {
+        tag: String,
+        node: String,
+    },
     /// Only the snapshot with this tag has some rows of the table.
     Dropped {
         tag: String,
@@ -172,6 +185,13 @@ impl Mark {
             ["snapshot", tag, "of", node] => {
                 Self::Snapshot { tag: Some(tag.into()), node: node.into() }
             }
+            ["expiring", "snapshot", tag] => Self::ExpiringSnapshot { tag: tag.into() },
+            ["deleted", "snapshot", tag, "of", node] => {
+                Self::DeletedSnapshot { tag: tag.into(), node: node.into() }
+            }
+            ["undeleted", "snapshot", tag, "of", node] => {
+                Self::UndeletedSnapshot { tag: tag.into(), node: node.into() }
+            }
             ["dropped", tag, ..] => Self::Dropped { tag: tag.into(), table: words[2..].join(" ") },
             ["loaded", tag] => Self::Loaded { tag: tag.into() },
             ["truncated", ..] => Self::Truncated { table: words[1..].join(" ") },
@@ -210,6 +230,11 @@ impl fmt::Display for Mark {
             Self::VnodeRepair { node } => write!(f, "{node} repair"),
             Self::Snapshot { tag: None, node } => write!(f, "snapshot of {node}"),
             Self::Snapshot { tag: Some(tag), node } => write!(f, "snapshot {tag} of {node}"),
+            Self::ExpiringSnapshot { tag } => write!(f, "expiring snapshot {tag}"),
+            Self::DeletedSnapshot { tag, node } => write!(f, "deleted snapshot {tag} of {node}"),
+            Self::UndeletedSnapshot { tag, node } => {
+                write!(f, "undeleted snapshot {tag} of {node}")
+            }
             Self::Dropped { tag, table } => write!(f, "dropped {tag} {table}"),
             Self::Loaded { tag } => write!(f, "loaded {tag}"),
             Self::Truncated { table } => write!(f, "truncated {table}"),
@@ -260,6 +285,15 @@ mod tests {
                 Mark::Snapshot { tag: Some("t".into()), node: "db-0".into() },
             ),
             ("dropped t a.b".into(), Mark::Dropped { tag: "t".into(), table: "a.b".into() }),
+            ("expiring snapshot t".into(), Mark::ExpiringSnapshot { tag: "t".into() }),
+            (
+                "deleted snapshot t of a".into(),
+                Mark::DeletedSnapshot { tag: "t".into(), node: "a".into() },
+            ),
+            (
+                "undeleted snapshot t of a".into(),
+                Mark::UndeletedSnapshot { tag: "t".into(), node: "a".into() },
+            ),
             ("loaded t".into(), Mark::Loaded { tag: "t".into() }),
             ("truncated a.b".into(), Mark::Truncated { table: "a.b".into() }),
             ("saved schema".into(), Mark::SavedSchema),

@@ -39,7 +39,7 @@ pub use failure::Failure;
 pub use group0_types::{RecoveryPlan, RecoveryStep};
 pub use hosts::{Loss, LossEvidence, RemovalApproval, UnresponsiveHost};
 pub(crate) use job::{Former, Job};
-pub(crate) use maintenance::snapshot_name;
+pub(crate) use maintenance::{ExpiringSnapshot, snapshot_name};
 pub use maintenance::{Install, Logins, Maintenance, MaintenanceTask, Preparation};
 pub(crate) use marks::{KeyChange, Mark};
 pub(crate) use recovery::for_each_step;

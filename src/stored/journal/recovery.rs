@@ -63,6 +63,9 @@ pub struct Recovery {
     pub leaving_at: Option<Timestamp>,
     /// When the new group was seen complete.
     pub verified_at: Option<Timestamp>,
+    /// The pods whose PVCs the plan deletes. The list no longer changes after the approval. `None` until the
+    /// operator has made it for a plan from the nodes, or from a release that stored no such list.
+    pub emptied: Option<BTreeSet<NodeName>>,
     /// Pods whose volume claims were deleted, so that a new member starts there.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub replaced: BTreeSet<NodeName>,
@@ -228,6 +231,7 @@ impl Recovery {
             reset_at: None,
             leaving_at: None,
             verified_at: None,
+            emptied: None,
             replaced: BTreeSet::new(),
             withdrawn: None,
             ended_at: None,

@@ -1,11 +1,11 @@
 //! The memory of `spec.rollout`. It outlasts each run, and has no secret of a setting.
 
 use super::{
-    Job,
+    ExpiringSnapshot, Job,
     canary::{BakeTime, Tally},
 };
 use crate::{stored::names::NodeName, stored::request::Target};
-use k8s_openapi::jiff::Timestamp;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
 use std::{
@@ -26,6 +26,8 @@ pub struct Rollout {
     pub(super) snapshot_tag: Option<String>,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) earlier_snapshot_tags: BTreeSet<String>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) expiring_snapshots: BTreeMap<String, ExpiringSnapshot>,
     pub(super) job: Option<Job>,
     #[serde(rename = "trial")]
     pub(super) bake_time: Option<BakeTime>,
@@ -78,6 +80,9 @@ pub(crate) struct RolloutHistory {
     /// The keys, as `KEY=HASH`, in which a server has differed from its file before and after a restart.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub ineffective: BTreeSet<String>,
+    /// Since when the run waits only for its window or for clients. After some time, a drain may then bring the
+    /// change to a pod.
+    pub idle_since: Option<Timestamp>,
 }
 
 /// The comparison of one restarted server with the settings that it should have.
@@ -88,6 +93,14 @@ pub(crate) struct Compared {
     pub process: Timestamp,
     /// Says which setting it lacks. The text quotes only numbers and switches.
     pub miss: Option<String>,
+}
+
+impl RolloutHistory {
+    /// Whether the run has waited for so long that it must no longer hold drains up.
+    pub fn yields_to_drains(&self, now: Timestamp) -> bool {
+        self.idle_since
+            .is_some_and(|since| now.duration_since(since) >= SignedDuration::from_mins(10))
+    }
 }
 
 /// What the default of `spec.rollout` does for a new object.

@@ -4,11 +4,12 @@
 //! [`Maintenance`], and an object in [`Logins`](super::Logins) and [`Rollout`].
 
 use super::{
-    Comparison, Job, Journal, Maintenance, MaintenanceTask, Roll, Rollout, Turn, TurnStage,
+    Comparison, ExpiringSnapshot, Job, Journal, Maintenance, MaintenanceTask, Roll, Rollout, Turn,
+    TurnStage,
     canary::{ClientPresence, Tally},
 };
 use crate::{
-    stored::names::NodeName,
+    stored::names::{HostId, NodeName},
     stored::request::{Goal, Scope},
 };
 use k8s_openapi::jiff::Timestamp;
@@ -49,6 +50,8 @@ pub(crate) struct RunState {
     pub has_saved_schema: bool,
     /// The tags of the snapshots that are left to delete.
     pub snapshot_tags: BTreeSet<String>,
+    /// Those of them that this run deletes at its end.
+    pub expiring_snapshots: BTreeMap<String, ExpiringSnapshot>,
     /// Whether machines have stored packages for a rollback.
     pub has_kept_packages: bool,
     /// A task of a command with its error, which ends the run.
@@ -145,6 +148,7 @@ impl RunState {
 
         self.has_saved_schema = stored.has_saved_schema;
         self.snapshot_tags.clone_from(&stored.snapshot_tags);
+        self.expiring_snapshots.clone_from(&stored.expiring_snapshots);
         self.has_kept_packages = stored.has_kept_packages;
         self.failure.clone_from(&stored.failure);
     }
@@ -158,6 +162,7 @@ impl RunState {
         self.clients = ClientPresence::load(stored.clients.as_ref(), &stored.probe);
         self.probe.clone_from(&stored.probe);
         self.migration.owes_views = stored.owes_views;
+        self.expiring_snapshots.clone_from(&stored.expiring_snapshots);
         self.snapshot_tags.extend(stored.snapshot_tag.clone());
         self.snapshot_tags.extend(stored.earlier_snapshot_tags.clone());
     }
@@ -183,6 +188,7 @@ impl RunState {
             migration,
             has_saved_schema,
             mut snapshot_tags,
+            expiring_snapshots,
             has_kept_packages,
         } = self;
         let MigrationState { requests, moving_at, resting_since, comparison, owes_views } =
@@ -204,6 +210,7 @@ impl RunState {
                 owes_views,
                 moving_at,
                 snapshot_tags,
+                expiring_snapshots,
                 has_kept_packages,
                 earlier_restarts,
                 own_restarts,
@@ -233,6 +240,7 @@ impl RunState {
             stored.clients = clients.stored();
             stored.probe = probe;
             stored.owes_views = owes_views;
+            stored.expiring_snapshots = expiring_snapshots;
             stored.snapshot_tag = snapshot_tags.pop_last();
             stored.earlier_snapshot_tags =
                 snapshot_tags.into_iter().rev().take(EARLIER_SNAPSHOTS_MAX).collect();
@@ -273,6 +281,25 @@ impl RunState {
         self.migration.resting_since = None;
     }
 
+    /// Each node is asked once, because a snapshot that stays only takes space, and `health` lists it.
+    fn record_deletion(&mut self, host: Option<HostId>, tag: &str, has_failed: bool) {
+        let Some(snapshot) = self.expiring_snapshots.get_mut(tag) else { return };
+
+        // If the host is unknown, no further deletion could be recorded either.
+        if !host.is_some_and(|host| snapshot.hosts.remove(&host.0)) {
+            snapshot.hosts.clear();
+            snapshot.is_left = true;
+        }
+        snapshot.is_left |= has_failed;
+
+        if snapshot.hosts.is_empty() {
+            if !snapshot.is_left {
+                self.snapshot_tags.remove(tag);
+            }
+            self.expiring_snapshots.remove(tag);
+        }
+    }
+
     fn record_success(&mut self, node: &NodeName, task: &MaintenanceTask) {
         match task {
             MaintenanceTask::Prepare(preparation) => {
@@ -285,6 +312,14 @@ impl RunState {
                     && let Some(job) = &mut self.job
                 {
                     job.snapshots.insert(turn.host);
+                    let snapshot =
+                        self.expiring_snapshots.entry(preparation.tag.clone()).or_default();
+                    snapshot.hosts.insert(turn.host);
+                }
+
+                // After a rollback, a person may need the snapshots to see what the release has done.
+                if self.job.as_ref().is_some_and(|job| job.undoes.is_some()) {
+                    self.expiring_snapshots.clear();
                 }
             }
             MaintenanceTask::RaiseLogins { .. } => self.auth.veto = None,
@@ -300,6 +335,7 @@ impl RunState {
             | MaintenanceTask::TidySettings { .. }
             | MaintenanceTask::CheckSuperuser { .. }
             | MaintenanceTask::MovePeer { .. }
+            | MaintenanceTask::DeleteSnapshot { .. }
             | MaintenanceTask::Restart { .. }
             | MaintenanceTask::Admit { .. } => {}
         }
@@ -327,6 +363,10 @@ impl Journal {
 
         if *task == MaintenanceTask::CompareMetadata {
             run.migration.comparison = Some(Comparison::of(outcome));
+        } else if let MaintenanceTask::DeleteSnapshot { tag } = task {
+            let of_turn =
+                run.turns().find(|turn| turn.node == node.name).map(|turn| HostId(turn.host));
+            run.record_deletion(self.node(node).host.or(of_turn), tag, outcome.is_err());
         } else if let Err(failure) = outcome {
             if let Some(command) = &mut self.maintenance {
                 let turn = run.roll.as_mut().and_then(|roll| roll.turn_of(node));

@@ -13,8 +13,6 @@ backup.enabled: {needs: [], to: false}
 deadlines.noProgress: {needs: [], to: 1s}
 deadlines.podReady: {needs: [], to: 1s}
 deadlines.rpc: {needs: [], to: 1s}
-eviction.consistency: {needs: [], to: [ONE]}
-eviction.ignoreKeyspaces: {needs: [], to: [shop]}
 pacing.bakeSeconds: {needs: [], to: 1}
 pacing.minSecondsBetweenNodes: {needs: [], to: 1}
 rollout.revision: {needs: [], to: two, from: &rollout {clusterRef: {dialect: ScyllaDB}, rollout: {enabled: true}}}
@@ -39,6 +37,9 @@ backup.configMapName: {needs: [patch-configmaps], to: copy}
 # These let the operator change scylla.yaml and evict pods.
 roll.enabled: {needs: [patch-configmaps, evict], to: true, from: *scylla}
 roll.ignoreKeyspaces: {needs: [patch-configmaps, evict], to: [shop], from: *rollout}
+eviction.consistency: {needs: [patch-configmaps, evict], to: [ONE], from: *rollout}
+eviction.ignoreKeyspaces: {needs: [patch-configmaps, evict], to: [shop], from: *rollout}
+eviction.allowDowntime: {needs: [patch-configmaps, evict], to: true, from: *rollout}
 rollout.enabled: {needs: [patch-configmaps, evict], to: true, from: *scylla}
 
 # These pass a point of no return or a safety check.

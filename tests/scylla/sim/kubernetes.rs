@@ -9,6 +9,7 @@ use group0_operator::testing::{
     stored::journal::{Action, DatabaseRecovery, Failure, MaintenanceTask},
 };
 use group0_testkit::observed::{known, new_pod, new_set, observation, scylla_spec};
+use super::shown::Shown;
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -24,6 +25,8 @@ pub struct Kubernetes {
     pub started: BTreeMap<usize, Timestamp>,
     /// Whether the StatefulSet creates its pods in their order.
     pub is_ordered: bool,
+    #[serde(skip)]
+    pub shown: Shown,
     version: u64,
     generation: i64,
     is_owned: bool,
@@ -40,6 +43,7 @@ impl Kubernetes {
             deletions: BTreeMap::new(),
             started: BTreeMap::new(),
             is_ordered: false,
+            shown: Shown::default(),
             version: 1,
             generation: 1,
             is_owned: false,
@@ -99,6 +103,7 @@ impl Kubernetes {
         if version != self.version.to_string() {
             return Err(Failure::Refused("somebody else has written".into()));
         }
+        self.shown.note(self.object.status.as_ref(), status);
         self.object.status = Some(status.clone());
         recorder::keep(&self.object);
         self.version += 1;
@@ -139,7 +144,7 @@ impl Kubernetes {
             Action::Disown { .. }
             | Action::TouchSet { .. }
             | Action::Maintain {
-                task: MaintenanceTask::ReadKeyspaces | MaintenanceTask::Prepare(_),
+                task: MaintenanceTask::ReadKeyspaces | MaintenanceTask::Prepare(_) | MaintenanceTask::DeleteSnapshot { .. },
                 ..
             } => {}
             other => return Some(format!("the operator would {other}")),

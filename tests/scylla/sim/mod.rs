@@ -11,6 +11,7 @@ mod kubernetes;
 mod observations;
 mod recorder;
 mod server;
+mod shown;
 mod story;
 mod trace;
 mod truth;

@@ -219,6 +219,7 @@ impl<S: Story> Platform for World<S> {
     async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {
         self.live().await;
         trace::line(|| format!("action {} {action:?}", self.now));
+        self.cluster.harm.extend(self.api.shown.check(action));
         let Some(outcome) = S::act(self, action) else {
             self.cluster.harm.extend(self.api.act(action));
             return Ok(());

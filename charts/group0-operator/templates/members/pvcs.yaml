@@ -25,11 +25,11 @@
       expression: variables.volume in dyn(params).?status.?admission.?removableVolumes.orValue([])
     - name: isOverruled
       expression: oldObject.metadata.?annotations[?'group0.dev/allow-member-loss'].orValue('') == 'true'
-    # Both operators delete a PVC to replace its node. Ours audits each such plan.
+    # Both operators delete a PVC to replace its node. Ours does so only if the approved plan lists that PVC.
     - name: isReplacement
       expression: >-
         request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:{{ include "operator.name" . }}' ||
-        variables.isOfAnOperator && oldObject.metadata.?labels[?'scylla/cluster'].hasValue()
+        variables.isScyllaOperator && oldObject.metadata.?labels[?'scylla/cluster'].hasValue()
     - name: isRetained
       expression: >-
         variables.owners.exists(member, member.volumes.exists(volume, volume.name == variables.volume && volume.retained))

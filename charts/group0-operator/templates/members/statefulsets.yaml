@@ -1,5 +1,6 @@
 {{- /*
 Refuses a change of a StatefulSet that removes a pod, unless the status says that no member needs it.
+It also refuses a change with which Kubernetes would roll a new image out by itself.
 
 The policy for PVCs would stop the garbage collector, too. But it would repeat its request without end,
 and Kubernetes creates no pod for a PVC that the collector owes. So a retention policy Delete is refused
@@ -58,15 +59,43 @@ here, before it takes effect.
       expression: >-
         variables.isScale ? variables.reported.?deletesScaledPVCs.orValue(false) :
         variables.after.spec.?persistentVolumeClaimRetentionPolicy[?(variables.isDeletion ? 'whenDeleted' : 'whenScaled')].orValue('') == 'Delete'
-    - name: isOverruled
+    {{- range $moment := list "before" "after" }}
+    - name: {{ $moment }}HasOverride
       expression: >-
         variables.isScale ? variables.reported.?allowsMemberLoss.orValue(false) :
-        variables.after.metadata.?annotations[?'group0.dev/allow-member-loss'].orValue('') == 'true'
+        variables.{{ $moment }}.metadata.?annotations[?'group0.dev/allow-member-loss'].orValue('') == 'true'
+    {{- end }}
+    # The replicas show that an override has served its one request, even if no operator has noticed that yet.
+    - name: isOverrideUsed
+      expression: >-
+        variables.beforeHasOverride && (variables.reported.?overrideUsed.orValue(false) ||
+        variables.beforeEnd - variables.beforeStart < variables.reported.?replicas.orValue(0))
+    - name: isOverruled
+      expression: variables.afterHasOverride && !variables.isOverrideUsed
+    - name: isManaged
+      expression: >-
+        variables.isScale ? variables.reported.?isManaged.orValue(false) :
+        variables.before.metadata.?ownerReferences.orValue([]).exists(owner, owner.apiVersion.startsWith('scylla.scylladb.com/'))
     # scylla-operator decommissions a node before it lowers the replicas.
     - name: isOfScyllaOperator
+      expression: variables.isScyllaOperator && variables.isManaged
+    - name: rollsByItself
       expression: >-
-        variables.isOfAnOperator && (variables.isScale ? variables.reported.?isManaged.orValue(false) :
-        variables.before.metadata.?ownerReferences.orValue([]).exists(owner, owner.apiVersion.startsWith('scylla.scylladb.com/')))
+        variables.isOfCluster && !variables.isScale && !variables.isDeletion && has(variables.reported.guardedContainer) &&
+        dyn(params).spec.?rollout.?enabled.orValue(true) && variables.beforeEnd > variables.beforeStart &&
+        variables.after.spec.updateStrategy.type != 'OnDelete'
+    {{- range $moment := list "before" "after" }}
+    - name: {{ $moment }}Images
+      expression: >-
+        variables.{{ $moment }}.spec.template.spec.containers.filter(container,
+        container.name == variables.reported.guardedContainer).map(container, container.image)
+    {{- end }}
+    # A pod that is outdated under OnDelete would get its change as soon as the strategy changes.
+    - name: releasesHeldChange
+      expression: >-
+        variables.before.spec.updateStrategy.type == 'OnDelete' &&
+        (variables.before.?status.?observedGeneration.orValue(0) < variables.before.metadata.generation ||
+        variables.before.status.?updatedReplicas.orValue(0) < variables.before.status.replicas)
     - name: isHarmlessScaling
       expression: >-
         !variables.isOfCluster || variables.isDeletion || !variables.removesMembers || variables.isOfScyllaOperator
@@ -74,7 +103,9 @@ here, before it takes effect.
       expression: variables.name + '-' + string(variables.leavingMembers.map(ordinal, int(ordinal)).max())
     - name: nextStep
       expression: >-
-        size(variables.leavingMembers) == 0
+        variables.isManaged
+        ? 'Lower the members of the rack in the ScyllaCluster instead, so that scylla-operator decommissions the node.'
+        : size(variables.leavingMembers) == 0
         ? 'A node may be joining there, or the operator has not seen that pod yet: `kubectl group0 status ' +
         variables.kubectlNamespace + '` shows it. Decommission each such node first.'
         : 'Decommission these nodes one after the other, or declare them lost. Begin with ' +
@@ -93,7 +124,10 @@ here, before it takes effect.
       reason: Forbidden
       messageExpression: >-
         'The StatefulSet ' + variables.name + ' would lose pods of members, which would then count as down. ' +
-        variables.nextStep + ' Overruling this, as for a shutdown, deletes these pods and keeps their PVCs: ' +
+        variables.nextStep + (variables.isOverrideUsed
+        ? ' Its override has served a request already. Before you overrule this again, run `kubectl annotate ' +
+        variables.kubectlNamespace + ' statefulset/' + variables.name + ' group0.dev/allow-member-loss-`.'
+        : '') + ' Overruling this, as for a shutdown, deletes these pods and keeps their PVCs: ' +
         (variables.isScale
         ? variables.patch + '\'{"metadata":{"annotations":{"group0.dev/allow-member-loss":"true"}},"spec":{"replicas":' +
         string(variables.afterEnd - variables.afterStart) + '}}\''
@@ -107,3 +141,12 @@ here, before it takes effect.
         'The StatefulSet ' + variables.name + ' has whenDeleted: Delete, so Kubernetes would delete the PVCs of its ' +
         'members with all data. ' + variables.endProtection + ' To keep the PVCs, first run: ' + variables.patch +
         '\'{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Retain"}}}\''
+    - expression: >-
+        !variables.rollsByItself || variables.beforeImages == variables.afterImages && !variables.releasesHeldChange
+      reason: Forbidden
+      messageExpression: >-
+        'With the updateStrategy RollingUpdate, Kubernetes would give the pods of the StatefulSet ' + variables.name +
+        ' a new image or a pending change without the checks of group0. To do without these checks, set ' +
+        'spec.rollout.enabled to false in the Group0Upgrade ' + params.metadata.name + '. Otherwise keep the ' +
+        'updateStrategy OnDelete in your manifest, and let group0 roll the change out: ' + variables.patch +
+        '\'{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}\''

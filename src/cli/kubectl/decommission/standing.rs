@@ -117,6 +117,14 @@ pub(super) fn may_leave(
         "The node hands its data to the others, and leaves group 0. It can never return."
             .to_owned(),
     ];
+    if reading.cluster_facts.pods.get(&place.pod).is_some_and(|pod| pod.is_own_seed) {
+        effects.push(format!(
+            "WARNING: {} is a seed. Once its pod is gone, that name no longer resolves, and no new \
+             node can start. Older releases then restart no member either. Remove it from the seeds \
+             before you lower replicas.",
+            place.pod
+        ));
+    }
     effects.extend(verdict.covers);
     effects.extend(
         verdict.warnings.into_iter().map(|warning| format!("Not checked: {}", warning.message)),

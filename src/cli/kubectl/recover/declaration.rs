@@ -42,6 +42,20 @@ impl Run<'_> {
         self.edit(patch).await
     }
 
+    /// Takes the declarations of this command back, unless anybody has approved a plan. Returns whether it has.
+    pub(super) async fn withdraw_declarations(&mut self) -> Result<bool, Error> {
+        let Some(undo) = self.undo.take() else { return Ok(false) };
+
+        // An interrupted request may have stored the approval.
+        self.object = self.cluster.reread(&self.object).await?;
+        if self.object.spec.recovery.approved_plan_hash.is_some() {
+            return Ok(false);
+        }
+
+        self.edit(&undo).await?;
+        Ok(true)
+    }
+
     pub(super) async fn ask_for_release(&mut self, target: Target) -> Result<(), Error> {
         self.declare(&json!({"recovery": {"toRelease": target.to_string()}})).await
     }

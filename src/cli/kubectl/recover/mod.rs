@@ -34,6 +34,7 @@ use crate::{
     kubernetes::controller::{embedded::Embedded, preview::Preview},
     plan::blocker::BlockerKind,
     scylla::recovery::text,
+    signals::Signals,
     stored::journal::{RecoveryOutcome, RecoveryState, Step},
     text::{kubectl, outline::Line, printable},
 };
@@ -56,6 +57,9 @@ const STATUS_LAG: Duration = Duration::from_secs(15);
 const NO_OPERATOR: &str = "no operator answers. Check that its pod runs on a healthy Kubernetes \
                            node, and that its chart has scylla.portForward=true and this namespace \
                            in watchNamespaces";
+
+/// The exit code after a signal, as a shell reports it for Ctrl-C.
+const INTERRUPTED: u8 = 130;
 
 /// The time between two checks that an operator runs.
 const CHECK_EVERY: Duration = Duration::from_secs(5);
@@ -89,19 +93,27 @@ pub(super) async fn run(cluster: &Cluster, arguments: &RecoverArguments) -> Resu
     }
 
     run.ensure_operator(origin == Origin::CreatedWithCrd).await?;
-    let outcome = run.follow_through_outages().await;
+    let mut signals = Signals::new()?.with_terminal()?;
+    let followed = tokio::select! {
+        outcome = run.follow_through_outages() => Ok(outcome),
+        signal = signals.next() => Err(signal),
+    };
+    signals.exit_at_next(INTERRUPTED);
     if let Some(embedded) = run.embedded.take() {
         embedded.stop();
     }
 
-    // Another person may have approved meanwhile.
-    if run.object.spec.recovery.approved_plan_hash.is_none()
-        && let Some(undo) = run.undo.take()
-    {
-        run.edit(&undo).await?;
-    }
+    let has_withdrawn = run.withdraw_declarations().await?;
 
-    outcome
+    followed.unwrap_or_else(|signal| {
+        let state = if has_withdrawn {
+            "No plan was approved, so its declarations are withdrawn."
+        } else {
+            "If a plan is approved, run the same command again to continue it."
+        };
+        run.say(&format!("{signal} has interrupted this command. {state}"));
+        Ok(INTERRUPTED)
+    })
 }
 
 impl RecoverArguments {

@@ -68,9 +68,15 @@ impl Dialogue for Question<'_> {
             );
         }
 
-        match write::objection(self.object, change, consent) {
-            Some(why) => Answer::Refused(why),
-            None => Answer::Approved,
+        // The question blocks its thread, while this one must still react to a signal.
+        let (sender, answer) = tokio::sync::oneshot::channel();
+        let (object, change, consent) = (self.object.clone(), change.clone(), consent.clone());
+        std::thread::spawn(move || sender.send(write::objection(&object, &change, &consent)));
+
+        match answer.await {
+            Ok(Some(why)) => Answer::Refused(why),
+            Ok(None) => Answer::Approved,
+            Err(_) => Answer::Declined,
         }
     }
 }

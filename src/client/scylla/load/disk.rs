@@ -1,9 +1,14 @@
 //! Works on the SSTables of a node: through ssh with sudo, or in the container of its pod.
 
-use super::sstables::{Listing, SsTableFile, is_plain_name};
+use super::{
+    Transfer,
+    progress::{Progress, unless_stalled},
+    sstables::{Listing, SsTableFile, is_plain_name},
+};
 use crate::{
     client::{
         route::Route,
+        scylla::read::volume::free_in_table,
         ssh::{
             error::last_line,
             shell::{READS_SCRIPT, with_variables},
@@ -13,7 +18,13 @@ use crate::{
     error::api_error_text,
 };
 use kube::api::AttachParams;
-use std::{any::Any, io, path::Path};
+use std::{
+    any::Any,
+    io,
+    path::Path,
+    sync::atomic::{AtomicU64, Ordering::Relaxed},
+    time::Duration,
+};
 use tokio::{
     fs::File,
     io::{
@@ -21,19 +32,22 @@ use tokio::{
         BufReader, copy_buf,
     },
 };
+use tokio_util::io::{InspectReader, InspectWriter};
 
 /// A login shell may print lines before the first mark, and after the second.
 const BEGUN: &str = "group0-script-has-begun\n";
 const ENDED: &str = "group0-script-has-ended ";
 
-/// The most bytes of text that a script may print: the names of 100,000 SSTables.
-const TEXT_MAX: u64 = 64 << 20;
+/// The most bytes of text that a script may print: the names of about 300,000 SSTables.
+const TEXT_MAX: u64 = 256 << 20;
+/// A script fails if no byte moves for this time, or for a longer timeout that the user has given.
+const STALL_MAX: Duration = Duration::from_mins(1);
 const BUFFER_BYTES: usize = 1 << 20;
 
 /// The folder of one table on a node, or the folder with all its keyspaces.
 pub(super) struct Disk<'a> {
     pub route: &'a Route,
-    pub container: &'a str,
+    pub transfer: &'a Transfer,
     pub folder: String,
 }
 
@@ -64,6 +78,11 @@ impl Disk<'_> {
     pub async fn list(&self, snapshot: &str) -> Result<Listing, String> {
         let text = self.run("list", snapshot, &[], Payload::None).await?;
         Listing::read(&text).map_err(|why| format!("{}: {}: {why}", self.route, self.folder))
+    }
+
+    pub async fn free_bytes(&self) -> Result<u64, String> {
+        let table = self.run("free", "", &[], Payload::None).await?;
+        free_in_table(&table).ok_or_else(|| format!("{}: `df` has printed {table:?}", self.route))
     }
 
     /// Copies files of the snapshot into a folder of this computer.
@@ -97,8 +116,8 @@ impl Disk<'_> {
     }
 
     pub async fn rename(&self, snapshot: &str, name: &str) -> Result<(), String> {
-        let variables = [("snapshot", snapshot), ("files", name)];
-        self.run_script("rename", variables, &[], Payload::None).await.map(drop)
+        let variables = [("snapshot", snapshot), ("new_name", name)];
+        self.run_script("rename", &variables, &[], Payload::None).await.map(drop)
     }
 
     async fn run(
@@ -114,28 +133,44 @@ impl Disk<'_> {
 
         let words: Vec<_> =
             files.iter().map(|file| format!("{}:{}", file.bytes, file.name)).collect();
-        let words = words.join(" ");
-        self.run_script(task, [("snapshot", snapshot), ("files", &words)], files, payload).await
+        let names: Vec<_> = files.iter().map(|file| file.name.as_str()).collect();
+        let (words, names) = (words.join(" "), names.join(" "));
+
+        let variables = [("snapshot", snapshot), ("files", &words), ("names", &names)];
+        self.run_script(task, &variables, files, payload).await
     }
 
     async fn run_script(
         &self,
         task: &str,
-        variables: [(&str, &str); 2],
+        variables: &[(&str, &str)],
         files: &[SsTableFile],
         payload: Payload<'_>,
     ) -> Result<String, String> {
         wire::log(self.route, format!("shell: {task} in {}", self.folder));
 
         let mut all = vec![("task", task.as_bytes()), ("folder", self.folder.as_bytes())];
-        all.extend(variables.map(|(name, value)| (name, value.as_bytes())));
+        all.extend(variables.iter().map(|(name, value)| (*name, value.as_bytes())));
         let script = with_variables(&all, include_str!("disk.sh"));
 
-        let outcome = match self.start().await {
-            Ok(process) => process.run(&String::from_utf8_lossy(&script), files, payload).await,
-            Err(why) => Err(why),
+        let script = String::from_utf8_lossy(&script);
+        let moved = AtomicU64::new(0);
+        let work = async {
+            let process = self.start().await?;
+            process.run(&script, (files, payload), &moved, &self.transfer.progress).await
         };
-        outcome.map_err(|why| format!("{}: {why}", self.route))
+
+        let limit = STALL_MAX.max(self.transfer.access.limit);
+        match unless_stalled(work, || async { moved.load(Relaxed) }, limit).await {
+            Some(outcome) => outcome.map_err(|why| format!("{}: {why}", self.route)),
+            None => Err(format!(
+                "{}: no data has moved for {} s in {}. Check the disk of that node and the \
+                 network. If they are only slow, give a longer --timeout",
+                self.route,
+                limit.as_secs(),
+                self.folder
+            )),
+        }
     }
 
     async fn start(&self) -> Result<Process, String> {
@@ -153,7 +188,7 @@ impl Disk<'_> {
             }
             Route::Pod { pods, name, .. } => {
                 let parameters = AttachParams::default()
-                    .container(self.container)
+                    .container(&self.transfer.container)
                     .stdin(true)
                     .max_stdin_buf_size(BUFFER_BYTES)
                     .max_stdout_buf_size(BUFFER_BYTES);
@@ -173,7 +208,7 @@ impl Disk<'_> {
                     owner: Box::new(process),
                 })
             }
-            Route::Direct(_) | Route::Port { .. } => {
+            Route::Direct(_) | Route::Port { .. } | Route::Former { .. } => {
                 Err("only ssh reaches its files, so add --ssh".into())
             }
         }
@@ -182,14 +217,24 @@ impl Disk<'_> {
 
 impl Process {
     /// Returns the text that the script prints. The exit code follows that text, because not every
-    /// route has one.
+    /// route has one. `moved` counts the bytes in both directions.
     async fn run(
         self,
         script: &str,
-        files: &[SsTableFile],
-        payload: Payload<'_>,
+        (files, payload): (&[SsTableFile], Payload<'_>),
+        moved: &AtomicU64,
+        progress: &Progress,
     ) -> Result<String, String> {
-        let Self { mut input, output, errors, owner } = self;
+        let Self { input, output, errors, owner } = self;
+        let count = |bytes: &[u8]| {
+            moved.fetch_add(bytes.len() as u64, Relaxed);
+            if !matches!(payload, Payload::None) {
+                progress.add(bytes.len() as u64);
+            }
+        };
+        let mut input = InspectWriter::new(input, count);
+        let output = InspectReader::new(output, count);
+
         let whole = format!(
             "printf '{BEGUN}'; exec 3>&1; errors=$(exec 2>&1 >&3\n{script}\n)\n\
              printf '{ENDED}%s %s\\n' $? \"$(printf %s \"$errors\" | tail -n 1)\""
@@ -282,7 +327,7 @@ async fn receive(
             if copied.map_err(about(&path))? < file.bytes {
                 return Err(about(&path)(io::ErrorKind::UnexpectedEof.into()));
             }
-            target.sync_all().await.map_err(about(&path))?;
+            target.flush().await.map_err(about(&path))?;
         }
     }
 

@@ -1,12 +1,12 @@
-# shellcheck shell=sh disable=SC2154
-# Works on the SSTables in $folder. Each word of $files is SIZE:NAME, and the TOC of an SSTable comes last,
-# because the server ignores an SSTable without it.
+# shellcheck shell=sh disable=SC2154,SC2086
+# Works on the SSTables in $folder. Each word of $files is SIZE:NAME, and $names has only the names. The TOC
+# of an SSTable comes last, because the server ignores an SSTable without it.
 set -eu
 umask 022
 export LC_ALL=C
 
 give_to_server() {
-  [ "$(id -u)" != 0 ] || chown --reference=. -- "$1"
+  [ "$(id -u)" != 0 ] || chown --reference=. -- "$@"
 }
 
 # Prints the first and the last bytes of each file that has the first and the last key of an SSTable.
@@ -36,12 +36,16 @@ list)
   cd "$folder/snapshots/$snapshot"
   # The server writes the manifest last.
   printf 'taken %s\n' "$(date -r manifest.json +%s%3N)"
-  stat -c 'file %s %n' -- *
-  if grep -qs scylla_encryption_options -- *-Scylla.db; then echo encrypted; fi
+  # A table can have more files than fit into the arguments of a command.
+  ls -goqU --block-size=1 --quoting-style=literal --time-style=+
+  if grep -rqs --include='*-Scylla.db' scylla_encryption_options .; then echo encrypted; fi
+  ;;
+free)
+  df -Pk -- "$folder"
   ;;
 send)
   cd "$folder/snapshots/$snapshot"
-  for file in $files; do cat -- "${file#*:}"; done
+  cat -- $names
   ;;
 waiting)
   enter_upload
@@ -49,28 +53,28 @@ waiting)
   ;;
 remove)
   enter_upload
-  for file in $files; do rm -f -- "${file#*:}"; done
+  rm -f -- $names
   ;;
 link)
   # The server deletes the files that it has loaded.
   enter_upload
-  for file in $files; do ln -f -- "../snapshots/$snapshot/${file#*:}" .; done
+  (cd "../snapshots/$snapshot" && ln -f -- $names ../../upload)
   print_ends
   ;;
 receive)
   enter_upload
-  for file in $files; do
-    name=${file#*:}
-    # A file of this name may be a link to a snapshot.
-    rm -f -- "$name"
-    head -c "${file%%:*}" >"$name"
-    [ "$(stat -c %s -- "$name")" = "${file%%:*}" ] || { rm -- "$name"; echo "$name has arrived in part" >&2; exit 1; }
-    give_to_server "$name"
-  done
+  # A file with one of these names may be a link to a snapshot.
+  rm -f -- $names
+  trap 'rm -f -- $names' EXIT
+  trap 'exit 1' HUP PIPE TERM
+  for file in $files; do head -c "${file%%:*}" >"${file#*:}"; done
+  [ "$(stat --printf '%s:%n ' -- $names)" = "$files " ] || { echo 'the files have arrived only in part' >&2; exit 1; }
+  give_to_server $names
+  trap - EXIT
   print_ends
   ;;
 rename)
   cd "$folder/snapshots"
-  mv -T -- "$snapshot" "$files"
+  mv -T -- "$snapshot" "$new_name"
   ;;
 esac

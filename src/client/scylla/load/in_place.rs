@@ -3,7 +3,10 @@
 //! The snapshot of a loaded table gets [another name](loaded_name). So each reader of `system.snapshots`
 //! sees how far a load is, and a repeated load continues.
 
-use super::loader::{Loaded, Loader, Member, Place, Source, failed};
+use super::{
+    loader::{Loaded, Loader, Member, Place, Source, failed},
+    room::Demand,
+};
 use crate::{
     stored::journal::{SnapshotLoad, loaded_name},
     text::listed,
@@ -32,6 +35,12 @@ impl Loader {
 
     /// Loads each table that it can, and fails if any is left. An earlier load counts as one table.
     pub async fn load_in_place(&mut self, load: &SnapshotLoad) -> Result<Loaded, String> {
+        let transfer = self.transfer.clone();
+        transfer.reporting(Box::pin(self.load_tables(load))).await
+    }
+
+    async fn load_tables(&mut self, load: &SnapshotLoad) -> Result<Loaded, String> {
+        self.reconnect().await?;
         let snapshots = self.snapshots().await?;
         self.check_holders(&snapshots, load)?;
 
@@ -115,6 +124,14 @@ impl Loader {
             if has_rows && !self.transfer.accepts_deleted_rows {
                 table.check_tombstones(taken_at, true)?;
             }
+
+            // The files are links to the snapshot, so only the streamed rows take space.
+            let mut demand = Demand::default();
+            for source in &sources {
+                demand.stream(source.listing.bytes(), table.replicas);
+            }
+            self.require_room(demand).await?;
+
             loaded = self.load(&table, &sources).await?;
         }
 

@@ -4,6 +4,7 @@
 use super::{
     Transfer,
     disk::Disk,
+    progress::unless_stalled,
     sstables::{self, Listing, SsTableFile},
     tombstones::{History, TombstoneGc},
 };
@@ -42,9 +43,11 @@ use uuid::Uuid;
 /// The most SSTables of one request. The server spreads them over its shards.
 const BATCH_MAX: usize = 64;
 /// A request gets no further SSTable beyond this size, because copies take room on the node.
-const BATCH_BYTES: u64 = 16 << 30;
+pub(super) const BATCH_BYTES: u64 = 16 << 30;
 /// How long the load of an interrupted run, or of another tool, may keep the node busy.
 const BUSY_MAX: Duration = Duration::from_hours(1);
+/// A request to stream fails if no node receives a byte for this time. The server first opens all SSTables.
+const STALL_MAX: Duration = Duration::from_mins(10);
 /// The time in which all nodes must have applied a change of the schema.
 const AGREEMENT_MAX: Duration = Duration::from_mins(2);
 const ASK_EVERY: Duration = Duration::from_secs(1);
@@ -53,6 +56,14 @@ const ASK_EVERY: Duration = Duration::from_secs(1);
 pub(crate) struct Loader {
     pub(super) transfer: Transfer,
     pub(super) nodes: Vec<Member>,
+    unfinished: Option<Unfinished>,
+}
+
+/// What the load of a table has changed on the nodes, and must take back however it ends.
+struct Unfinished {
+    table: Table,
+    /// The position of a node, and our files in its folder `upload`.
+    uploads: Option<(usize, Vec<SsTableFile>)>,
 }
 
 pub(super) struct Member {
@@ -62,13 +73,14 @@ pub(super) struct Member {
 }
 
 /// A table of that cluster.
+#[derive(Clone)]
 pub(super) struct Table {
     pub keyspace: String,
     pub name: String,
     pub id: Uuid,
     key_columns: Vec<String>,
     /// The number of nodes that store each partition.
-    replicas: usize,
+    pub replicas: usize,
     tombstone_gc: TombstoneGc,
     history: History,
 }
@@ -184,7 +196,14 @@ impl Loader {
             ));
         }
 
-        Ok(Self { transfer, nodes })
+        Ok(Self { transfer, nodes, unfinished: None })
+    }
+
+    pub(super) async fn reconnect(&mut self) -> Result<(), String> {
+        for node in &mut self.nodes {
+            Box::pin(node.reconnect(&self.transfer.access)).await?;
+        }
+        Ok(())
     }
 
     /// Waits until all nodes have the same schema.
@@ -312,7 +331,7 @@ impl Loader {
         let data = data_folder(&self.transfer.access, route).await?;
         let folder = format!("{data}/{}/{}-{}", table.keyspace, table.name, table.id.simple());
 
-        Ok(Disk { route, container: &self.transfer.container, folder })
+        Ok(Disk { route, transfer: &self.transfer, folder })
     }
 }
 
@@ -331,12 +350,16 @@ impl Loader {
             return Ok(Loaded { tables: 1, ..Loaded::default() });
         }
 
+        self.unfinished = Some(Unfinished { table: table.clone(), uploads: None });
         let outcome = match self.allow_purges(table, false).await {
             Ok(()) => self.stream_and_verify(table, sources).await,
             Err(why) => Err(why),
         };
-        let allowed = self.allow_purges(table, true).await;
-        let loaded = outcome.and_then(|loaded| allowed.map(|()| loaded))?;
+        let loaded = match (outcome, self.clean_up().await) {
+            (Ok(loaded), Ok(())) => loaded,
+            (Err(why), Ok(())) | (Ok(_), Err(why)) => return Err(why),
+            (Err(why), Err(left)) => return Err(format!("{why}. Also, {left}")),
+        };
 
         (self.transfer.say)(format!(
             "loaded {} of {}, and found {} of them on {}",
@@ -346,6 +369,33 @@ impl Loader {
             counted(table.replicas, "replica")
         ));
         Ok(loaded)
+    }
+
+    /// Deletes the files of an unfinished load from the nodes, and lets the nodes purge tombstones again.
+    /// Call it after dropping the future of a load.
+    pub async fn clean_up(&mut self) -> Result<(), String> {
+        let Some(Unfinished { table, uploads }) = &self.unfinished else { return Ok(()) };
+
+        let mut removed = Ok(());
+        if let Some((node, files)) = uploads {
+            removed = match self.disk(*node, table).await {
+                Ok(disk) => disk.remove_waiting(files).await,
+                Err(why) => Err(why),
+            };
+        }
+        let allowed = self.allow_purges(table, true).await;
+
+        let name = table.full_name();
+        self.unfinished = None;
+        removed
+            .map_err(|why| format!("files of {name} may be left in its folder upload: {why}"))?;
+        allowed.map_err(|why| format!("a node may purge no tombstones of {name}: {why}"))
+    }
+
+    fn note_uploads(&mut self, uploads: Option<(usize, Vec<SsTableFile>)>) {
+        if let Some(unfinished) = &mut self.unfinished {
+            unfinished.uploads = uploads;
+        }
     }
 
     /// Asks every node, also after one has failed.
@@ -374,33 +424,80 @@ impl Loader {
         sources: &[Source],
     ) -> Result<Loaded, String> {
         let own_files: Vec<_> = sources.iter().flat_map(|source| source.listing.files()).collect();
-        let mut keys = BTreeSet::new();
+        let total = sstables::total_bytes(&own_files);
+        self.transfer.progress.begin(format!("loading {}", table.full_name()), total);
 
+        let mut keys = BTreeSet::new();
         for source in sources.iter().filter(|source| !source.listing.sstables.is_empty()) {
-            let disk = self.disk(source.node, table).await?;
-            self.empty_upload(&disk, table, &own_files).await?;
+            self.empty_upload(&self.disk(source.node, table).await?, table, &own_files).await?;
 
             let most = if self.nodes[source.node].skips_sstables() { 1 } else { BATCH_MAX };
             for files in batches(&source.listing, most) {
-                let ends = match &source.place {
-                    Place::Snapshot(name) => disk.link(name, &files).await?,
-                    Place::Folder(path) => disk.upload(path, &files).await?,
-                };
-                self.refresh(disk.route, table).await.map_err(refused(disk.route))?;
+                self.note_uploads(Some((source.node, files.clone())));
+                let ends = self.stream(table, source, &files).await?;
+                self.note_uploads(None);
 
-                // The server deletes an SSTable once each replica has confirmed its rows.
-                if let Some(file) = disk.waiting().await?.first() {
-                    return Err(format!("{} has not loaded {file}. Read its log", disk.route));
-                }
                 if !source.listing.is_encrypted {
                     keys.extend(sstables::keys(&ends));
                 }
             }
         }
 
+        self.transfer.progress.begin(format!("verifying {}", table.full_name()), 0);
         self.verify(table, &keys).await?;
         let sstables = sources.iter().map(|source| source.listing.sstables.len()).sum();
         Ok(Loaded { tables: 1, sstables, verified: keys.len() })
+    }
+
+    /// Lets the node of this source stream some of its files. Returns the text with their keys.
+    async fn stream(
+        &self,
+        table: &Table,
+        source: &Source,
+        files: &[SsTableFile],
+    ) -> Result<String, String> {
+        let disk = self.disk(source.node, table).await?;
+        let route = disk.route;
+        let ends = match &source.place {
+            Place::Snapshot(name) => disk.link(name, files).await?,
+            Place::Folder(path) => disk.upload(path, files).await?,
+        };
+
+        let limit = STALL_MAX.max(self.transfer.access.limit);
+        let streamed = unless_stalled(self.refresh(route, table), || self.received_bytes(), limit);
+        let Some(outcome) = streamed.await else {
+            return Err(format!(
+                "{route} has streamed nothing for {} s. Read its log, and check `health`",
+                limit.as_secs()
+            ));
+        };
+        outcome.map_err(refused(route))?;
+
+        // The server deletes an SSTable once each replica has confirmed its rows.
+        if let Some(file) = disk.waiting().await?.first() {
+            return Err(format!("{route} has not loaded {file}. Read its log"));
+        }
+
+        // An upload has counted its bytes already.
+        if matches!(source.place, Place::Snapshot(_)) {
+            self.transfer.progress.add(sstables::total_bytes(files));
+        }
+        Ok(ends)
+    }
+
+    /// Returns the bytes that all nodes have received in streams. A node that does not answer adds nothing.
+    async fn received_bytes(&self) -> u64 {
+        let mut sum = 0_u64;
+
+        for Member { route, .. } in &self.nodes {
+            if let Ok(mut rest) = self.transfer.access.loopback(route).await
+                && let Ok(answer) = rest.read("/stream_manager/metrics/incoming").await
+            {
+                sum = sum.saturating_add(answer.as_u64().unwrap_or(0));
+            }
+        }
+
+        sum
     }
 
     /// Removes the files of an interrupted run, and waits until the server has ended its request.
@@ -459,9 +556,7 @@ impl Loader {
             quoted(&table.name),
             columns.join(" = ? AND ")
         );
-        for node in &mut self.nodes {
-            Box::pin(node.reconnect(&self.transfer.access)).await?;
-        }
+        self.reconnect().await?;
 
         let mut lacking = 0;
         for key in keys {
@@ -530,7 +625,7 @@ fn batches(listing: &Listing, most: usize) -> Vec<Vec<SsTableFile>> {
             }
         }
         count += 1;
-        bytes = files.iter().fold(bytes, |sum, file| sum.saturating_add(file.bytes));
+        bytes = sstables::total_bytes(files).saturating_add(bytes);
     }
 
     batches

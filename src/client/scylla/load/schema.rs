@@ -1,6 +1,9 @@
 //! Saves the schema of a cluster as statements, and runs them on another cluster.
 
-use super::loader::{Loader, Member};
+use super::{
+    loader::{Loader, Member},
+    statements::{Statement, Subject},
+};
 use crate::{
     client::{
         cql::{Cell, CqlFailure},
@@ -9,16 +12,9 @@ use crate::{
     text::{first_line, shortened},
 };
 use cassandra_protocol::frame::message_error::ErrorType;
-use regex::Regex;
-use std::sync::LazyLock;
 
 /// ScyllaDB's answers to a statement that an earlier run has carried out. They have no code.
-const REPEATED: [&str; 4] = [
-    "already exists",
-    "already includes role",
-    "was not found in table",
-    "conflicts with an existing column",
-];
+const REPEATED: [&str; 2] = ["already exists", "already includes role"];
 
 impl Session {
     /// Returns the statements for the keyspaces that `is_wanted`, and for the settings of the cluster. From 2025.1 on,
@@ -47,15 +43,20 @@ impl Session {
 }
 
 impl Loader {
-    /// Runs these statements. An object that exists already stays as it is.
-    pub(super) async fn create(&mut self, text: &str) -> Result<(), String> {
+    /// Runs these statements. It stops at a table that somebody else has just created, because a later
+    /// statement could alter that table. Any other object that exists already stays as it is.
+    pub(super) async fn create(&mut self, statements: &[Statement]) -> Result<(), String> {
         let Member { session, .. } = &mut self.nodes[0];
 
-        for statement in statements(text) {
-            match session.cql.execute_unlogged(&statement).await {
-                Ok(()) | Err(CqlFailure::Refused { code: ErrorType::AlreadyExists(_), .. }) => {}
+        for Statement { text: statement, subject, .. } in statements {
+            let may_exist = !matches!(subject, Subject::NewTable(_));
+
+            match session.cql.execute_unlogged(statement).await {
+                Ok(()) => {}
+                Err(CqlFailure::Refused { code: ErrorType::AlreadyExists(_), .. }) if may_exist => {
+                }
                 Err(CqlFailure::Refused { code: ErrorType::Invalid, message })
-                    if REPEATED.iter().any(|answer| message.contains(answer)) => {}
+                    if may_exist && REPEATED.iter().any(|answer| message.contains(answer)) => {}
                 Err(why) => {
                     let start = statement.split(" WITH ").next().unwrap_or_default();
                     return Err(format!(
@@ -67,47 +68,5 @@ impl Loader {
         }
 
         self.await_schema().await
-    }
-}
-
-/// Divides a file of CQL at each semicolon outside of a text, a quoted name and a comment.
-fn statements(text: &str) -> Vec<String> {
-    static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
-        let pattern = r#"(?s)(?<comment>/\*.*?\*/|(?:--|//)[^\n]*)|'[^']*'|"[^"]*"|\$\$.*?\$\$|."#;
-        #[expect(clippy::expect_used, reason = "the pattern is constant, and tested")]
-        Regex::new(pattern).expect("a valid pattern")
-    });
-
-    let mut all = vec![String::new()];
-    for token in TOKEN.captures_iter(text) {
-        match (&token[0], all.last_mut()) {
-            (";", _) | (_, None) => all.push(String::new()),
-            (_, Some(last)) if token.name("comment").is_some() => last.push(' '),
-            (other, Some(last)) => last.push_str(other),
-        }
-    }
-
-    all.iter().map(|text| text.trim()).filter(|text| !text.is_empty()).map(Into::into).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::{client::scylla::read::keyspaces::quoted, text::cql_string};
-    use proptest::prelude::*;
-
-    #[test]
-    fn a_commented_statement_is_not_run() {
-        let text = "CREATE A;\n/* Do NOT execute this statement! It's for you.\nCREATE B;\n*/\n\
-                    CREATE F AS $$ a; -- b $$; -- the end;";
-        assert_eq!(statements(text), ["CREATE A", "CREATE F AS $$ a; -- b $$"]);
-    }
-
-    proptest! {
-        #[test]
-        fn a_text_or_a_name_never_ends_a_statement(value in r#"[a;'"$/*\n -]{0,12}"#) {
-            let first = format!("CREATE {} WITH comment = {}", quoted(&value), cql_string(&value));
-            prop_assert_eq!(statements(&format!("{first};\n\n{first};")), [first.clone(), first]);
-        }
     }
 }

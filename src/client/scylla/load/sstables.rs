@@ -34,6 +34,11 @@ pub(super) fn is_plain_name(name: &str) -> bool {
         && name.chars().all(is_plain)
 }
 
+/// Whether this is the name of a file of an SSTable, such as `me-1-big-Data.db`.
+pub(super) fn is_component(name: &str) -> bool {
+    is_plain_name(name) && name.contains("-big-")
+}
+
 impl Listing {
     /// Reads the output of the task `list` of `disk.sh`.
     pub(super) fn read(text: &str) -> Result<Self, String> {
@@ -42,14 +47,15 @@ impl Listing {
         let mut by_prefix = BTreeMap::<&str, Vec<SsTableFile>>::new();
 
         for line in text.lines() {
-            match line.splitn(3, ' ').collect::<Vec<_>>()[..] {
+            match line.split_whitespace().collect::<Vec<_>>()[..] {
                 ["taken", millis] => {
                     taken_at =
                         millis.parse().ok().and_then(|at| Timestamp::from_millisecond(at).ok());
                 }
                 ["encrypted"] => is_encrypted = true,
-                ["file", _, "manifest.json" | "schema.cql"] => {}
-                ["file", bytes, name]
+                // The other lines are those of `ls`: the mode, the links, the size and the name.
+                ["taken"] | ["total", _] | [_, _, _, "manifest.json" | "schema.cql"] => {}
+                [_, _, bytes, name]
                     if let (Ok(bytes), Some((prefix, _))) =
                         (bytes.parse(), name.rsplit_once('-'))
                         && is_plain_name(name) =>
@@ -77,6 +83,14 @@ impl Listing {
     pub(super) fn files(&self) -> Vec<SsTableFile> {
         self.sstables.concat()
     }
+
+    pub(super) fn bytes(&self) -> u64 {
+        total_bytes(self.sstables.iter().flatten())
+    }
+}
+
+pub(super) fn total_bytes<'a>(files: impl IntoIterator<Item = &'a SsTableFile>) -> u64 {
+    files.into_iter().map(|file| file.bytes).fold(0, u64::saturating_add)
 }
 
 /// Returns the keys in the output of `print_ends` of `disk.sh`. It leaves out an SSTable whose two keys
@@ -152,8 +166,7 @@ mod tests {
 
     #[test]
     fn a_snapshot_must_be_finished_and_have_whole_sstables() {
-        let whole =
-            "taken 5000\nfile 1 manifest.json\nfile 2 me-1-big-TOC.txt\nfile 3 me-1-big-Data.db";
+        let whole = "taken 5000\ntotal 8\n-rw 1  1  manifest.json\n-rw 2 2  me-1-big-TOC.txt\n-rw 2 30  me-1-big-Data.db";
         let names: Vec<_> =
             Listing::read(whole).unwrap().files().into_iter().map(|file| file.name).collect();
         assert_eq!(names, ["me-1-big-Data.db", "me-1-big-TOC.txt"]);
@@ -161,7 +174,7 @@ mod tests {
         for (text, error) in [
             (whole.replace("5000", ""), "unfinished"),
             (whole.replace("TOC", "Other"), "lacks the file me-1-big-TOC.txt"),
-            (format!("{whole}\nfile 1 ../me-2-big-Data.db"), "unknown entry"),
+            (format!("{whole}\n-rw 1 1 ../me-2-big-Data.db"), "unknown entry"),
         ] {
             assert!(Listing::read(&text).unwrap_err().contains(error), "{text}");
         }

@@ -115,9 +115,11 @@ pub fn machine(
 pub fn remote(
     shared: &Shared,
     (host, at): (Uuid, &[IpAddr]),
+    owned: &std::collections::BTreeSet<IpAddr>,
     is_large: bool,
 ) -> (Refuses, Follow<ScyllaNode>) {
-    let routes = at.iter().map(|address| Route::Direct(address.to_string())).collect();
+    let port = shared.access.cql_port;
+    let routes = at.iter().map(|address| Route::to_member(*address, port, owned)).collect();
     let mut poll = Poll::new(shared, routes, Some(host));
     poll.is_brief = is_large;
     poll.start(POLL_REMOTE_EVERY)

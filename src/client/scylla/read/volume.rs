@@ -22,7 +22,7 @@ impl Access {
         reason = "the cast saturates"
     )]
     pub(crate) async fn volume(&self, route: &Route, container: &str) -> Option<Volume> {
-        if matches!(route, Route::Direct(_) | Route::Port { .. }) {
+        if matches!(route, Route::Direct(_) | Route::Port { .. } | Route::Former { .. }) {
             return None;
         }
         let mut rest = self.loopback(route).await.ok()?;
@@ -30,9 +30,14 @@ impl Access {
         let folders = rest.read("/storage_service/data_file/locations").await.ok()?;
         let table =
             timeout(self.limit, df(route, container, folders[0].as_str()?)).await.ok()??;
-        let kibibytes: u64 = table.lines().last()?.split_whitespace().nth(3)?.parse().ok()?;
-        Some(Volume { data, free: kibibytes.saturating_mul(1024) })
+        Some(Volume { data, free: free_in_table(&table)? })
     }
+}
+
+/// Returns the free bytes in the output of `df -Pk`.
+pub(crate) fn free_in_table(table: &str) -> Option<u64> {
+    let kibibytes: u64 = table.lines().last()?.split_whitespace().nth(3)?.parse().ok()?;
+    Some(kibibytes.saturating_mul(1024))
 }
 
 async fn df(route: &Route, container: &str, folder: &str) -> Option<String> {

@@ -41,6 +41,9 @@ impl Job {
             Action::Maintain { task: MaintenanceTask::MovePeer { former, present }, .. } => {
                 return access.move_peer(route, *former, *present).await;
             }
+            Action::Maintain { task: MaintenanceTask::DeleteSnapshot { tag }, .. } => {
+                return access.delete_snapshot(route, tag).await;
+            }
             Action::Maintain { task: MaintenanceTask::CheckSuperuser { since }, .. } => {
                 return access.check_superuser(route, *since).await;
             }

@@ -158,14 +158,33 @@ impl KubernetesPlatform {
         self.group0.unusable_secret().is_some()
     }
 
-    /// Takes the measurements of a rollout for the next observation.
+    /// Takes the measurements that the last plan needs for the next observation.
     pub(crate) async fn measure(&mut self, needs: &Needs) {
         if let Some(cached) = &self.cached
             && let Some(object) = &self.object
             && object.spec.cluster_ref.dialect == Dialect::ScyllaDb
-            && object.wants_rollouts()
+            && (object.wants_rollouts() || needs.space)
         {
             Box::pin(self.scylla.measure(cached, needs)).await;
+        }
+    }
+
+    /// Removes each override that the stored `status` shows as used. The policy no longer accepts it anyway, so a
+    /// failure can wait for the next reconcile.
+    pub(crate) async fn end_used_overrides(&self, status: &Group0UpgradeStatus) {
+        if self.spec().is_none_or(|spec| spec.paused || spec.dry_run) {
+            return;
+        }
+
+        let sets = status.admission.iter().flat_map(|admission| &admission.stateful_sets);
+        for name in sets.filter(|set| set.override_used).map(|set| &set.name) {
+            let version =
+                self.reader.set(name).ok().and_then(|set| set.resource_version()?.parse().ok());
+            if let Some(version) = version
+                && let Err(failure) = requests::end_override(&self.sets(), name, version).await
+            {
+                tracing::warn!(%failure, name, "a used override stays on the StatefulSet");
+            }
         }
     }
 

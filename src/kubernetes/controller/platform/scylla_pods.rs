@@ -47,13 +47,20 @@ impl KubernetesPlatform {
         cached: &mut Cached,
     ) -> Pods {
         let Self { client, reader, scylla, preconditions, lease, webhook, .. } = self;
-        let nodes = scylla.observe(cached, upgrade, client, &reader.namespace).await;
+
+        preconditions.refresh_services(client, &reader.namespace).await;
+        let own_addresses = cached.members.keys().flat_map(|name| {
+            let pod = reader.pod(&name.name).ok().flatten();
+            preconditions.services().present_addresses(&name.name, pod.as_deref())
+        });
+        let own_addresses = own_addresses.collect();
+
+        let nodes =
+            scylla.observe(cached, upgrade, (client, &reader.namespace), own_addresses).await;
         let lacks_member = lacks_a_member(&nodes);
 
         preconditions.expire_on_change(upgrade, &cached.sets);
         preconditions.add_remedies(client, reader, &mut cached.sets, lacks_member).await;
-
-        preconditions.refresh_services(client, &reader.namespace).await;
 
         // While every pod answers, none has to be identified by its Service, or isolated.
         let unread = Network::default();

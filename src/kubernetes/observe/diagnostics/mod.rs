@@ -93,13 +93,15 @@ impl Subject<'_> {
         let name = find(pvcs, pvc).await.ok()??.spec?.volume_name?;
         let volume =
             find(Api::<PersistentVolume>::all(self.client.clone()), &name).await.ok()??;
-        let hostname = volume::hostname(&volume)?;
+        let [home] = &volume::homes(&volume)[..] else { return None };
 
-        let labelled = ListParams::default().labels(&format!("{}={hostname}", volume::HOSTNAME));
-        let nodes = Api::<Node>::all(self.client.clone()).list_metadata(&labelled).await.ok()?;
-
-        let place = format!("the volume of {pvc} is on the Kubernetes node {hostname}");
-        Some(if nodes.items.is_empty() {
+        let nodes = Api::<Node>::all(self.client.clone())
+            .list_metadata(&ListParams::default())
+            .await
+            .ok()?;
+        let place = format!("the volume of {pvc} is on the Kubernetes node {}", home.name);
+        let is_gone = !nodes.iter().any(|node| home.is(node));
+        Some(if is_gone {
             Diagnostic::new(Level::Fault, "volume", &format!("{place}, which does not exist"))
         } else {
             Diagnostic::new(Level::Info, "volume", &place)

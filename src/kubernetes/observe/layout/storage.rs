@@ -12,14 +12,17 @@ use crate::{
     },
 };
 use futures::future::join_all;
+use k8s_openapi::api::core::v1::PersistentVolume;
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
     core::v1::{Container, Node, PersistentVolumeClaim, Pod, PodSpec, Volume},
 };
 use kube::{Api, Client, ResourceExt as _, api::ListParams};
-use std::collections::{BTreeMap, BTreeSet};
-
-const HOSTNAME: &str = "kubernetes.io/hostname";
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+use volume::HOSTNAME;
 
 /// Cluster Autoscaler and Karpenter set these taints before they drain a machine and delete it.
 const DELETION_TAINTS: [&str; 3] =
@@ -109,16 +112,27 @@ fn volume_name(pvc: &PersistentVolumeClaim) -> Option<&str> {
     pvc.spec.as_ref()?.volume_name.as_deref()
 }
 
+fn volume_names(
+    pvcs: &Reading<BTreeMap<String, PersistentVolumeClaim>>,
+    pods: &[&Pod],
+) -> Vec<String> {
+    let Ok(pvcs) = pvcs else { return Vec::new() };
+
+    let used = pods.iter().flat_map(|pod| pvc_names(pod)).filter_map(|name| pvcs.get(name));
+    used.filter_map(volume_name).map(str::to_owned).collect()
+}
+
 /// The claims, machines and volumes of some pods.
 pub(crate) struct Disks {
     pvcs: Reading<BTreeMap<String, PersistentVolumeClaim>>,
-    going_machines: BTreeSet<String>,
-    /// The volumes of the pods on those machines, unless they are known to be elsewhere.
-    local_volumes: BTreeSet<String>,
+    /// A machine that cannot be read is not known to be going.
+    machines: BTreeMap<String, Arc<Node>>,
+    /// The volumes of the pods' claims, by their names. One that does not exist has no entry.
+    volumes: BTreeMap<String, Reading<Arc<PersistentVolume>>>,
 }
 
 impl Disks {
-    /// Asks the API server. A machine that cannot be read is not known to be going.
+    /// Asks the API server.
     pub async fn read(client: &Client, namespace: &str, pods: &[&Pod]) -> Self {
         let api = Api::<PersistentVolumeClaim>::namespaced(client.clone(), namespace);
         let pvcs = match api.list(&ListParams::default()).await {
@@ -128,60 +142,52 @@ impl Disks {
 
         let names: BTreeSet<_> = pods.iter().filter_map(|pod| pod::node_name(pod)).collect();
         let machines =
-            join_all(names.iter().map(|name| find(Api::all(client.clone()), name))).await;
-        let going = machines.into_iter().flatten().flatten().filter(is_going);
-        let going_machines = going.map(|machine| machine.name_any()).collect();
+            join_all(names.iter().map(|name| find::<Node>(Api::all(client.clone()), name)));
+        let names = volume_names(&pvcs, pods);
+        let volumes = join_all(names.iter().map(|name| find(Api::all(client.clone()), name)));
+        let (machines, volumes) = tokio::join!(machines, volumes);
 
-        let mut disks = Self { pvcs, going_machines, local_volumes: BTreeSet::new() };
-        for name in disks.endangered_volumes(pods) {
-            let found = find(Api::all(client.clone()), &name).await;
-            if found.map_or(true, |found| found.as_ref().is_some_and(volume::is_local)) {
-                disks.local_volumes.insert(name);
-            }
+        let machines = machines.into_iter().flatten().flatten();
+        let volumes = names
+            .iter()
+            .zip(volumes)
+            .filter_map(|(name, found)| Some((name.clone(), found.transpose()?.map(Arc::new))));
+        Self {
+            machines: machines.map(|machine| (machine.name_any(), Arc::new(machine))).collect(),
+            volumes: volumes.collect(),
+            pvcs,
         }
-
-        disks
     }
 
     /// Returns the same for one pod, from the operator's caches.
     pub(in crate::kubernetes) fn cached(reader: &Reader, pod: Option<&Pod>) -> Self {
         let caches = &reader.cluster_caches;
-
         let pvcs = pod.into_iter().flat_map(pvc_names).filter_map(|name| {
             let pvc = reader.pvc(name).transpose()?;
             Some(pvc.map(|pvc| (name.clone(), (*pvc).clone())))
         });
+        let pvcs = pvcs.collect();
 
         let name = pod.and_then(pod::node_name);
         let machine = name.and_then(|name| caches.kubernetes_nodes.get(None, name).ok()?);
-        let going = machine.filter(|machine| is_going(machine));
+        let volumes = volume_names(&pvcs, pod.as_slice()).into_iter().filter_map(|name| {
+            let found = caches.volumes.get(None, &name).transpose()?;
+            Some((name, found))
+        });
 
-        let mut disks = Self {
-            pvcs: pvcs.collect(),
-            going_machines: going.iter().map(|machine| machine.name_any()).collect(),
-            local_volumes: BTreeSet::new(),
-        };
-        for name in disks.endangered_volumes(pod.as_slice()) {
-            let found = caches.volumes.get(None, &name);
-            if found.map_or(true, |found| found.as_deref().is_some_and(volume::is_local)) {
-                disks.local_volumes.insert(name);
-            }
+        Self {
+            machines: machine.into_iter().map(|machine| (machine.name_any(), machine)).collect(),
+            volumes: volumes.collect(),
+            pvcs,
         }
-
-        disks
     }
 
-    fn going_machine(&self, pod: &Pod) -> Option<&String> {
-        self.going_machines.get(pod::node_name(pod)?)
+    fn machine(&self, pod: &Pod) -> Option<&Node> {
+        Some(self.machines.get(pod::node_name(pod)?)?)
     }
 
-    /// Returns the names of the volumes whose pod runs on a machine that is going.
-    fn endangered_volumes(&self, pods: &[&Pod]) -> Vec<String> {
-        let Ok(pvcs) = &self.pvcs else { return Vec::new() };
-
-        let endangered = pods.iter().filter(|pod| self.going_machine(pod).is_some());
-        let used = endangered.flat_map(|pod| pvc_names(pod)).filter_map(|name| pvcs.get(name));
-        used.filter_map(volume_name).map(str::to_owned).collect()
+    fn volume(&self, pvc: &PersistentVolumeClaim) -> Option<&Reading<Arc<PersistentVolume>>> {
+        self.volumes.get(volume_name(pvc)?)
     }
 
     pub fn of_pod(&self, set: &StatefulSet, pod: &Pod) -> Storage {
@@ -190,24 +196,37 @@ impl Disks {
             own.map(|(name, pvc)| (name.clone(), self.state(pvc, pod))).collect()
         });
 
-        let own = self.pvcs.iter().flat_map(|all| pvc_names(pod).filter_map(|name| all.get(name)));
+        let own =
+            || self.pvcs.iter().flat_map(|all| pvc_names(pod).filter_map(|name| all.get(name)));
+        let machine = self.machine(pod);
 
         Storage {
             pvcs,
-            claimed_at: own.filter_map(|pvc| Some(pvc.creation_timestamp()?.0)).max(),
-            going_machine: self.going_machine(pod).cloned(),
+            claimed_at: own().filter_map(|pvc| Some(pvc.creation_timestamp()?.0)).max(),
+            going_machine: machine.filter(|machine| is_going(machine)).map(Node::name_any),
+            is_cordoned: machine.is_some_and(|machine| {
+                is_going(machine)
+                    || machine.spec.as_ref().is_some_and(|spec| spec.unschedulable == Some(true))
+            }),
+            unread_volumes: own().find_map(|pvc| self.volume(pvc)?.as_ref().err()).cloned(),
             is_vouched: set.annotations().get(LASTING_DATA).is_some_and(|value| value == "true"),
         }
     }
 
     fn state(&self, pvc: &PersistentVolumeClaim, pod: &Pod) -> PvcState {
         let mut owners = pvc.owner_references().iter();
+        let volume = self.volume(pvc);
+        let may_be_local =
+            volume.is_some_and(|found| found.as_deref().map_or(true, volume::is_local));
 
         if pvc.metadata.deletion_timestamp.is_some() {
             PvcState::Deleted
         } else if owners.any(|owner| Some(&owner.uid) == pod.metadata.uid.as_ref()) {
             PvcState::OwnedByPod
-        } else if volume_name(pvc).is_some_and(|name| self.local_volumes.contains(name)) {
+        } else if matches!(volume, Some(Ok(volume)) if volume.metadata.deletion_timestamp.is_some())
+        {
+            PvcState::VolumeDeleted
+        } else if may_be_local && self.machine(pod).is_some_and(is_going) {
             PvcState::OnGoingMachine
         } else {
             PvcState::Lasting

@@ -13,6 +13,9 @@ pub(super) fn recovery_possible(facts: Facts<'_>) -> Option<State> {
             "a recovery is possible: every node accepts the operator's credentials, grants the \
              required permissions and runs a suitable ScyllaDB release",
         ),
+        Preparation::NeedsPerson(text) => {
+            State::yes("NeedsPerson", format!("a recovery is possible. {text}"))
+        }
         Preparation::NotPrepared(text) => State::no("NotPrepared", text),
         Preparation::NotChecked(text) => State::new(None, "NotChecked", text),
     })

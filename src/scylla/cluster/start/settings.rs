@@ -3,7 +3,7 @@
 //! Each check returns `None` if the condition holds, or if a value is unknown.
 
 use super::{Start, Violation};
-use crate::scylla::facts::options::{DATA_CENTER, EXPERIMENTAL, RACK, SEEDS};
+use crate::scylla::facts::options::{DATA_CENTER, EXPERIMENTAL, RACK, SEEDS, SNITCH_DEFECT};
 
 const REPLACE_KEYS: [&str; 3] =
     ["replace_node_first_boot", "replace_address_first_boot", "replace_address"];
@@ -150,6 +150,14 @@ pub(super) fn location(start: &Start<'_>) -> Option<Violation> {
         != "GossipingPropertyFileSnitch"
     {
         return None;
+    }
+
+    if let Some(defect) = start.options.text(SNITCH_DEFECT, "").filter(|defect| !defect.is_empty())
+    {
+        return Some(Violation::of_options(
+            format!("its cassandra-rackdc.properties {defect}"),
+            "Correct that file, or its source.",
+        ));
     }
 
     let stored = [

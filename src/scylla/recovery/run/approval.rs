@@ -4,7 +4,9 @@ use super::{
     automatic::{self, Verdict},
     changes,
     context::Context,
-    due, hash, minority,
+    due,
+    expiry::{self, Room},
+    hash, minority,
     outcome::Outcome,
     report::Report,
     situation,
@@ -150,18 +152,21 @@ pub(super) fn follow(
     plan: &RecoveryPlan,
 ) -> Outcome {
     let proposal = Proposal::new(input, situation, plan);
+    let room = Room::of(input, situation.cluster_facts, plan);
     let remarks: Vec<_> = forecast::of(situation, plan)
         .into_iter()
         .chain(version_upgrade::warning(situation))
         .chain(minority::warning(input, plan))
         .chain(proposal.overruled_fields())
+        .chain(if let Room::Doubtful(text) = &room { Some(Section::text(text)) } else { None })
+        .chain(expiry::remark(plan).filter(|_| situation.options.is_carried_out))
         .collect();
     let mut report = proposal.report(&remarks);
     let leave = |blocker, report| {
         Outcome::without_recovery(input.state.clone(), vec![blocker], Some(report))
     };
 
-    let verdict = automatic::judge(input, plan, &proposal.lost, proposal.begun(), &report);
+    let verdict = automatic::judge(input, plan, &proposal.lost, proposal.begun(), (&report, &room));
     let mut planned = match proposal.standing(&verdict) {
         Standing::Finished(state) => {
             return summary::after_last_step(Context { input, state }, situation);
@@ -194,6 +199,13 @@ pub(super) fn follow(
                 if plan.keeps_group() { "read which nodes have the replicas" } else { READING };
             input.wait(Phase::Recovering, vec![Blocker::RecoveryStepRunning { step: step.into() }])
         }
+        Standing::Unapproved if matches!(verdict, Verdict::Measuring) => {
+            let step = "read the free space of the survivors".into();
+            let mut waiting =
+                input.wait(Phase::Recovering, vec![Blocker::RecoveryStepRunning { step }]);
+            waiting.report.needs.space = true;
+            waiting
+        }
         Standing::Unapproved => {
             let changes = proposal
                 .active
@@ -201,6 +213,7 @@ pub(super) fn follow(
             report.sections.splice(0..0, changes.clone());
 
             let mut asking = proposal.question(&remarks, changes);
+            asking.report.needs.space = input.inventory.pods().is_some();
             if let Verdict::NeedsPerson(why) = verdict {
                 asking.report.status.remark =
                     Some(format!("The mode Automatic does not approve this plan, because {why}"));
@@ -455,6 +468,9 @@ impl<'a> Proposal<'a> {
         state.led.clone_from(&plan.led);
         state.completion.clone_from(&plan.completion);
         state.loss = plan.data.as_deref().map(exposure::bounded);
+        if let Some(tag) = expiry::tag(plan) {
+            state.note(Mark::ExpiringSnapshot { tag: tag.clone() });
+        }
         if self.situation.loses_roles() {
             state.note(Mark::DamagedRoles);
         }

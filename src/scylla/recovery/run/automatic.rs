@@ -3,10 +3,10 @@
 //! Such a host gets its plan without a declaration. The mode `Automatic` approves that plan if it only
 //! replaces the node, and loses no row that a quorum has acknowledged.
 
-use super::{minority, report::Report};
+use super::{expiry::Room, minority, report::Report};
 use crate::{
     crd::{Recovery, RecoveryMode},
-    observation::HostId,
+    observation::{HostId, Shared},
     plan::timing::signed,
     scylla::{
         input::PlanInput, inventory::Inventory, recovery::RecoveryPlan, request::PlanRequest,
@@ -81,6 +81,8 @@ pub(super) enum Verdict {
     /// The spec has another mode.
     NotAsked,
     Approved,
+    /// The verdict follows once the free space of the survivors is known.
+    Measuring,
     /// A person must approve it, for this reason.
     NeedsPerson(&'static str),
 }
@@ -91,7 +93,7 @@ pub(super) fn judge(
     plan: &RecoveryPlan,
     lost: &BTreeSet<HostId>,
     begun: Option<&RecoveryState>,
-    report: &Report,
+    (report, room): (&Report, &Room),
 ) -> Verdict {
     if input.request.recovery.mode != RecoveryMode::Automatic || input.request.is_dry_run {
         return Verdict::NotAsked;
@@ -119,11 +121,29 @@ pub(super) fn judge(
         "the lost node is not fenced yet"
     } else if minority::warning(input, plan).is_some() {
         "a rollout is under way"
+    } else if input
+        .inventory
+        .pods()
+        .is_some_and(|pods| syncing(&pods.observed.environment.shared).is_some())
+    {
+        "Argo CD or Flux would undo its change of scylla.yaml, and must be suspended first"
     } else {
-        return Verdict::Approved;
+        match room {
+            Room::Enough => return Verdict::Approved,
+            Room::Unmeasured => return Verdict::Measuring,
+            Room::Doubtful(_) => "a survivor may have too little free space for its snapshot",
+        }
     };
 
     Verdict::NeedsPerson(why)
+}
+
+/// Returns a file of settings whose writer syncs by itself, and is not known to be suspended. Such a writer
+/// would remove `replace_node_first_boot` again, and the new node would then start without that key.
+pub(in crate::scylla) fn syncing<'a>(
+    shared: impl IntoIterator<Item = &'a Shared>,
+) -> Option<&'a Shared> {
+    shared.into_iter().find(|file| file.kind == "ConfigMap" && file.suspension().is_some())
 }
 
 /// A write at `ONE` that has reached no other replica went with the volume, whatever the plan does.

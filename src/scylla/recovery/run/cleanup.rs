@@ -1,6 +1,7 @@
-//! The last tasks of a recovery: those that tidy `scylla.yaml` on servers, and the check of the roles.
+//! The last tasks of a recovery: those that tidy `scylla.yaml` on servers, the check of the roles, and the
+//! deletion of the snapshot.
 
-use super::context::Context;
+use super::{context::Context, expiry};
 use crate::{
     observation::NodeName,
     scylla::{facts::node::Migration, node::ScyllaNode, supervisor::Supervisor},
@@ -13,7 +14,9 @@ const SEEDS_MAX: usize = 3;
 
 /// Returns the next of these tasks. Each is tried once.
 pub(super) fn next(context: Context<'_>) -> Option<Action> {
-    let (node, task) = tidy_settings(context).or_else(|| check_superuser(context))?;
+    let (node, task) = tidy_settings(context)
+        .or_else(|| check_superuser(context))
+        .or_else(|| expiry::deletion(context))?;
     Some(Action::Maintain { node: node.clone(), task })
 }
 

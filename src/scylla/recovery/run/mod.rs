@@ -12,6 +12,7 @@ mod changes;
 mod cleanup;
 mod context;
 pub(in crate::scylla) mod due;
+mod expiry;
 mod file;
 mod hash;
 mod images;

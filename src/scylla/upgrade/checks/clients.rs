@@ -250,7 +250,7 @@ pub(crate) fn count_if_due(active: ActiveRoll<'_>, needs: &mut Needs) {
 }
 
 /// Fails until it is known whether the cluster has clients.
-pub(crate) fn require_probe(context: Context<'_>) -> Result<(), Wait> {
+fn require_probe(context: Context<'_>) -> Result<(), Wait> {
     if !are_wanted(context) || context.run.clients != ClientPresence::Uncounted {
         return Ok(());
     }
@@ -261,13 +261,12 @@ pub(crate) fn require_probe(context: Context<'_>) -> Result<(), Wait> {
     Err(wait)
 }
 
-/// Also fails while the metrics cannot be read, unless an approved plan has named that gap.
+/// Also fails while the metrics cannot be read, unless the user accepts a run that no client watches.
 pub(crate) fn require_metrics(context: Context<'_>) -> Result<(), Wait> {
-    if !are_wanted(context) || context.run.approved_plan.is_some() {
-        return Ok(());
-    }
-
-    if let ClientPresence::Unreadable(error) = &context.run.clients {
+    if are_wanted(context)
+        && !context.accepts(Risk::Unwatched)
+        && let ClientPresence::Unreadable(error) = &context.run.clients
+    {
         let mut wait = Wait::refused(CheckReason::UnreadableMetrics(error.clone()));
         wait.needs.traffic = Some(FIRST_PROBE);
         return Err(wait);

@@ -5,7 +5,7 @@
 use super::{
     effect,
     inspections::{self, INSPECT_EVERY},
-    packages,
+    packages, space,
 };
 use crate::{
     scylla::{
@@ -319,7 +319,6 @@ impl Machine<'_> {
         (!is_expected).then_some(ServerReason::OtherRelease { running, installed })
     }
 
-    /// Compaction writes all data anew in the end, while the snapshot keeps the former files.
     fn space(&self) -> Option<ServerReason> {
         let takes_snapshot = self.job.installs()
             && !self.job.snapshots.contains(&self.host)
@@ -329,10 +328,10 @@ impl Machine<'_> {
         }
 
         let free = self.inspection.free_bytes?;
+        // The flush needs its room also if the size of the data is unknown.
         let needed = match self.inspection.data_bytes {
-            Some(data) if !self.context.request.snapshots_only_system => data + FREE_MIN,
-            // The flush needs its room also if the size of the data is unknown.
-            Some(_) | None => FREE_MIN,
+            Some(data) => space::needed_bytes(self.context, self.job, data),
+            None => FREE_MIN,
         };
 
         (free < needed).then_some(ServerReason::LittleSpace {

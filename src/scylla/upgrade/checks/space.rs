@@ -5,7 +5,7 @@ use super::{inspections::READ_AFTER, preflight::FREE_MIN};
 use crate::{
     scylla::{
         findings::storage,
-        instance::Space,
+        instance::{SnapshotLife, Space},
         upgrade::{
             context::{ActiveRoll, Context},
             reason::{PendingReason, pod::PodReason, wait::Wait},
@@ -64,9 +64,7 @@ fn of_host(context: Context<'_>, job: &Job, host: Uuid) -> Result<(), Wait> {
         return Err(unknown("the server does not report it, and the data is on no PVC"));
     };
 
-    // Compaction writes all data anew in the end, while the snapshot keeps the former files.
-    let kept = if context.request.snapshots_only_system { 0 } else { space.data };
-    let needed = kept.saturating_add(FREE_MIN);
+    let needed = needed_bytes(context, job, space.data);
     if free >= needed {
         return Ok(());
     }
@@ -75,21 +73,22 @@ fn of_host(context: Context<'_>, job: &Job, host: Uuid) -> Result<(), Wait> {
     Err(Wait::refused(PodReason::LittleSpace { pod: pod.clone(), free, needed, is_estimate }))
 }
 
-/// Returns the free space once the snapshots with these tags are deleted. Without the server's
-/// figure, it is the capacity of the PVC less the files that the server knows.
+/// Returns the free space that a node with so much data needs for the snapshot of this job.
+pub(super) fn needed_bytes(context: Context<'_>, job: &Job, data: u64) -> u64 {
+    // People try a feature release for weeks before they give it to the last node.
+    let is_patch = job
+        .target()
+        .is_some_and(|target| context.releases().all(|release| release.series() == target.series));
+    let life = if is_patch { SnapshotLife::Short } else { SnapshotLife::Long };
+
+    let kept = if context.request.snapshots_only_system { 0 } else { life.needed_space(data) };
+    kept.saturating_add(FREE_MIN)
+}
+
+/// Returns the free space once the snapshots with these tags are deleted.
 fn room(space: &Space, pvc: Option<&str>, replaced: &[String]) -> Option<u64> {
-    let sum = |sizes: &mut dyn Iterator<Item = &u64>| {
-        sizes.fold(0_u64, |sum, size| sum.saturating_add(*size))
-    };
-
-    let free = space.free.or_else(|| {
-        let files = [space.data, space.commit_log];
-        let used = sum(&mut space.snapshots.values().chain(&files));
-        Some(space.capacities.get(pvc?)?.saturating_sub(used))
-    })?;
-
-    let mut freed = replaced.iter().filter_map(|tag| space.snapshots.get(&snapshot_name(tag)));
-    Some(free.saturating_add(sum(&mut freed)))
+    let freed = replaced.iter().filter_map(|tag| space.snapshots.get(&snapshot_name(tag)));
+    Some(freed.copied().fold(space.free_bytes(pvc)?, u64::saturating_add))
 }
 
 #[test]

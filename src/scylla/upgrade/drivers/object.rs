@@ -1,7 +1,7 @@
 //! The parts of a driver that every run of a `Group0Upgrade` has.
 
 use crate::{
-    crd::{Consistency, Phase},
+    crd::Phase,
     plan::{
         blocker::{Approval, Blocker},
         finding::Code,
@@ -30,13 +30,14 @@ use crate::{
 
 pub(crate) fn request(input: &PlanInput<'_>) -> Request {
     let roll = input.enabled_roll();
+    let needs = &input.request.client_needs;
     let pod_ready = input.request.pod_ready;
 
     Request {
         is_upgrade: true,
-        levels: Consistency::USUAL.into(),
-        ignored: roll.iter().flat_map(|roll| roll.ignore_keyspaces.clone()).collect(),
-        allowed: vec![Code::GossipForced, Code::SchemaNotOnRaft],
+        levels: needs.consistency.clone(),
+        ignored: needs.ignore_keyspaces.clone(),
+        allowed: [vec![Code::GossipForced, Code::SchemaNotOnRaft], needs.allowed()].concat(),
         return_within: RETURN_WITHIN.max(pod_ready),
         ready_within: pod_ready,
         access: HostAccess { can_restart: roll.is_some(), ..HostAccess::default() },

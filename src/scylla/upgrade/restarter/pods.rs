@@ -169,6 +169,9 @@ impl Restarter for Eviction {
         }
 
         context.approval.preconditions(context)?;
+        if let Some(host) = awaited_by_drain(active) {
+            return prepare(active, &[host].into());
+        }
         if let Next::Prepare(batch) | Next::Stop(batch) = &next {
             permit(active, batch)?;
         }
@@ -178,6 +181,24 @@ impl Restarter for Eviction {
             Cleared::Stop(batch) => evict(active, &batch),
         }
     }
+}
+
+/// Returns a host whose pod a drain is about to evict while the run waits. With its snapshot, the pod may get
+/// the new release from that drain.
+fn awaited_by_drain(active: ActiveRoll<'_>) -> Option<Uuid> {
+    let context = active.context;
+    let yields = context.input.state.rollout.as_ref()?.yields_to_drains(context.now());
+    if !yields || !active.job.installs() || context.input.request.is_cancelled {
+        return None;
+    }
+
+    let is_cordoned = |host: Uuid| {
+        let layout =
+            context.node(host).and_then(|pod| context.inventory().layouts()?.pods.get(pod));
+        layout.and_then(|layout| layout.storage.as_ref()).is_some_and(|storage| storage.is_cordoned)
+    };
+    let mut waiting = active.roll.hosts_in(TurnStage::Waiting).into_iter();
+    waiting.find(|host| active.serves(*host) && is_cordoned(*host))
 }
 
 /// Returns the hosts that are ahead of the others. They show at no further cost which release the

@@ -121,6 +121,7 @@ pub(crate) fn begin(
     let limits = audit::roll::Limits {
         levels: &options.levels,
         ignored: &options.ignored,
+        allowed: &options.allowed,
         is_parallel: options.is_parallel,
         restarts_first: &options.restarts_first,
     };

@@ -163,8 +163,8 @@ impl<'a> Chooser<'a> {
         }
     }
 
-    /// A node that its peers see down serves nobody. Of any other, only votes and replicas count,
-    /// because its findings are the reason for the restart.
+    /// A node that its peers see down serves nobody, so its vote and its replicas do not count. Its findings are
+    /// the reason for the restart, except for those that make its start harmful.
     fn permit_first_restart(&self) -> Result<(), Vec<StopReason>> {
         let hosts = &self.options.restarts_first;
         let witnesses = self.view.those(|member| member.is_witness).len().max(1);
@@ -172,11 +172,12 @@ impl<'a> Chooser<'a> {
             member.failure.is_some()
                 && (member.state.is_dead() || member.unseen_by.len() >= witnesses)
         };
-        if hosts.iter().all(|host| self.view.member(*host).is_some_and(is_down)) {
-            return Ok(());
+
+        let mut reasons = self.options.stop_check(self.view, &self.findings).revival(hosts).reasons;
+        if !hosts.iter().all(|host| self.view.member(*host).is_some_and(is_down)) {
+            reasons.extend(self.options.stop_check(self.view, &[]).stop(hosts).reasons);
         }
 
-        let reasons = self.options.stop_check(self.view, &[]).stop(hosts).reasons;
         if reasons.is_empty() { Ok(()) } else { Err(reasons) }
     }
 

@@ -39,10 +39,6 @@ pub(crate) fn states(roll: &Roll) -> String {
 
 /// Returns the commands that free the space of the snapshots and the former packages.
 pub(crate) fn clean_up(run: &Maintenance) -> Option<Advice> {
-    if run.snapshot_tags.is_empty() {
-        return None;
-    }
-
     let mut commands = Vec::new();
     for tag in &run.snapshot_tags {
         commands.push(format!("nodetool clearsnapshot -t group0-{tag}"));
@@ -51,9 +47,20 @@ pub(crate) fn clean_up(run: &Maintenance) -> Option<Advice> {
         commands.push(format!("sudo rm -rf {STORE} /var/cache/group0"));
     }
 
-    let text = "The snapshots take more and more space. Once the upgrade or its rollback is \
-                complete, and you trust the result, run on every node:";
-    Some(Advice { text: text.into(), commands, rollback: None })
+    if commands.is_empty() {
+        return None;
+    }
+
+    let left = if run.snapshot_tags.is_empty() {
+        "The former packages are kept for a rollback."
+    } else {
+        "The snapshots take more and more space."
+    };
+    let text = format!(
+        "{left} Once the upgrade or its rollback is complete, and you trust the result, run on \
+         every node:"
+    );
+    Some(Advice { text, commands, rollback: None })
 }
 
 /// Adds the rollback to a text, if the roll has changed anything. The rollback itself checks that

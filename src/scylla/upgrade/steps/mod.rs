@@ -8,6 +8,7 @@ pub(super) mod group0;
 pub(super) mod list;
 mod restarts;
 pub(super) mod schema;
+pub(super) mod snapshots;
 pub(super) mod step;
 pub(super) mod topology;
 pub(super) mod verify;

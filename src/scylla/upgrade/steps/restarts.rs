@@ -134,7 +134,9 @@ impl<'a> Restarts<'a> {
 
         check_machines().map_err(|refusal| refusal.and(earlier::check(self.active())))?;
         earlier::check(self.active())?;
-        clients::require_probe(context)?;
+        if !self.revives_node() {
+            clients::require_metrics(context)?;
+        }
 
         Ok(order)
     }

@@ -14,7 +14,12 @@ pub(crate) fn entries(reason: &CheckReason, audience: Audience<'_>) -> Vec<Entry
             audience.await_repair(),
             audience.accept(Risk::EndedRepair)
         ),
-        CheckReason::UnreadableMetrics(error) => format!("{error}. {}", audience.open_metrics()),
+        CheckReason::UnreadableMetrics(error) => format!(
+            "{error}, so the run could not see whether the change harms clients. {}. To continue \
+             without that check, {}",
+            audience.open_metrics(),
+            audience.accept(Risk::Unwatched)
+        ),
         CheckReason::ClientErrors(harm) => format!(
             "No node stops, because {harm}. Roll back, or {}.",
             audience.accept(Risk::ClientErrors)

@@ -1,6 +1,7 @@
 //! Describes a roll for a plan: its order, the work on each node, and what each stop keeps working.
 
 use crate::{
+    scylla::upgrade::steps::snapshots,
     scylla::{
         cluster::{members::Member, view::View, voters::rack},
         release::Release,
@@ -207,12 +208,14 @@ fn before_stop(job: &Job, request: &Request) -> Vec<Entry> {
 
     if job.installs() {
         let tables = if request.snapshots_only_system { "the system" } else { "all" };
+        let end = snapshots::promise(&tag);
         let text = format!(
             "Take the snapshot group0-{tag} of {tables} tables. It stays on the node's disk, so it \
-             is not a backup."
+             is not a backup. The run will {end}."
         );
-        let short =
-            format!("Each first takes a snapshot of {tables} tables. That is not a backup.");
+        let short = format!(
+            "Each first takes a snapshot of {tables} tables. That is not a backup, and is deleted at the end."
+        );
         entries.push(Entry::Item(text).in_short(Short::As(short)));
     }
 

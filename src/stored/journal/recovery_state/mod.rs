@@ -118,6 +118,12 @@ impl RecoveryState {
             && self.new_release != former.new_release
             && !former.is_irreversible();
         let still_holds = |mark: &&Mark| match mark {
+            // A further loss during the last step needs a new snapshot on the nodes that have deleted theirs.
+            Mark::Snapshot { tag: Some(tag), node }
+                if former.has(&Mark::DeletedSnapshot { tag: tag.clone(), node: node.clone() }) =>
+            {
+                false
+            }
             Mark::Snapshot { .. } => !repeats_snapshots,
             Mark::InMajority(_)
             | Mark::Replacement(_)

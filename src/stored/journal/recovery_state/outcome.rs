@@ -26,13 +26,14 @@ impl RecoveryState {
     pub fn outcome(&self) -> Option<RecoveryOutcome> {
         self.ended_at()?;
 
+        Some(if self.is_whole() { RecoveryOutcome::Complete } else { RecoveryOutcome::Incomplete })
+    }
+
+    /// Whether nothing has gone wrong so far that a person must make up for.
+    pub fn is_whole(&self) -> bool {
         let has_failed_repair =
             self.completion.as_ref().is_some_and(|work| work.repair_error.is_some());
-        if has_failed_repair || self.gaps().next().is_some() || !self.unloaded_tables().is_empty() {
-            Some(RecoveryOutcome::Incomplete)
-        } else {
-            Some(RecoveryOutcome::Complete)
-        }
+        !has_failed_repair && self.gaps().next().is_none() && self.unloaded_tables().is_empty()
     }
 
     /// Returns the hosts whose recovery is over.

@@ -83,6 +83,7 @@ impl RecoveryState {
     pub fn owns(&self, task: &MaintenanceTask) -> bool {
         match task {
             MaintenanceTask::Prepare(work) => work.tag == self.snapshot_tag(),
+            MaintenanceTask::DeleteSnapshot { tag } => *tag == self.snapshot_tag(),
             MaintenanceTask::SaveSchema { .. }
             | MaintenanceTask::ReadKeyspaces
             | MaintenanceTask::TidySettings { .. }
@@ -102,6 +103,12 @@ impl RecoveryState {
         match (task, outcome) {
             (MaintenanceTask::Prepare(work), Ok(())) => {
                 self.note(Mark::Snapshot { tag: Some(work.tag.clone()), node: node.into() });
+            }
+            (MaintenanceTask::DeleteSnapshot { tag }, Ok(())) => {
+                self.note(Mark::DeletedSnapshot { tag: tag.clone(), node: node.into() });
+            }
+            (MaintenanceTask::DeleteSnapshot { tag }, Err(_)) => {
+                self.note(Mark::UndeletedSnapshot { tag: tag.clone(), node: node.into() });
             }
             (MaintenanceTask::SaveSchema { .. }, Ok(())) => self.note(Mark::SavedSchema),
             // Only a version upgrade may leave no server that can describe the schema later.

@@ -13,7 +13,7 @@ from scylla.real.harness.settings import changed
 
 # The operator and the API server run on this machine.
 CONTROL_PLANE = "group0-control-plane"
-WEBHOOK_PORT = "8443"
+WEBHOOK_PORT = "10250"
 # A needless rollout would begin within this time.
 CALM_SECONDS = 45
 

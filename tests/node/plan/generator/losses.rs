@@ -182,6 +182,7 @@ impl Choices {
             proven_at,
             needs_human: self.or(false, &[true]),
             forward_only,
+            emptied: None,
             replan_reason: self.or(None, &[Some(reason)]),
             approved_at,
             donor: self.or((point >= 5).then_some(donor), &[None, Some(Donor::Nobody)]),

@@ -20,6 +20,7 @@ mod one_restart;
 mod one_way;
 mod only_the_lost;
 mod paused;
+mod shown;
 mod truthful;
 
 pub use act::{Act, ClusterState};
@@ -207,6 +208,7 @@ pub fn all() -> Invariants {
         Box::new(needed::Needed),
         Box::new(journalled::Journalled::default()),
         Box::new(approved::Approved::default()),
+        Box::new(shown::Shown::default()),
         Box::new(paused::Paused),
         Box::new(truthful::Truthful::default()),
     ])

@@ -12,6 +12,7 @@ use crate::{
                 group0::AwaitRaftSchema,
                 list::Steps,
                 schema::VersionSchema,
+                snapshots::DeleteSnapshots,
                 topology::{AwaitRaft, MoveTopology, Rest},
                 verify::Verify,
                 views::AwaitViews,
@@ -43,6 +44,7 @@ pub(crate) fn of<'a>(context: Context<'a>, view: &View<'_>) -> Steps<'a> {
     // A run that has changed nothing needs no access to the machines.
     if context.run.is_open {
         steps.add(Verify::files(context));
+        steps.add(DeleteSnapshots { context });
     }
 
     steps

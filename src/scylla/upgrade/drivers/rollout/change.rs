@@ -27,6 +27,13 @@ use crate::{
         request::{Goal, Origin},
     },
 };
+use crate::{
+    plan::blocker::Blocker,
+    scylla::upgrade::{
+        reason::{CheckReason, Reason},
+        steps::snapshots::DeleteSnapshots,
+    },
+};
 use k8s_openapi::jiff::SignedDuration;
 
 /// One commit reaches the API server in several writes. No pod stops before they had this time.
@@ -57,7 +64,7 @@ pub(crate) fn decide(
         target: job.target(),
         postpones_move: true,
         undoes: job.undoes.and(Some(Origin::Roll)),
-        allowed: Vec::new(),
+        allowed: context.input.request.client_needs.allowed(),
         ..context.request.clone()
     };
     let supervisor = Supervisor::of_commit(context.input.inventory);
@@ -126,6 +133,11 @@ fn next(context: Context<'_>, goal: Goal, drift: &Drift, history: &mut RolloutHi
     }
     steps.add(Verify::files(context));
 
+    let unready = readiness::unready(context);
+    if drift.outdated.is_empty() && unready.is_empty() {
+        steps.add(DeleteSnapshots { context });
+    }
+
     let mut lines = outlook::of_change(context, drift, history);
     if !drift.is_managed {
         lines.extend(steps.outlook());
@@ -133,12 +145,21 @@ fn next(context: Context<'_>, goal: Goal, drift: &Drift, history: &mut RolloutHi
 
     // A halt says more than a further pod that has failed.
     let is_halted = context.run.turns().any(|turn| turn.stage == TurnStage::Failed);
-    let unready = readiness::unready(context);
     let mut plan = match steps.first() {
         _ if !is_halted && let Err(wait) = strays::check(context, drift) => {
             object::wait(context, Phase::Rolling, wait)
         }
-        Some(step) => object::take(context, step),
+        Some(step) => {
+            let stored = context.input.state.rollout.as_ref().and_then(|stored| stored.idle_since);
+            history.idle_since = match step.next() {
+                Err(wait) if is_idle(&wait) => stored.or(Some(context.now())),
+                // A preparation for a drain, and the readings before it, do not end the wait.
+                Ok(Action::Maintain { .. }) => stored,
+                Err(wait) if wait.needs.space || !wait.needs.machines.is_empty() => stored,
+                Ok(_) | Err(_) => None,
+            };
+            object::take(context, step)
+        }
         None if drift.outdated.is_empty() && unready.is_empty() => finish(context, drift, history),
         None => {
             let wait = Wait::on_all(unready.into_iter().map(PendingReason::Readiness));
@@ -151,6 +172,14 @@ fn next(context: Context<'_>, goal: Goal, drift: &Drift, history: &mut RolloutHi
     }
 
     plan
+}
+
+/// Whether nothing is wrong with the change, but the run may still wait for days.
+fn is_idle(wait: &Wait) -> bool {
+    matches!(
+        wait.reasons[..],
+        [Reason::Blocker(Blocker::OutsideWindow { .. }) | Reason::Held(CheckReason::Unwatched)]
+    )
 }
 
 /// Whether this plan evicts the last pod of the former release, or no such pod is left.
@@ -185,6 +214,7 @@ fn finish(context: Context<'_>, drift: &Drift, history: &mut RolloutHistory) -> 
     {
         run.snapshot_tags.retain(|tag| *tag >= job.tag());
     }
+    run.expiring_snapshots.clear();
     run.migration.owes_views = false;
 
     let plan = object::wait(Context { run: &run, ..context }, Phase::Rolling, Wait::default());

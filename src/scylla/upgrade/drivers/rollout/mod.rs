@@ -67,6 +67,8 @@ pub(crate) fn decide(context: Context<'_>, field: &RolloutSpec) -> Draft {
 
     let mut state = context.input.state.clone();
     let mut history = state.rollout.get_or_insert_default().clone();
+    // Only a reconcile that finds the same wait records it again.
+    history.idle_since = None;
     let context = Context {
         input: &context.input.with(&state),
         request: &request(context, field),

@@ -2,6 +2,8 @@
 
 use super::drift::{Drift, ImageChange};
 use crate::{
+    plan::effects::Effect,
+    scylla::upgrade::steps::snapshots,
     scylla::{
         coverage::Platform,
         release::warnings,
@@ -97,8 +99,9 @@ pub(crate) fn of_change(
         && let Some(oldest) = context.releases().min()
     {
         lines.push(format!("each pod gets {target}, after the snapshot group0-{}", job.tag()));
+        lines.push(snapshots::promise(&job.tag()));
         for tag in space::replaced_tags(context, job) {
-            lines.push(format!("that snapshot replaces group0-{tag}, which each pod then deletes"));
+            lines.push(format!("{} once the pod has its new one", Effect::DeleteSnapshot(tag)));
         }
         lines
             .extend(warnings::of_jump(oldest, target.release()).map(|warning| warning.to_string()));
@@ -126,6 +129,6 @@ pub(crate) fn of_change(
 pub(crate) fn clean_up(run: &RunState) -> Option<String> {
     let tag = run.snapshot_tags.last()?;
     Some(format!(
-        "once you trust the release, run in every pod: nodetool clearsnapshot -t group0-{tag}"
+        "once you trust the cluster, run: kubectl group0 snapshot delete --name group0-{tag}"
     ))
 }

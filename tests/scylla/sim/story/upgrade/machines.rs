@@ -233,6 +233,11 @@ impl World<Upgrade> {
                 self.story.without_hints.extend(work.hinted.first().map(|_| of));
                 self.story.snapshots.extend(work.snapshot.then_some(of));
             }
+            MaintenanceTask::DeleteSnapshot { .. } => {
+                let releases: BTreeSet<_> = self.survivors().map(|host| host.machine.release).collect();
+                self.judge(task, &[(releases.len() > 1, "a node still has the former release")]);
+                self.story.deleted_snapshots.insert(of);
+            }
             MaintenanceTask::Restart { nodes, install, .. } => {
                 self.request(
                     &nodes.iter().map(|(node, it)| (node.ordinal as usize, it.clone())).collect(),

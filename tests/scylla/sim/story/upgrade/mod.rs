@@ -111,6 +111,7 @@ pub struct Upgrade {
     /// The nodes that this command has stopped, in their order.
     stopped: Vec<usize>,
     snapshots: BTreeSet<usize>,
+    deleted_snapshots: BTreeSet<usize>,
     has_saved_schema: bool,
     /// The nodes that have delivered their hints.
     without_hints: BTreeSet<usize>,

@@ -519,6 +519,7 @@ fn a_reported_release_gets_its_snapshots_after_an_approval_and_a_kill_after_any_
         assert_eq!(end.completed_release.as_deref(), Some("2026.2.5"), "{}", end.message);
         assert_eq!((world.git().approvals, world.story.stopped.len()), (1, 3));
         assert!((0..3).all(|of| of == first || world.story.snapshots.contains(&of)));
+        assert_eq!(world.story.deleted_snapshots, world.story.snapshots);
 
         if world.git().trap.is_some() {
             break;
