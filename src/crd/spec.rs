@@ -8,6 +8,8 @@ use super::{
 };
 use kube::{CustomResource, KubeSchema};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use uuid::Uuid;
 
 /// The CEL rule that keeps the racks while a plan counts on them. For a rollout of ScyllaDB, another
 /// list is another commit, and so begins another run.
@@ -145,14 +147,14 @@ pub struct Group0UpgradeSpec {
 
 impl Group0Upgrade {
     /// Returns the hosts that have last answered in one of the pods.
-    pub(crate) fn hosts_in_pods(&self) -> std::collections::BTreeSet<uuid::Uuid> {
+    pub(crate) fn hosts_in_pods(&self) -> BTreeSet<Uuid> {
         let members = self.status.iter().flat_map(|status| &status.members);
         let local = members.filter(|member| member.pod_name.is_some());
         local.filter_map(|member| member.host_id.parse().ok()).collect()
     }
 
     /// Returns the hosts that the journal knows to be of the ScyllaDB cluster.
-    pub(crate) fn own_hosts(&self) -> std::collections::BTreeSet<uuid::Uuid> {
+    pub(crate) fn own_hosts(&self) -> BTreeSet<Uuid> {
         let journal = self.status.as_ref().and_then(|status| status.journal.as_ref());
         journal.map_or_default(|journal| journal.own_hosts.clone())
     }

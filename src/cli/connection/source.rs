@@ -23,6 +23,7 @@ use crate::{
         ssh::Ssh,
         wire,
     },
+    crd::EvictionSpec,
     error::Error,
     kubernetes::{api::kubeconfig::Choice, observe::next_pod::NextPod},
     plan::finding::RefusalCode,
@@ -74,7 +75,7 @@ pub(crate) struct Source {
     /// The hosts that the journal of a `Group0Upgrade` knows to be of the cluster.
     pub own_hosts: BTreeSet<Uuid>,
     /// What the `Group0Upgrade` says about the needs of the clients.
-    pub client_needs: Option<crate::crd::EvictionSpec>,
+    pub client_needs: Option<EvictionSpec>,
     /// See [`Sampler::lost`].
     pub lost: BTreeSet<Uuid>,
     pub warnings: Warnings,

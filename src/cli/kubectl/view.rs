@@ -9,7 +9,7 @@ use super::{
 use crate::{
     crd::{
         Diagnostic, Dialect, FindingStatus, Group0Upgrade, Group0UpgradeStatus, NodeRaft,
-        NodeStatus, Phase, Protection,
+        NodeStatus, PROTECTION_OVERRIDDEN, Phase, Protection,
     },
     reconcile::{database::profile, status::waiting_for},
     text::kubectl,
@@ -226,9 +226,10 @@ fn doubts(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Vec<String> {
     }
     let is_behind = status.observed_generation < generation;
     let text = "the operator has not reconciled the last change of spec yet";
-    let fields = status.conditions.iter().filter(|it| {
-        ["FieldsWithoutEffect", crate::crd::PROTECTION_OVERRIDDEN].contains(&it.type_.as_str())
-    });
+    let fields = status
+        .conditions
+        .iter()
+        .filter(|it| ["FieldsWithoutEffect", PROTECTION_OVERRIDDEN].contains(&it.type_.as_str()));
     is_behind
         .then(|| text.to_owned())
         .into_iter()

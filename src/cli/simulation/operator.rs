@@ -73,14 +73,15 @@ impl Webhook {
                 .map_err(|blocker| blocker.to_string())?;
             let file = input.inventory.inspection(name).and_then(Inspection::file);
 
-            eviction.of_change(&ReplacementPod {
+            let replacement = ReplacementPod {
                 of: pod.uid.clone(),
                 keeps_template: pod.template_hash == set.template_hash,
                 template: set.template_hash.clone(),
                 file: file.ok_or("its file is unknown")?.fingerprint(),
-            })?;
+            };
+            eviction.of_change(&replacement, input.now)?;
         }
-        if let Some(answer) = eviction.at_once(pod.state == PodState::Running, input.now) {
+        if let Some(answer) = eviction.at_once(pod.state == PodState::Running, false, input.now) {
             return answer;
         }
 

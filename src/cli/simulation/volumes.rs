@@ -140,6 +140,8 @@ impl Volumes {
                 claimed_at: instance.emptied_at,
                 going_machine: None,
                 is_vouched: false,
+                is_cordoned: false,
+                unread_volumes: None,
             }),
         }
     }

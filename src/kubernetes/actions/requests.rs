@@ -4,7 +4,7 @@
 //! have taken effect.
 
 use crate::{
-    crd::{FLAG, HOLD},
+    crd::{ALLOW_MEMBER_LOSS, FLAG, HOLD},
     kubernetes::{
         FIELD_MANAGER,
         api::errors::{eviction_error, failure},
@@ -60,7 +60,7 @@ pub async fn end_override(
     name: &str,
     version: u64,
 ) -> Result<(), Failure> {
-    annotate_set(sets, name, version, crate::crd::ALLOW_MEMBER_LOSS, Value::Null).await
+    annotate_set(sets, name, version, ALLOW_MEMBER_LOSS, Value::Null).await
 }
 
 /// Gives a StatefulSet a new `resourceVersion` by changing one of its annotations. Fails if the

@@ -39,6 +39,7 @@ use crate::{
         request::Risk,
     },
 };
+use k8s_openapi::jiff::SignedDuration;
 use kube::{Api, Client};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -53,8 +54,7 @@ use tokio::sync::Notify;
 const READ_EVERY: Duration = Duration::from_mins(1);
 
 /// An older answer no longer shows which addresses are in use. The nodes of a calm cluster are asked less often.
-const WITNESS_MAX: k8s_openapi::jiff::SignedDuration =
-    k8s_openapi::jiff::SignedDuration::from_mins(1);
+const WITNESS_MAX: SignedDuration = SignedDuration::from_mins(1);
 
 /// Whether a pod is unresponsive, or runs a node of another cluster than the rest.
 pub(crate) fn lacks_a_member(nodes: &BTreeMap<NodeName, NodeView>) -> bool {

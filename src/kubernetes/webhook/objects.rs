@@ -19,7 +19,10 @@ use crate::{
         findings::storage,
     },
 };
-use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Pod, policy::v1::PodDisruptionBudget};
+use k8s_openapi::{
+    api::{apps::v1::StatefulSet, core::v1::Pod, policy::v1::PodDisruptionBudget},
+    jiff::Timestamp,
+};
 use kube::{Api, Client, ResourceExt as _, api::ListParams};
 
 /// Fails if the successor would get a change that `spec.rollout` has not given it.
@@ -64,7 +67,7 @@ pub(super) async fn check_rollout(
             template: template::of_set(&set),
             file: fingerprint,
         },
-        k8s_openapi::jiff::Timestamp::now(),
+        Timestamp::now(),
     )
 }
 

@@ -1,5 +1,6 @@
 //! Simulates the API server: the `Group0Upgrade`, its StatefulSet and the pods.
 
+use super::shown::Shown;
 use crate::sim::recorder;
 use group0_operator::testing::{
     crd::{Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
@@ -9,7 +10,6 @@ use group0_operator::testing::{
     stored::journal::{Action, DatabaseRecovery, Failure, MaintenanceTask},
 };
 use group0_testkit::observed::{known, new_pod, new_set, observation, scylla_spec};
-use super::shown::Shown;
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -144,7 +144,10 @@ impl Kubernetes {
             Action::Disown { .. }
             | Action::TouchSet { .. }
             | Action::Maintain {
-                task: MaintenanceTask::ReadKeyspaces | MaintenanceTask::Prepare(_) | MaintenanceTask::DeleteSnapshot { .. },
+                task:
+                    MaintenanceTask::ReadKeyspaces
+                    | MaintenanceTask::Prepare(_)
+                    | MaintenanceTask::DeleteSnapshot { .. },
                 ..
             } => {}
             other => return Some(format!("the operator would {other}")),

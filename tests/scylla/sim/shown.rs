@@ -3,7 +3,7 @@
 
 use group0_operator::testing::{
     crd::Group0UpgradeStatus,
-    journal::{Action, DatabaseTask, MaintenanceTask},
+    stored::journal::{Action, DatabaseTask, MaintenanceTask},
 };
 use std::collections::BTreeSet;
 
@@ -52,7 +52,9 @@ fn destroyed(action: &Action) -> Vec<String> {
             }
             _ => Vec::new(),
         },
-        Action::Maintain { task: MaintenanceTask::DeleteSnapshot { tag }, .. } => vec![deletion(tag)],
+        Action::Maintain { task: MaintenanceTask::DeleteSnapshot { tag }, .. } => {
+            vec![deletion(tag)]
+        }
         Action::Maintain { task: MaintenanceTask::Prepare(work), .. } => {
             work.replaced_tags.iter().map(deletion).collect()
         }

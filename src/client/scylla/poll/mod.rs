@@ -36,6 +36,7 @@ use idle::LastAnswer;
 use k8s_openapi::jiff::Timestamp;
 use pace::Outcome;
 use std::{
+    collections::BTreeSet,
     fmt::{self, Write as _},
     hash::{DefaultHasher, Hasher as _},
     net::IpAddr,
@@ -115,7 +116,7 @@ pub fn machine(
 pub fn remote(
     shared: &Shared,
     (host, at): (Uuid, &[IpAddr]),
-    owned: &std::collections::BTreeSet<IpAddr>,
+    owned: &BTreeSet<IpAddr>,
     is_large: bool,
 ) -> (Refuses, Follow<ScyllaNode>) {
     let port = shared.access.cql_port;

@@ -24,9 +24,11 @@ impl Invariant for Shown {
 
         match act {
             Act::Wrote { .. } => {
-                let recovery = status.journal.as_ref().and_then(|journal| journal.active_recovery());
+                let recovery =
+                    status.journal.as_ref().and_then(|journal| journal.active_recovery());
                 let approved = recovery.filter(|recovery| recovery.approved_at.is_some());
-                let is_open = approved.is_none_or(|plan| self.approved.insert((cluster.made, plan.plan.number)));
+                let is_open = approved
+                    .is_none_or(|plan| self.approved.insert((cluster.made, plan.plan.number)));
                 if is_open {
                     self.lines.extend(status.recovery.iter().flat_map(|shown| shown.plan.clone()));
                 }

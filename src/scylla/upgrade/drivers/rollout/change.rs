@@ -7,6 +7,7 @@ use super::{
 };
 use crate::{
     crd::Phase,
+    plan::blocker::Blocker,
     scylla::{
         cluster::view::View,
         input::Draft,
@@ -16,22 +17,15 @@ use crate::{
             checks::{inspections::READ_AFTER, progress, readiness},
             context::Context,
             drivers::object,
-            reason::{PendingReason, pod::CommitReason, wait::Wait},
+            reason::{CheckReason, PendingReason, Reason, pod::CommitReason, wait::Wait},
             restarter::pods,
-            steps::{verify::Verify, views::AwaitViews},
+            steps::{snapshots::DeleteSnapshots, verify::Verify, views::AwaitViews},
             wording::status,
         },
     },
     stored::{
         journal::{Action, Ended, Job, RolloutHistory, Turn, TurnStage, Work},
         request::{Goal, Origin},
-    },
-};
-use crate::{
-    plan::blocker::Blocker,
-    scylla::upgrade::{
-        reason::{CheckReason, Reason},
-        steps::snapshots::DeleteSnapshots,
     },
 };
 use k8s_openapi::jiff::SignedDuration;

@@ -26,7 +26,12 @@ use group0_operator::testing::{
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
-use std::{collections::BTreeMap, future::pending, sync::mpsc::channel, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    future::pending,
+    sync::mpsc::channel,
+    time::Duration,
+};
 
 pub const SETTING: &str = "compaction_static_shares";
 pub const ROLL: &str = "roll --yes --set compaction_static_shares=100";
@@ -234,7 +239,8 @@ impl World<Upgrade> {
                 self.story.snapshots.extend(work.snapshot.then_some(of));
             }
             MaintenanceTask::DeleteSnapshot { .. } => {
-                let releases: BTreeSet<_> = self.survivors().map(|host| host.machine.release).collect();
+                let releases: BTreeSet<_> =
+                    self.survivors().map(|host| host.machine.release).collect();
                 self.judge(task, &[(releases.len() > 1, "a node still has the former release")]);
                 self.story.deleted_snapshots.insert(of);
             }
