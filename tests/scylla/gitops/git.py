@@ -8,6 +8,7 @@ from support.kube.plane import Json
 from support.kube.sandbox import Sandbox
 
 FLUX = ["gitops", "sync"]
+KUBECTL = ["kubectl", "apply", "-f", "-"]
 
 
 class Git:

@@ -1,5 +1,6 @@
 """Installs the chart for one namespace, and runs the operator's replicas as processes with its service account."""
 import base64
+import glob
 import http.client
 import json
 import subprocess
@@ -78,6 +79,15 @@ class Release:
         self.replicas.append(replica := Replica(process, address))
         box.until("a ready operator", lambda: replica.get("/ready")[0] == 200)
         return replica
+
+    def restart_in_future(self, offset: str) -> None:
+        """Replaces the only replica with one whose clock is ahead, for example by +15m."""
+        process = self.replicas.pop().process
+        process.kill()
+        process.wait()
+
+        [library] = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+        self.start(LD_PRELOAD=library, FAKETIME=offset, FAKETIME_DONT_FAKE_MONOTONIC="1")
 
     def route_to_second_replica(self, pod: str) -> None:
         """A Service would choose a replica by chance."""

@@ -1,7 +1,7 @@
 """Tests which losses `recovery.mode: Automatic` repairs without a person."""
-import glob
 import time
 
+from scylla.gitops.git import FLUX, KUBECTL
 from scylla.gitops.local_disks import WorldOnLocalDisks
 from scylla.gitops.world import condition, expect
 
@@ -9,8 +9,8 @@ DEAD_AFTER = 4
 SPEC = {"recovery": {"mode": "Automatic", "deadAfter": f"{DEAD_AFTER}s"}}
 
 
-def with_volumes(box):
-    world = WorldOnLocalDisks(box, SPEC)
+def with_volumes(box, tool=KUBECTL):
+    world = WorldOnLocalDisks(box, SPEC, tool=tool)
     world.healthy()
     world.until("the volumes of the members", lambda it: [len(member.get("volumes", [])) for member in it["members"]] == [1, 1, 1])
     return world
@@ -46,6 +46,17 @@ def test_automatic_replacement(box):
     assert len(hosts(found["status"])) == 3 and found["metadata"]["generation"] == 1
     assert world.database.group == world.database.first_group and world.kubelet.starts == ["db-1"]
     assert world.file() == world.git.file()
+    box.until("the end of the snapshot", lambda: not any(node.snapshots for node in world.database.members()))
+
+
+def test_automatic_waits_for_a_person_if_flux_would_undo_its_writes(box):
+    world = with_volumes(box, FLUX)
+    found = world.until("the limit", lambda it: any(each["reason"] == "NeedsPerson" for each in it["conditions"]))
+    expect(str(found["status"]["conditions"]), "Flux")
+
+    world.destroy_kubernetes_node("db-1")
+    expect(world.blocked_by("AwaitingApproval")["status"]["message"], "Flux")
+    assert "deletionTimestamp" not in world.claim("db-1")["metadata"] and world.file() == world.git.file()
 
 
 def test_automatic_creates_no_group(box):
@@ -76,10 +87,8 @@ def test_automatic_needs_proof_and_silence(box):
     expect_no_recovery(world)
 
     box.say("the clock of the operator is a day ahead")
-    world.release.replicas.pop().process.kill()
-    [library] = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
     epoch = world.object["status"]["epoch"]
-    world.release.start(LD_PRELOAD=library, FAKETIME="+1d", FAKETIME_DONT_FAKE_MONOTONIC="1")
+    world.release.restart_in_future("+1d")
     world.until("the new operator", lambda it: it["epoch"] > epoch)
     expect_no_recovery(world)
 

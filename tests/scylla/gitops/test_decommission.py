@@ -37,6 +37,10 @@ def test_decommission(box):
     expect(world.plugin("decommission", "db-3", "--dry-run"), "Nothing was changed")
     assert len(world.database.members()) == 4
 
+    settings = {"scylla.yaml": world.file().replace(f'"{box.net}.1"', '"db-0.db,db-3.db"')}
+    box.call("PATCH", "configmaps/settings", {"data": settings})
+    expect(world.plugin("decommission", "db-3", "--dry-run"), "db-3 is a seed")
+
     expect(world.plugin("decommission", "db-3", "--confirm", "db-3"), "has left the cluster")
     scale, delete = re.findall(r"(?m)^    (kubectl .*)", world.plugin("decommission", "db-3"))
     world.shell(f"{scale} && {delete}")

@@ -5,6 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from scylla.gitops.evicting import DRY_RUN, await_yes, expect_no, refusal, watched
 from scylla.gitops.relay import Relay
+from scylla.gitops.rolling import commit
 from scylla.gitops.world import World, expect
 
 PODS = ["db-0", "db-1", "db-2"]
@@ -196,3 +197,16 @@ def test_scylla_operator_may_evict_the_pod_that_it_replaces(box):
 
     box.call("PATCH", "services/db-1", {"metadata": {"labels": {"internal.scylla-operator.scylladb.com/replacing-node-hostid": "1"}}})
     expect_no(world, "db-1", "data-db-1 is being deleted")
+
+
+def test_a_rollout_that_waits_for_long_lets_drains_pass(box):
+    world = World(box, {"rollout": {"enabled": True, "watchSeconds": 0, "requireClients": True}, "pacing": {"bakeSeconds": 1}})
+    world.servers.clients.switch(False)
+    world.healthy()
+    commit(world, container={"env": [{"name": "A", "value": "1"}]})
+    world.until("the wait for clients", lambda it: "unwatched@" in it.get("message", ""), 240)
+    waiting = min({"db-0", "db-1", "db-2"} - set(world.kubelet.starts))
+    expect_no(world, waiting, "before its turn", DRY_RUN)
+
+    world.release.restart_in_future("+15m")
+    await_yes(world, waiting)

@@ -22,10 +22,10 @@ def await_binding(box, claim):
     box.until(f"a volume for {claim}", lambda: box.plane.request("GET", box.path(f"persistentvolumeclaims/{claim}"))[1].get("spec", {}).get("volumeName"))
 
 
-def with_volumes(box):
+def with_volumes(box, **spec):
     for ordinal in range(4):
         add_volume(box, f"data-db-{ordinal}")
-    world = watched(box)
+    world = watched(box, **spec)
     world.until("the volumes of the members", lambda it: [len(member.get("volumes", [])) for member in it["members"]] == [1, 1, 1])
     return world
 
@@ -152,13 +152,9 @@ def test_members_that_have_left_are_released(box):
 
     [host] = [member["hostID"] for member in status["members"] if member["podName"] == "db-2"]
     box.call("PATCH", "group0upgrades/db", {"spec": {"recovery": {"confirmDead": [{"hostID": host, "reason": "its disk has failed"}]}}})
-    box.until("a released PVC", lambda: not dry_run(box, "delete", "pvc/data-db-2"), every=2)
-    await_yes(world, "db-2")
-    assert dry_run(box, "delete", "pvc/data-db-1")
-
-    with world.servers.changing():
-        world.database.nodes[2].runs = True
-    box.until("the protection of a host that is back", lambda: dry_run(box, "delete", "pvc/data-db-2"), every=2)
+    world.until("the declaration", lambda it: it.get("members"))
+    assert dry_run(box, "delete", "pvc/data-db-2")
+    expect_no(world, "db-2", "local volume data-db-2", DRY_RUN)
 
 
 def test_members_that_cannot_start_are_released(box):
@@ -209,10 +205,33 @@ def test_members_outlast_retention_policies(box):
     assert lasting_claims(box) == claims - {"data-db-1"}
 
 
+def test_exceptions_are_narrow_and_short(box):
+    world = with_volumes(box, dryRun=False)
+
+    box.say("a RollingUpdate would carry a new image past all checks")
+    refusal = box.until("a guarded image", lambda: dry_run(box, "set", "image", "statefulset/db", "scylla=scylla:5.4.9"))
+    expect(refusal, "RollingUpdate", "OnDelete")
+
+    box.say("a PersistentVolume that is being deleted forbids the stop")
+    box.plane.call("DELETE", f"/api/v1/persistentvolumes/{box.name}-data-db-1")
+    expect_no(world, "db-1", "PersistentVolume", DRY_RUN)
+    expect(world.plugin("ok-to-stop", "db-1", code=1), "PersistentVolume")
+
+    box.say("an override serves one request")
+    assert not attempt(box, "annotate", "statefulset/db", f"{OVERRULE}=true")
+    world.until("the override", lambda it: condition(it, "ProtectionOverridden") == "True")
+    expect(world.plugin("status"), OVERRULE)
+    assert not attempt(box, "scale", "statefulset/db", "--replicas=2")
+    world.until("the end of the override", lambda it: not condition(it, "ProtectionOverridden"))
+    assert OVERRULE not in box.call("GET", "statefulsets/db")["metadata"].get("annotations", {})
+    assert dry_run(box, "scale", "statefulset/db", "--replicas=1")
+
+
 def test_members_of_scylla_operator_are_its_own(box):
     world = with_volumes(box)
     box.call("POST", "rolebindings", {"metadata": {"name": "admins"}, "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"}, "subjects": [{"kind": "Group", "name": "system:serviceaccounts"}]})
-    operator, collector = "--as=system:serviceaccount:any:name", "--as=system:serviceaccount:kube-system:generic-garbage-collector"
+    operator, collector = "--as=system:serviceaccount:scylla-operator:scylla-operator", "--as=system:serviceaccount:kube-system:generic-garbage-collector"
+    argo = "--as=system:serviceaccount:argocd:argocd-application-controller"
     box.until("the role", lambda: box.plane.attempt("kubectl", "-n", box.name, "auth", "can-i", "delete", "pvc", operator).returncode == 0)
     assert dry_run(box, "delete", "pvc/data-db-0", operator) and dry_run(box, "scale", "statefulset/db", "--replicas=2", operator)
 
@@ -221,7 +240,7 @@ def test_members_of_scylla_operator_are_its_own(box):
     world.until("a managed StatefulSet", lambda it: it["admission"]["statefulSets"][0].get("isManaged"))
     for request in ["scale", "statefulset/db", "--replicas=2"], ["patch", "statefulset/db", "-p", '{"spec": {"replicas": 2}}'], ["delete", "pvc/data-db-0"]:
         assert not dry_run(box, *request, operator)
-        assert dry_run(box, *request) and dry_run(box, *request, collector)
+        assert dry_run(box, *request) and dry_run(box, *request, collector) and dry_run(box, *request, argo)
 
 
 def call_webhook(world, path):

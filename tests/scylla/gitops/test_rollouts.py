@@ -38,9 +38,8 @@ def test_rollout_of_the_whole_route(box):
             approve(world, "upgrade the topology")
         complete(world, release)
     counts = [world.servers.count_writes(word) for word in ("snapshots", "sync_point")]
-    assert (len(world.kubelet.starts), counts) == (21, [2 * 18 + 15, 6]), counts
-    [tag] = world.database.nodes[0].snapshots
-    assert [node.snapshots for node in world.database.nodes] == [{tag}] * 3
+    assert (len(world.kubelet.starts), counts) == (21, [3 * 18, 6]), counts
+    assert not any(node.snapshots for node in world.database.nodes)
     assert {"Approved", "PointOfNoReturn", "RunEnded"} <= {it["reason"] for it in box.call("GET", "events")["items"]}
     expect(box.plane.run("kubectl", "get", "g0u", "-n", box.name), "Complete 3/3", ROUTE[-1])
     commit(world, release=RELEASE)

@@ -234,8 +234,14 @@ class Cluster:
         self.safety_snapshots.setdefault(node.host, set()).update(node.snapshots)
 
     def check_snapshot_deletion(self, node: Node, tag: str | None) -> None:
-        """A request without a tag deletes all snapshots."""
-        self.demand(tag and tag not in self.safety_snapshots.get(node.host, ()), "a needed snapshot is deleted")
+        """A request without a tag deletes all snapshots. A recovery needs its own until the cluster is whole again."""
+        members = self.members()
+        hosts = {member.host for member in members}
+        replicas = {host for keyspace in self.keyspaces.values() for tablet in keyspace.tablets.values() for host in tablet}
+        is_whole = replicas <= hosts and all(it.serves and it.stored_group == self.group and LEADER_KEY not in it.settings for it in members)
+
+        is_needed = tag in self.safety_snapshots.get(node.host, ()) and not is_whole
+        self.demand(tag and not is_needed, "a needed snapshot is deleted")
 
     def repair(self, node: Node, table: str | None, has_tablets: bool) -> None:
         if table and has_tablets:

@@ -169,7 +169,7 @@ def test_settings_of_the_cluster_without_login(user, program):
     node.cql("ALTER CLUSTER WITH auto_repair_threshold_in_seconds = 12345")
 
     user.cluster.access = []
-    assert user.run("snapshot", "save", str(user.cluster.folder / "rows"), "--table", "shop.rows").returncode == 0
+    assert user.run("snapshot", "save", str(user.cluster.folder / "rows")).returncode == 0
     [new] = found_anew(user, program, 1)
     result = user.run("snapshot", "load", str(user.cluster.folder / "rows"), "--yes")
 

@@ -32,7 +32,7 @@ def verify(user, application):
     assert "CREATE TABLE shop.rows" in next(user.cluster.folder.glob("*.schema-*.cql")).read_text()
     for node in filter(lambda it: it.runs(), user.cluster.nodes):
         assert node.rest("GET", "/storage_service/scylla_release_version").startswith(release(user))
-        assert len(list(node.folder.glob("data/data/shop/rows-*/snapshots/group0-*"))) == 1
+        assert not list(node.folder.glob("data/data/shop/rows-*/snapshots/group0-*"))
 
 
 @qualifies(Job.ROLL, "2026.1", further=Next.SERIES)
