@@ -26,21 +26,6 @@ pub struct EvictionSpec {
     pub allow_downtime: bool,
 }
 
-impl super::Group0UpgradeSpec {
-    /// Returns the needs of the clients with their defaults, and with the keyspaces that `spec.roll` names.
-    pub(crate) fn client_needs(&self) -> EvictionSpec {
-        let mut needs = self.eviction.clone().unwrap_or_default();
-        if needs.consistency.is_empty() {
-            needs.consistency = Consistency::USUAL.into();
-        }
-
-        needs
-            .ignore_keyspaces
-            .extend(self.roll.iter().flat_map(|roll| roll.ignore_keyspaces.clone()));
-        needs
-    }
-}
-
 /// A consistency level of CQL.
 #[derive(
     JsonSchema, Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord,

@@ -1,7 +1,7 @@
 //! `spec`: what the user asks for.
 
 use super::{
-    Group0UpgradeStatus,
+    Consistency, EvictionSpec, Group0UpgradeStatus,
     spec_parts::{
         Backup, ClusterRef, Deadlines, GuardOverride, Mode, Pacing, Recovery, RollSpec, Window,
     },
@@ -139,10 +139,25 @@ pub struct Group0UpgradeSpec {
     pub roll: Option<RollSpec>,
     /// For ScyllaDB clusters only: what each stop of a pod must keep working, in a drain or a rollout.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub eviction: Option<super::EvictionSpec>,
+    pub eviction: Option<EvictionSpec>,
     /// The operator rolls out each change of the image, the pod template or scylla.yaml. A new object needs no such field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rollout: Option<super::RolloutSpec>,
+}
+
+impl Group0UpgradeSpec {
+    /// Returns the needs of the clients with their defaults, and with the keyspaces that `spec.roll` names.
+    pub(crate) fn client_needs(&self) -> EvictionSpec {
+        let mut needs = self.eviction.clone().unwrap_or_default();
+        if needs.consistency.is_empty() {
+            needs.consistency = Consistency::USUAL.into();
+        }
+
+        needs
+            .ignore_keyspaces
+            .extend(self.roll.iter().flat_map(|roll| roll.ignore_keyspaces.clone()));
+        needs
+    }
 }
 
 impl Group0Upgrade {

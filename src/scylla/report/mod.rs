@@ -291,8 +291,9 @@ fn preparation(plan: &Plan, observed: &Observation) -> Preparation {
     });
 
     let lacks = unprepared(observed).into_iter();
-    let lacks: Vec<_> = lacks.chain(obstacles.map(|finding| finding.message.clone())).collect();
+    let mut lacks: Vec<_> = lacks.chain(obstacles.map(|finding| finding.message.clone())).collect();
     if !lacks.is_empty() {
+        lacks.extend(plan.report.status.limit_of_automatic.clone());
         return Preparation::NotPrepared(lacks.join(" "));
     }
 

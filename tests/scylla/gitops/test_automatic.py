@@ -51,8 +51,7 @@ def test_automatic_replacement(box):
 
 def test_automatic_waits_for_a_person_if_flux_would_undo_its_writes(box):
     world = with_volumes(box, FLUX)
-    found = world.until("the limit", lambda it: any(each["reason"] == "NeedsPerson" for each in it["conditions"]))
-    expect(str(found["status"]["conditions"]), "Flux")
+    world.until("the limit", lambda it: any(each["type"] == "RecoveryPossible" and "Flux" in each["message"] for each in it["conditions"]))
 
     world.destroy_kubernetes_node("db-1")
     expect(world.blocked_by("AwaitingApproval")["status"]["message"], "Flux")

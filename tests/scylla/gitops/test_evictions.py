@@ -5,7 +5,6 @@ from concurrent.futures import ThreadPoolExecutor
 
 from scylla.gitops.evicting import DRY_RUN, await_yes, expect_no, refusal, watched
 from scylla.gitops.relay import Relay
-from scylla.gitops.rolling import commit
 from scylla.gitops.world import World, expect
 
 PODS = ["db-0", "db-1", "db-2"]
@@ -203,7 +202,8 @@ def test_a_rollout_that_waits_for_long_lets_drains_pass(box):
     world = World(box, {"rollout": {"enabled": True, "watchSeconds": 0, "requireClients": True}, "pacing": {"bakeSeconds": 1}})
     world.servers.clients.switch(False)
     world.healthy()
-    commit(world, container={"env": [{"name": "A", "value": "1"}]})
+    world.git.container = {"env": [{"name": "A", "value": "1"}]}
+    world.git.sync()
     world.until("the wait for clients", lambda it: "unwatched@" in it.get("message", ""), 240)
     waiting = min({"db-0", "db-1", "db-2"} - set(world.kubelet.starts))
     expect_no(world, waiting, "before its turn", DRY_RUN)

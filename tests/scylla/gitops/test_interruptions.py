@@ -1,10 +1,12 @@
 """Interrupts the commands that release volumes at each of their steps. Only an approved plan may leave a PVC unprotected."""
 import os
 import pty
+import re
 import signal
 import subprocess
 import threading
 
+from scylla.gitops.git import KUBECTL
 from scylla.gitops.local_disks import WorldOnLocalDisks
 from scylla.gitops.recovering import lose_majority
 from scylla.gitops.test_decommission import finish_join, start_fourth_pod
@@ -42,6 +44,7 @@ def interrupt(world, number, step, has_reached, *arguments):
 
     box.say(f"{number.name} after {step}:\n{screen}")
     world.until("a current status", lambda status: status)
+    return screen
 
 
 def released(box, pods):
@@ -49,7 +52,7 @@ def released(box, pods):
 
 
 def test_interrupted_recover(box):
-    world = WorldOnLocalDisks(box, {"dryRun": True})
+    world = WorldOnLocalDisks(box, {"dryRun": True}, tool=KUBECTL)
     world.until("the volumes", lambda it: [len(member.get("volumes", [])) for member in it.get("members", [])] == [1, 1, 1])
     lose_majority(world)
     command = "recover", "--lost", "db-0,db-1"
@@ -57,11 +60,19 @@ def test_interrupted_recover(box):
     def is_declared(_=""):
         return box.call("GET", "group0upgrades/db")["spec"].get("recovery", {}).get("confirmDead")
 
-    for number in SIGNALS:
-        for step, has_reached in ("the declaration", is_declared), ("the question", lambda screen: QUESTION in screen):
-            interrupt(world, number, step, has_reached, *command)
+    def interrupt_twice(step, has_reached):
+        for number in SIGNALS:
+            screen = interrupt(world, number, step, has_reached, *command)
             assert not released(box, ["db-0", "db-1", "db-2"])
             assert number == signal.SIGKILL or not is_declared()
+        box.call("PATCH", "group0upgrades/db", {"spec": {"recovery": {"confirmDead": None}}})
+        return screen
+
+    interrupt_twice("the declaration", is_declared)
+    screen = interrupt_twice("the fence", lambda screen: "in another terminal" in screen)
+    for fence in re.findall(r"(?m)^    (kubectl .*?)\r?$", screen.partition("in another terminal")[2]):
+        world.shell(fence)
+    interrupt_twice("the question", lambda screen: QUESTION in screen)
 
     for number in SIGNALS:
         interrupt(world, number, "the approval", lambda screen: screen and "databaseRecovery" in world.object["status"]["journal"], *command, "--yes")

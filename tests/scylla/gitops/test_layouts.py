@@ -80,7 +80,8 @@ def try_new_release(world):
 
     world.plugin("approve", "--yes")
     complete(world)
-    assert world.servers.count_writes("snapshots") == 2 * (upgraded + 1)
+    assert world.servers.count_writes("snapshots") == 3 * (upgraded + 1)
+    assert not any(node.snapshots for node in world.database.nodes)
 
 
 def world_pod(world, release):

@@ -11,7 +11,7 @@ from support.fake_scylla import cluster_api
 DAY_SECONDS = 86400
 SHORT_GRACE = {
     "columns": [["keyspace_name", "text"], ["table_name", "text"], ["gc_grace_seconds", "int"], ["extensions", ["map", "text", "text"]]],
-    "rows": [["shop", "orders", 30, {"tombstone_gc": "\x01\0\0\0\x04\0\0\0mode\x07\0\0\0timeout"}]],
+    "rows": [["shop", "orders", 5, {"tombstone_gc": "\x01\0\0\0\x04\0\0\0mode\x07\0\0\0timeout"}]],
 }
 # The opcodes of CQL.
 ERROR, STARTUP, AUTHENTICATE, OPTIONS, SUPPORTED, AUTH_RESPONSE = 0, 1, 3, 5, 6, 15
@@ -24,7 +24,7 @@ def test_nothing_starts_a_node_whose_tombstones_have_expired(box, monkeypatch):
 
     table, state, endpoint = world.servers.table, Kubelet.state, cluster_api.endpoint
     cannot_start = {"waiting": {"reason": "CreateContainerConfigError", "message": "secret not found"}}
-    last_heard = {"update_time": time.time_ns() - 65 * 10**9}
+    last_heard = {"update_time": time.time_ns()}
     world.servers.table = lambda asked, name: SHORT_GRACE if name == "system_schema.tables" else table(asked, name)
     monkeypatch.setattr(Kubelet, "state", lambda self, pod, container: cannot_start if pod == "db-1" and not node.runs else state(self, pod, container))
     monkeypatch.setattr(cluster_api, "endpoint", lambda observer, member: endpoint(observer, member) | ({} if member.runs else last_heard))
@@ -37,7 +37,7 @@ def test_nothing_starts_a_node_whose_tombstones_have_expired(box, monkeypatch):
     expect_no(world, "db-1", "gc_grace_seconds", DRY_RUN)
 
     commit(world, container={"env": [{"name": "A", "value": "1"}]})
-    found = world.until("the refusal", lambda it: "gc_grace_seconds" in it.get("message", ""))
+    found = world.until("the refusal", lambda it: it.get("blockedBy") == "StopRefused" and "deleted rows" in it.get("message", ""))
     expect(found["status"]["message"], "db-1")
     assert not node.runs and not world.kubelet.starts
 

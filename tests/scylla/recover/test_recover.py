@@ -113,7 +113,7 @@ def test_after_an_unforeseen_loss_of_a_last_replica_the_repair_waits_for_the_loa
     assert code == 0
     assert outage.count("repair") and not early_repairs
     assert f"snapshot load --name {loaded.removesuffix('-loaded')} --table shop.a --hosts" in str(events)
-    assert f"clearsnapshot -t {loaded}`" in str(events[-1]) and "snapshot load" not in str(events[-1])
+    assert f"snapshot delete --name {loaded}`" in str(events[-1]) and "snapshot load" not in str(events[-1])
 
 
 def test_a_declared_host_that_answers_late_stops_the_recovery(outage):

@@ -45,7 +45,7 @@ def test_an_install_outlives_a_kill_and_runs_once(cluster):
     process.wait()
     for server in cluster.servers:
         (server.folder / "go").touch()
-    cluster.expect(0, "clearsnapshot", *line, install)
+    cluster.expect(0, "delete the snapshot", *line, install)
     assert cluster.restarts() == [1, 1, 2]
     assert [it.whole_log().count("POST /storage_service/snapshots") for it in cluster.servers] == [1, 1, 1]
 

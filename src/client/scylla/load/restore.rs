@@ -78,14 +78,16 @@ impl FolderLoad<'_> {
 
         if self.is_new_cluster && !self.manifest.roles.is_empty() {
             let roles = counted(self.manifest.roles.len(), "role");
-            lines.push(format!("create the saved {roles}, except those that exist already"));
+            lines.push(format!(
+                "create the saved roles that do not exist yet, which are {roles} at most"
+            ));
         }
         if !self.statements.is_empty() {
             let mut line =
                 format!("run {} of {SCHEMA}", counted(self.statements.len(), "statement"));
             let created = Vec::from_iter(self.new_tables().map(String::as_str));
             if !created.is_empty() {
-                line.extend([", which create the tables ", &created.join(", ")]);
+                line.extend([", which create these tables: ", &created.join(", ")]);
             }
             lines.push(line);
         }

@@ -48,6 +48,7 @@ impl KubernetesPlatform {
     ) -> Pods {
         let Self { client, reader, scylla, preconditions, lease, webhook, .. } = self;
 
+        preconditions.expire_on_change(upgrade, &cached.sets);
         preconditions.refresh_services(client, &reader.namespace).await;
         let own_addresses = cached.members.keys().flat_map(|name| {
             let pod = reader.pod(&name.name).ok().flatten();
@@ -59,7 +60,6 @@ impl KubernetesPlatform {
             scylla.observe(cached, upgrade, (client, &reader.namespace), own_addresses).await;
         let lacks_member = lacks_a_member(&nodes);
 
-        preconditions.expire_on_change(upgrade, &cached.sets);
         preconditions.add_remedies(client, reader, &mut cached.sets, lacks_member).await;
 
         // While every pod answers, none has to be identified by its Service, or isolated.

@@ -5,7 +5,8 @@
 use super::{
     effect,
     inspections::{self, INSPECT_EVERY},
-    packages, space,
+    packages,
+    space::{self, FREE_MIN},
 };
 use crate::{
     scylla::{
@@ -31,9 +32,6 @@ use crate::{
 };
 use std::collections::BTreeSet;
 use uuid::Uuid;
-
-/// A snapshot first flushes the memtables, which needs at least so many bytes.
-pub(super) const FREE_MIN: u64 = 256 << 20;
 
 /// Refuses a plan that would fail on one of these hosts.
 pub(crate) fn check(context: Context<'_>, job: &Job, hosts: &Batch) -> Result<(), Wait> {

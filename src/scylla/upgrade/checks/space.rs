@@ -1,7 +1,7 @@
 //! Checks that every pod has room for the snapshot of a new release, and chooses the earlier
 //! snapshots that it replaces. Machines have this check in [`preflight`](super::preflight).
 
-use super::{inspections::READ_AFTER, preflight::FREE_MIN};
+use super::inspections::READ_AFTER;
 use crate::{
     scylla::{
         findings::storage,
@@ -17,6 +17,9 @@ use crate::{
     },
 };
 use uuid::Uuid;
+
+/// A snapshot first flushes the memtables, which needs at least so many bytes.
+pub(super) const FREE_MIN: u64 = 256 << 20;
 
 /// Returns the tags of the snapshots that this object has taken before earlier releases. A rollback
 /// may still need them.

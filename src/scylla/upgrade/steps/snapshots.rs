@@ -4,8 +4,7 @@ use super::step::{Consent, Step};
 use crate::{
     crd::Phase,
     observation::NodeName,
-    plan::effects::Effect,
-    scylla::upgrade::{context::Context, reason::wait::Wait},
+    scylla::upgrade::{context::Context, reason::wait::Wait, wording::roll_plan::end_of_snapshot},
     stored::journal::{Action, MaintenanceTask, RunState},
     text::outline::Section,
 };
@@ -30,12 +29,6 @@ impl DeleteSnapshots<'_> {
     }
 }
 
-/// Says in a plan what becomes of the snapshot with this tag.
-pub(crate) fn promise(tag: &str) -> String {
-    let effect = Effect::DeleteSnapshot(tag.into());
-    format!("{effect} once every node runs the new release, and has passed all checks")
-}
-
 impl Step for DeleteSnapshots<'_> {
     fn name(&self) -> &'static str {
         "deleteSnapshots"
@@ -58,7 +51,9 @@ impl Step for DeleteSnapshots<'_> {
 
     fn describe(&self) -> Result<Vec<Section>, Wait> {
         let tags = self.context.run.expiring_snapshots.keys();
-        Ok(tags.map(|tag| Section::text(format!("At the end, {}.", promise(tag)))).collect())
+        Ok(tags
+            .map(|tag| Section::text(format!("At the end, {}.", end_of_snapshot(tag))))
+            .collect())
     }
 
     fn consent(&self) -> Consent {

@@ -1,7 +1,7 @@
 //! Describes a roll for a plan: its order, the work on each node, and what each stop keeps working.
 
 use crate::{
-    scylla::upgrade::steps::snapshots,
+    plan::effects::Effect,
     scylla::{
         cluster::{members::Member, view::View, voters::rack},
         release::Release,
@@ -208,7 +208,7 @@ fn before_stop(job: &Job, request: &Request) -> Vec<Entry> {
 
     if job.installs() {
         let tables = if request.snapshots_only_system { "the system" } else { "all" };
-        let end = snapshots::promise(&tag);
+        let end = end_of_snapshot(&tag);
         let text = format!(
             "Take the snapshot group0-{tag} of {tables} tables. It stays on the node's disk, so it \
              is not a backup. The run will {end}."
@@ -349,4 +349,10 @@ pub(crate) fn end_of_rollback(job: &Job, last: &[String]) -> Option<String> {
         "Rollback ends with the last restart, that of {}. After it, {loss}.",
         listed(last)
     ))
+}
+
+/// Says in a plan what becomes of the snapshot with this tag.
+pub(crate) fn end_of_snapshot(tag: &str) -> String {
+    let effect = Effect::DeleteSnapshot(tag.into());
+    format!("{effect} once every node runs the new release, and has passed all checks")
 }

@@ -91,8 +91,9 @@ class Administrator:
             self.user.say(self.user.shell_here(line, NODE=self.loss.survivors[0].address))
 
         ending = " ".join(text.partition("Left to do")[2].split())
+        for name in re.findall(r"`snapshot delete --name (\S+)`", ending) if clears else []:
+            deletion = self.user.run("snapshot", "delete", "--name", name, "--yes")
+            assert deletion.returncode == 0, deletion.stdout + deletion.stderr
         for node in self.loss.survivors if clears else []:
-            for line in re.findall(r"`(nodetool clearsnapshot[^`]*)`", ending):
-                self.user.shell(line, node)
             assert not [it for it in node.rest("GET", "/storage_service/snapshots") if it["key"].startswith("group0-before")]
         return ending

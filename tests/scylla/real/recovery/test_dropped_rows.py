@@ -71,7 +71,7 @@ def test_waiting_alter(user, program):
     healthy(user)
 
     # The same load after the repair brings the deleted rows back.
-    late = ["load", "--name", re.search(r"clearsnapshot -t (\S+-loaded)", ending)[1], "--table", "shop.rows", "--yes"]
+    late = ["load", "--name", re.search(r"snapshot delete --name (\S+-loaded)", ending)[1], "--table", "shop.rows", "--yes"]
     refused = user.run("snapshot", *late)
     assert refused.returncode == 2 and "has released tombstones" in one_line(refused.stderr), refused
     assert not read(survivor, "shop.rows").keys() & set(DELETED)

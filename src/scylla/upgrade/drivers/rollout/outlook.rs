@@ -3,7 +3,6 @@
 use super::drift::{Drift, ImageChange};
 use crate::{
     plan::effects::Effect,
-    scylla::upgrade::steps::snapshots,
     scylla::{
         coverage::Platform,
         release::warnings,
@@ -99,7 +98,7 @@ pub(crate) fn of_change(
         && let Some(oldest) = context.releases().min()
     {
         lines.push(format!("each pod gets {target}, after the snapshot group0-{}", job.tag()));
-        lines.push(snapshots::promise(&job.tag()));
+        lines.push(roll_plan::end_of_snapshot(&job.tag()));
         for tag in space::replaced_tags(context, job) {
             lines.push(format!("{} once the pod has its new one", Effect::DeleteSnapshot(tag)));
         }
