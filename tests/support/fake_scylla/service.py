@@ -42,6 +42,8 @@ class Service(NodeServer):
             self.node.snapshots = set(snapshots)
 
         super().__init__([self.node])
+        self.clients = Clients()
+        self.clients.switch(False)
         self.after_write = self.store
         self.on_request = log_password
 

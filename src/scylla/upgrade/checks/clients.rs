@@ -262,8 +262,13 @@ fn require_probe(context: Context<'_>) -> Result<(), Wait> {
 }
 
 /// Also fails while the metrics cannot be read, unless the user accepts a run that no client watches.
-pub(crate) fn require_metrics(context: Context<'_>) -> Result<(), Wait> {
+pub(crate) fn require_metrics(active: ActiveRoll<'_>) -> Result<(), Wait> {
+    let context = active.context;
+
+    // A command that continues a roll needs no second consent. Its plan names the gap.
+    let is_continued = context.input.request.command.is_some() && active.roll.is_touched();
     if are_wanted(context)
+        && !is_continued
         && !context.accepts(Risk::Unwatched)
         && let ClientPresence::Unreadable(error) = &context.run.clients
     {

@@ -54,7 +54,7 @@ fn before_change(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
     limits::check(active, batch)?;
     if !active.revives_node() {
         without_repair(active.context)?;
-        clients::require_metrics(active.context)?;
+        clients::require_metrics(active)?;
         bake_time::before_change(active, batch)?;
     }
 

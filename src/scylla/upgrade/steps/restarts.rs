@@ -135,7 +135,7 @@ impl<'a> Restarts<'a> {
         check_machines().map_err(|refusal| refusal.and(earlier::check(self.active())))?;
         earlier::check(self.active())?;
         if !self.revives_node() {
-            clients::require_metrics(context)?;
+            clients::require_metrics(self.active())?;
         }
 
         Ok(order)

@@ -57,7 +57,7 @@ fn one_approval_recovers_an_object_that_only_watches() {
 
     let plan = world.present_status().recovery.as_ref().unwrap().plan.concat();
     assert!(
-        plan.contains("although spec.dryRun is set") && plan.contains("loses the PVC"),
+        plan.contains("although spec.dryRun is set") && plan.contains("and the PVC data-db-0"),
         "{plan}"
     );
 

@@ -86,7 +86,7 @@ fn one_approval_leads_from_gossip_to_the_next_release() {
     assert!(world.requests == 0 && world.story.journal.is_null());
     // Each node has two turns.
     world.arm([(Trap::Reverted, true)]);
-    expect(&mut world, INSTALL, 0, "clearsnapshot");
+    expect(&mut world, INSTALL, 0, "delete the snapshot");
     assert!(
         world.story.stopped.len() == 6
             && world.cluster.hosts.iter().all(|it| it.machine.release == Some(Family::V2026_2))
@@ -101,6 +101,17 @@ fn a_series_that_is_newer_than_the_table_needs_a_consent() {
 
     expect(&mut world, line, 1, "from 2026.1.11 to 2027.1. First install a newer");
     expect(&mut world, &format!("{line} --accept newer-release"), 0, "2027.1");
+}
+
+#[test]
+fn a_run_without_metrics_needs_one_consent() {
+    let mut world = on_raft(3);
+    world.story.lacks_metrics = true;
+
+    expect(&mut world, ROLL, 1, "--accept unwatched");
+    assert_eq!(world.requests, 0);
+    expect(&mut world, &format!("{ROLL} --accept unwatched --stop-after 1"), 0, "");
+    expect(&mut world, "roll --resume --yes", 0, "is complete");
 }
 
 #[test]

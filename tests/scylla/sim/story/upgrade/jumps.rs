@@ -54,7 +54,7 @@ fn tablets_on_2025_1_need_the_release_and_the_consent() {
 
     let (code, events) = world.run(&format!("{line} --yes {JUMP} --accept undocumented"));
     assert_eq!((code, &world.cluster.harm[..]), (Some(0), &[][..]), "{events}");
-    for words in ["does NOT document", "replacement must run 2026.1", "clearsnapshot"] {
+    for words in ["does NOT document", "replacement must run 2026.1", "delete the snapshot"] {
         assert!(events.contains(words), "{words}");
     }
     assert_all_run(&world, Family::V2026_1);

@@ -53,13 +53,17 @@ impl simulation::World for World<Upgrade> {
             self.survivors().any(|it| it.group().is_none() && it.machine.error.is_some());
         self.arm([(Trap::Stranded, must_restart_first)]);
         let server = |of, host: &Host| {
-            let traffic = self.story.errors.map(|errors| {
-                let errors = if host.machine.loaded.contains_key(SETTING) { errors } else { 2 };
-                traffic(5_000, 100, [("invalid", errors)])
-            });
+            let traffic = match self.story.errors {
+                _ if self.story.lacks_metrics => Err("no metrics".to_owned()),
+                Some(errors) => {
+                    let errors = if host.machine.loaded.contains_key(SETTING) { errors } else { 2 };
+                    Ok(traffic(5_000, 100, [("invalid", errors)]))
+                }
+                None => Ok(traffic(5_000, 0, [])),
+            };
             Server {
                 wants_replacement: self.lost.contains(&host.id),
-                traffic: Some(traffic.ok_or_else(|| "no metrics".to_owned())),
+                traffic: Some(traffic),
                 ..Server::new(Some(HostId(host.id)), self.shown(of))
             }
         };

@@ -98,6 +98,9 @@ pub struct Upgrade {
     broken: Option<usize>,
     /// The percentage of requests that fail on a node with the change. `None` without clients.
     errors: Option<u64>,
+    /// Whether the port of the metrics is closed on servers.
+    #[serde(default)]
+    lacks_metrics: bool,
     /// Whether the new release crashes after some seconds.
     is_unstable: bool,
     /// How many runs may still fail, because of something that has happened.

@@ -125,10 +125,10 @@ fn the_way_back_ends_with_the_last_node() {
     (world.story.journal, world.story.record) = Default::default();
     expect(&mut world, UNDO, 1, "Add --install");
     expect(&mut world, &format!("{UNDO} --install apt"), 0, "Roll 5 nodes back");
-    for (broken, code) in [(None, 0), (Some(0), 2)] {
+    for (broken, code, words) in [(None, 0, "delete the snapshot"), (Some(0), 2, "clearsnapshot")] {
         let mut world = paused();
         world.story.broken = broken;
-        expect(&mut world, INSTALL, code, "clearsnapshot");
+        expect(&mut world, INSTALL, code, words);
         expect(&mut world, UNDO, 1, "too late");
     }
 }

@@ -329,7 +329,7 @@ impl World<Team> {
 
     /// The manual gives the volume to a new claim, with a restart for which it asks `ok-to-stop`.
     fn rebind_volume(&mut self, of: usize) -> bool {
-        if !self.all_serve() {
+        if !(0..FOUNDERS).all(|other| other == of || self.serves(other)) {
             return false;
         }
 
