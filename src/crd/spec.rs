@@ -47,14 +47,10 @@ const FITS_DIALECT: &str = "has(self.status) || self.spec.clusterRef.dialect == 
     doc = "Upgrades one cluster from gossip to Raft (group 0), monitors that group, recovers it, \
            and rolls out releases and settings. The dialect Group0 upgrades the schema. The \
            dialect ScyllaDB upgrades schema and topology.",
+    printcolumn(name = "HEALTH", type_ = "string", json_path = ".status.verdict"),
+    printcolumn(name = "ACTIVITY", type_ = "string", json_path = ".status.activity"),
     printcolumn(name = "PHASE", type_ = "string", json_path = ".status.phase"),
     printcolumn(name = "PROGRESS", type_ = "string", json_path = ".status.progress"),
-    printcolumn(
-        name = "QUORUM",
-        type_ = "string",
-        json_path = ".status.conditions[?(@.type==\"QuorumHealthy\")].status"
-    ),
-    printcolumn(name = "BLOCKED-BY", type_ = "string", json_path = ".status.blockedBy"),
     printcolumn(
         name = "STALLED",
         type_ = "string",
@@ -62,6 +58,13 @@ const FITS_DIALECT: &str = "has(self.status) || self.spec.clusterRef.dialect == 
     ),
     printcolumn(name = "AGE", type_ = "date", json_path = ".metadata.creationTimestamp"),
     printcolumn(name = "RELEASE", type_ = "string", json_path = ".status.release"),
+    printcolumn(
+        name = "QUORUM",
+        type_ = "string",
+        json_path = ".status.conditions[?(@.type==\"QuorumHealthy\")].status",
+        priority = 1
+    ),
+    printcolumn(name = "BLOCKED-BY", type_ = "string", json_path = ".status.blockedBy", priority = 1),
     printcolumn(name = "STEP", type_ = "string", json_path = ".status.step", priority = 1),
     printcolumn(name = "LEADER", type_ = "string", json_path = ".status.leader", priority = 1),
     printcolumn(name = "ETA", type_ = "string", json_path = ".status.eta", priority = 1),
@@ -73,9 +76,9 @@ const FITS_DIALECT: &str = "has(self.status) || self.spec.clusterRef.dialect == 
         priority = 1
     ),
     printcolumn(
-        name = "HEALTH",
+        name = "TO-DO",
         type_ = "string",
-        json_path = ".status.health.status",
+        json_path = ".status.nextSteps[0].text",
         priority = 1
     )
 )]

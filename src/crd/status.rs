@@ -24,6 +24,18 @@ use serde_with_macros::skip_serializing_none;
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct Group0UpgradeStatus {
+    /// Healthy; Degraded if a node does not serve; NoQuorum if group 0 has no majority; Unhealthy
+    /// for any other problem; or Unknown if facts are missing.
+    #[schemars(length(max = 16))]
+    pub verdict: Option<String>,
+    /// What is happening, as one word: Idle, Watching, Checking, UpgradingToRaft, RollingOut,
+    /// Recovering, or the reason of a wait.
+    #[schemars(length(max = 64))]
+    pub activity: Option<String>,
+    /// What a person should do, the most important step first.
+    #[schemars(length(max = 4))]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub next_steps: Vec<super::NextStep>,
     /// The phase of the upgrade.
     #[serde(default)]
     pub phase: Phase,
@@ -243,7 +255,7 @@ pub struct Group0UpgradeStatus {
     /// failure until all nodes are back, or until a recovery has ended and status.history has its figures.
     pub schema_outage: Option<super::SchemaOutage>,
     /// The operator's memory. Do not rely on its fields: they change from release to release.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::packed_journal::read")]
     #[schemars(schema_with = "opaque")]
     pub journal: Option<Box<Journal>>,
 }

@@ -151,6 +151,14 @@ pub fn overridable() -> Vec<String> {
     of_a_roll.chain([DONOR_BEHIND.into()]).collect()
 }
 
+/// Returns the guard that refuses for this reason, if there is one.
+pub fn refusing(reason: &str) -> Option<String> {
+    if reason == DONOR_BEHIND {
+        return Some(reason.into());
+    }
+    Guard::refusing_with(reason).map(Guard::name)
+}
+
 /// The result of a guard.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GuardResult {

@@ -5,7 +5,7 @@ use super::{gate, input::PlanInput, node::NodeView, restart};
 use crate::{
     crd::Phase,
     observation::{NodeName, Pod, PodState, UpgradeState},
-    plan::{Plan, blocker::Blocker, report::child_run_id, timing::after},
+    plan::{Plan, blocker::Blocker, remedy::Remedy, report::child_run_id, timing::after},
     stored::journal::{Ended, Journal, Work},
 };
 use std::time::Duration;
@@ -164,6 +164,9 @@ fn replace_failed_pod(input: &PlanInput<'_>) -> Option<Plan> {
 }
 
 fn halt(input: &PlanInput<'_>) -> Option<Blocker> {
+    const WAY: &str = "Revert the change, as with `helm rollback`, or correct it. The operator then \
+                       replaces this pod first";
+
     let is_bad = |(name, view): &(&NodeName, &NodeView)| {
         has_new_template(input, name, view) && input.needs_restart(name, view)
     };
@@ -178,10 +181,8 @@ fn halt(input: &PlanInput<'_>) -> Option<Blocker> {
     Some(Blocker::RolloutHalted {
         pod: name.name.clone(),
         why,
-        way:
-            "Revert the change, as with `helm rollback`, or correct it. The operator then replaces \
-              this pod first"
-                .into(),
+        way: WAY.into(),
+        remedy: Remedy::revert("revert the change, as with `helm rollback`, or correct it").into(),
     })
 }
 

@@ -4,6 +4,7 @@ use super::{Census, RUNBOOK};
 use crate::{
     crd::{Dialect, MemberStatus, PROTECTION_OVERRIDDEN},
     observation::{HostId, NodeFacts, NodeName},
+    plan::remedy::{Evidence, Remedy},
     text::{listed, manual},
 };
 use serde_json::json;
@@ -44,15 +45,77 @@ impl<N: NodeFacts> Census<'_, N> {
         Some(first)
     }
 
+    /// Returns what shows that this silent member is lost, if anything does.
+    pub fn evidence(&self, host: HostId) -> Option<Evidence> {
+        let member = self.members.get(&host).filter(|member| !member.answers)?;
+        let has_lost_volume =
+            self.fault(host, member).is_some_and(|fault| fault.reason == EMPTY_VOLUME);
+
+        if self.places.orphaned.contains(&host) {
+            Some(Evidence::LostKubernetesNode)
+        } else {
+            has_lost_volume.then_some(Evidence::LostVolume)
+        }
+    }
+
+    /// Returns the remedy for a member without a pod, or for a pod without a member.
+    pub fn remedy(&self, lacks_quorum: bool) -> Option<Remedy> {
+        if self.homeless(lacks_quorum).is_some_and(|fault| fault.reason == WITHOUT_POD) {
+            return Some(Remedy::change(
+                "a member that is down has no pod. If you have lowered replicas, raise it again, \
+                 and decommission that node first",
+            ));
+        }
+
+        let (former, pod) = self.former_member_with_pod()?;
+        let set = self.observed.sets.get(pod.rack)?.known()?;
+        if self.is_last(pod) {
+            let replicas = set.replicas.checked_sub(1)?;
+            let text = format!(
+                "the node of {pod} has left the cluster, so lower replicas to {replicas}. If Helm \
+                 or Git sets that value, change it there instead"
+            );
+            let arguments = format!("statefulset/{} --replicas={replicas}", set.name);
+            return Some(Remedy::change(text).kubectl("scale", arguments));
+        }
+
+        let pvcs: Vec<_> = former.volumes.iter().map(|it| format!("pvc/{} ", it.pvc)).collect();
+        let text = format!(
+            "the node of {pod} has left the cluster, and cannot return. Save what you need of its \
+             data, and then start a new node in that pod"
+        );
+        Some(Remedy::irreversible(text).kubectl("delete", format!("{}pod/{pod}", pvcs.concat())))
+    }
+
+    /// Returns the former member in the last pod of a StatefulSet, if all members answer.
+    pub fn departed(&self) -> Option<(HostId, &NodeName)> {
+        let (former, pod) = self.former_member_with_pod()?;
+        let is_whole = self.members.values().all(|member| member.answers);
+
+        (is_whole && self.is_last(pod)).then_some((HostId(former.host_id.parse().ok()?), pod))
+    }
+
+    fn is_last(&self, pod: &NodeName) -> bool {
+        let mut pods = self.observed.nodes.keys();
+        pods.all(|other| other.rack != pod.rack || other.ordinal <= pod.ordinal)
+    }
+
+    /// The last pod comes first, because a scale-down begins with it.
+    fn former_member_with_pod(&self) -> Option<(MemberStatus, &NodeName)> {
+        let with_pod = |former: MemberStatus| {
+            let (pod, _) = self.places.volumes.iter().find(|(pod, volumes)| {
+                former.pod_name.as_ref() == Some(&pod.name) && **volumes == former.volumes
+            })?;
+            Some((former, pod))
+        };
+
+        let formers = self.former_members().filter(|former| !former.volumes.is_empty());
+        formers.filter_map(with_pod).max_by_key(|(_, pod)| pod.ordinal)
+    }
+
     /// Returns the first pod that has the data of a former member, with which no node can start.
     pub fn leftover(&self) -> Option<MemberFinding> {
-        let has_pod = |former: &MemberStatus| {
-            self.places.volumes.iter().any(|(pod, volumes)| {
-                former.pod_name.as_ref() == Some(&pod.name) && *volumes == former.volumes
-            })
-        };
-        let former =
-            self.former_members().filter(|former| !former.volumes.is_empty()).find(has_pod)?;
+        let (former, _) = self.former_member_with_pod()?;
 
         let pvcs: Vec<_> = former.volumes.iter().map(|volume| volume.pvc.as_str()).collect();
         let message = format!(

@@ -64,10 +64,38 @@ impl Diagnostics {
         self.0.first().filter(|line| line.is_fault())
     }
 
+    /// Whether the server of the node, or the Kubernetes node that its pod needs, may be gone.
+    pub(crate) fn may_lack_server(&self) -> bool {
+        let sources = [KUBERNETES_NODE, "scheduler", "ssh"];
+        self.0.iter().any(|line| sources.contains(&line.source.as_str()))
+    }
+
     /// Returns the worst line, unless all are plain facts.
     pub(crate) fn worst(&self) -> Option<&Diagnostic> {
         self.0.first().filter(|line| line.level != Level::Info)
     }
+}
+
+/// The source of the lines about the Kubernetes node of a pod.
+pub(crate) const KUBERNETES_NODE: &str = "Kubernetes node";
+
+pub(crate) fn is_of_kubernetes_node(line: &Diagnostic) -> bool {
+    line.source == KUBERNETES_NODE
+}
+
+pub(crate) fn is_of_log(line: &Diagnostic) -> bool {
+    line.source == "log"
+}
+
+/// The kubelet reports that for each start, until the server is ready.
+pub(crate) fn is_failed_probe(line: &Diagnostic) -> bool {
+    !is_of_log(line) && line.message.contains("probe")
+}
+
+/// Whether this line of a log shows a start without data at the address of a member. ScyllaDB 5.4 to
+/// 2026.4 refuses that start with these words.
+pub(crate) fn shows_empty_disk(line: &str) -> bool {
+    line.contains("already exists, cancelling join")
 }
 
 /// Quotes the errors of a log, or else its last warning and its last lines.

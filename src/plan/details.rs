@@ -1,6 +1,10 @@
 //! The details of a plan: the needs of the next observation, and what
 //! a terminal and a status show beside the reasons.
 
+use super::{
+    blocker::Blocker,
+    remedy::{Evidence, Remedy},
+};
 use crate::{
     crd::Protection,
     observation::NodeName,
@@ -33,6 +37,12 @@ pub(crate) enum Brief {
 pub(crate) struct ForStatus {
     /// Further sentences for `status.message`, after the first reason.
     pub remark: Option<String>,
+    /// The remedies of the reasons whose code is too general to have one.
+    pub remedies: Vec<(Blocker, Remedy)>,
+    /// The remedies of the findings that matter now.
+    pub finding_remedies: Vec<Remedy>,
+    /// The members whose loss the database itself shows.
+    pub losses: BTreeMap<Uuid, Evidence>,
     /// The lines of `status.protection`.
     pub protection: Vec<Protection>,
     pub pods: BTreeMap<NodeName, RolloutPod>,

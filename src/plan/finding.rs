@@ -97,6 +97,7 @@ codes! {
         NonVoters,
         NoRestApi,
         NodeLeaving,
+        NodeLeft,
         CqlClosed,
         DiskFull,
         OperationSlow,

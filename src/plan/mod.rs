@@ -12,6 +12,7 @@ pub(crate) mod progress;
 pub mod quorum;
 pub(crate) mod racks;
 pub(crate) mod record;
+pub mod remedy;
 pub(crate) mod report;
 pub mod step_failure;
 pub(crate) mod timing;
@@ -20,11 +21,14 @@ pub(crate) mod writers;
 
 use crate::{
     crd::{DueCommand, HealthStatus, Phase},
+    observation::NodeName,
     stored::journal::{Action, Journal, StallClass, Step},
     text::outline::Section,
 };
+use approval::Approval;
 use blocker::Blocker;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use remedy::Remedy;
 
 use details::{ForStatus, ForTerminal, Needs};
 
@@ -214,6 +218,60 @@ impl Plan {
         };
         let of_stall = || Some(self.report.stall.as_ref()?.class.to_string());
         of_blocker.or_else(of_step).or_else(of_stall).map(|page| node_runbook(&page))
+    }
+
+    /// Returns the remedy of the first reason, and those of the further ones that need a person.
+    pub(crate) fn remedies(&self) -> Vec<Remedy> {
+        let chosen = &self.report.status.remedies;
+        let blockers = self.report.blockers.iter().enumerate();
+
+        let relevant = blockers.filter(|(place, blocker)| *place == 0 || blocker.needs_human());
+        let remedy = |(_, blocker): (usize, &Blocker)| {
+            let own = chosen.iter().find(|(reason, _)| reason == blocker);
+            own.map(|(_, remedy)| remedy.clone()).or_else(|| blocker.remedy())
+        };
+        relevant.filter_map(remedy).collect()
+    }
+
+    /// Whether a recovery or a removal of lost nodes is planned, refused or under way.
+    pub(crate) fn handles_loss(&self) -> bool {
+        let is_of_loss = |blocker: &Blocker| {
+            matches!(
+                blocker,
+                Blocker::AwaitingApproval {
+                    of: Approval::DatabaseRecovery { .. }
+                        | Approval::Plan { .. }
+                        | Approval::Removal { .. }
+                } | Blocker::RecoveryByHand { .. }
+                    | Blocker::RecoveryRefused { .. }
+            )
+        };
+        self.report.phase == Phase::Recovering || self.report.blockers.iter().any(is_of_loss)
+    }
+
+    /// Replaces the reasons that only stand for this pod, whose node has left the cluster. The
+    /// person was told to lower `replicas` next, so that wait is no stall.
+    pub(crate) fn await_scale_down(&mut self, pod: &NodeName) {
+        let is_about_pod = |blocker: &Blocker| {
+            blocker.node() == Some(pod)
+                || blocker.finding().is_some_and(|(_, nodes)| nodes == [pod.name.clone()])
+                || matches!(blocker, Blocker::RollWaits { .. } | Blocker::DryRun)
+        };
+        if !self.actions.is_empty() || !self.report.blockers.iter().all(is_about_pod) {
+            return;
+        }
+
+        self.report.blockers.retain(|blocker| *blocker == Blocker::DryRun);
+        self.report.blockers.insert(0, Blocker::ScaleDownDue { node: pod.clone() });
+        (self.report.stall, self.report.deadline) = (None, None);
+        if self.report.phase == Phase::Stalled {
+            let is_complete = self.journal.completed_at.is_some();
+            self.report.phase = if is_complete { Phase::Complete } else { Phase::Pending };
+        }
+    }
+
+    pub(crate) fn awaits_scale_down(&self) -> bool {
+        matches!(self.report.blockers.first(), Some(Blocker::ScaleDownDue { .. }))
     }
 
     /// Describes what the plan waits for: its first blocker, or else the action that it repeats.

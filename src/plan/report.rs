@@ -1,6 +1,7 @@
 //! The description of a cluster for people. Each database fills it from its own facts. The status is
 //! rendered from it and from the plan, and conditions, metrics and the plugin from the status.
 
+use super::remedy::Remedy;
 use crate::{
     crd::{DueCommand, NodeRaft, Run},
     observation::{HostId, NodeName, NodeView, Observation, Pod, PodState},
@@ -41,6 +42,8 @@ pub struct ClusterReport {
     pub(crate) recovery: Option<RecoveryReport>,
     /// Whether a recovery would be possible. `None` if it needs no preparation.
     pub(crate) preparation: Option<Preparation>,
+    /// The remedies that the database knows beside those of the reasons.
+    pub(crate) remedies: Vec<Remedy>,
 }
 
 /// The state of one node.

@@ -142,6 +142,9 @@ pub fn decide(
         plan.journal = plan.journal.next(run_id.into(), now);
     }
 
+    if let Some(pod) = status::departed_pod(&plan, observed, now) {
+        plan.await_scale_down(&pod);
+    }
     plan.report.status.approved = effects::approved(&object.spec.recovery, &plan.journal);
 
     let frozen = plan.journal.recovery.as_ref().map(|recovery| recovery.plan.clone());

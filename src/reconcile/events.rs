@@ -9,7 +9,7 @@ use crate::{
         Plan,
         act::Event,
         approval::Approval,
-        blocker::Blocker,
+        blocker::{Blocker, BlockerKind},
         finding::{Code, Severity},
     },
 };
@@ -57,7 +57,8 @@ pub(super) fn of_members(before: &Group0UpgradeStatus, now: &Group0UpgradeStatus
     let mut events = Vec::new();
     for reason in faults::REASONS.into_iter().chain([SECRET_UNUSABLE]) {
         if let (None, Some(message)) = (message(before, reason), message(now, reason)) {
-            events.push(Event { reason, pod: None, message, is_warning: true });
+            let is_warning = BlockerKind::of(&now.blocked_by) != Some(BlockerKind::ScaleDownDue);
+            events.push(Event { reason, pod: None, message, is_warning });
         }
     }
 

@@ -112,6 +112,7 @@ fn decide(input: &PlanInput<'_>) -> Draft {
     draft.report.status.protection = report::protection(input, &cluster_facts, &health.findings);
     draft.report.status.pods = report::pods(input);
     draft.report.health = Some(health.status());
+    report::remedies::add(&health.findings, &mut draft.report);
 
     // No work is left, but nobody must take that for a cluster that works.
     if draft.report.phase == Phase::Complete

@@ -9,13 +9,14 @@ use super::{
 use crate::{
     client::route::Route,
     error::Error,
-    observation::{HostId, NodeName},
+    observation::{Diagnostics, HostId, NodeName, diagnostics::DIAGNOSED_MAX},
     plan::details::Needs,
     scylla::inventory::Servers,
     stored::journal::{Action, Failure},
 };
+use futures::future::join_all;
 use k8s_openapi::jiff::Timestamp;
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 use tokio::time::timeout;
 
 /// Why a run cannot continue.
@@ -56,6 +57,11 @@ pub(crate) trait ServerPlatform {
     /// Returns once why the user's `--replace` has failed. The journal counts it as begun all the same.
     fn take_hook_failure(&mut self) -> Option<String> {
         None
+    }
+
+    /// Returns the diagnostics of the nodes that do not answer, except the lost ones.
+    async fn diagnose_silent_nodes(&mut self) -> BTreeMap<String, Diagnostics> {
+        BTreeMap::new()
     }
 
     /// Returns ScyllaDB's own error, if it has started and ended on this server since then.
@@ -179,6 +185,21 @@ impl ServerPlatform for LiveServers {
 
     fn take_hook_failure(&mut self) -> Option<String> {
         self.executor.hook_failure.take()
+    }
+
+    async fn diagnose_silent_nodes(&mut self) -> BTreeMap<String, Diagnostics> {
+        let servers = self.observe().await;
+        let lost = self.journal.lost_hosts();
+        let silent = servers.all.iter().filter(|(_, server)| {
+            server.answer.known().is_none()
+                && server.host.is_none_or(|host| !lost.contains(&host.0))
+        });
+
+        let diagnose = async |(node, _): (&NodeName, _)| {
+            let route = self.reader.route(node).ok()?;
+            Some((node.name.clone(), self.connections.host(&route).diagnose().await?))
+        };
+        join_all(silent.take(DIAGNOSED_MAX).map(diagnose)).await.into_iter().flatten().collect()
     }
 
     async fn last_error(&self, node: &str, since: Timestamp) -> Option<String> {

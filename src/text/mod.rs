@@ -127,6 +127,12 @@ pub(crate) fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
+/// Returns the text as the start of a sentence.
+pub(crate) fn capitalized(text: &str) -> String {
+    let mut letters = text.chars();
+    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
+}
+
 /// Returns " Did you mean NAME?" with the known name that is most similar to `text`, or an empty
 /// string if no name is similar. The leading space lets the caller append it to a sentence.
 pub fn meant(text: &str, known: impl IntoIterator<Item = String>) -> String {

@@ -236,7 +236,7 @@ impl<B: Backend> Session<B> {
         known: Option<&[(String, CqlType)]>,
     ) -> Result<Response, ErrorBody> {
         let page = page(parameters)?;
-        let is_select = if let Statement::Select(select) = &mut request.statement {
+        if let Statement::Select(select) = &mut request.statement {
             if let Some((_, level)) =
                 FOR_WRITES.iter().find(|(level, _)| *level == parameters.consistency)
             {
@@ -244,11 +244,8 @@ impl<B: Backend> Session<B> {
                     "{level} ConsistencyLevel is only supported for writes"
                 )));
             }
-            select.page = page.clone();
-            true
-        } else {
-            false
-        };
+            select.page = page;
+        }
         let write: Option<String> = matches!(request.statement, Statement::Modify(_))
             .then(|| request.text.chars().take(LOGGED_CHARS_MAX).collect());
         let reply = match self.own_table(&request) {
@@ -266,14 +263,11 @@ impl<B: Backend> Session<B> {
                     Some(keyspace.clone());
                 Ok(Response::SetKeyspace(keyspace))
             }
-            ClientReply::Rows(mut set) => {
+            ClientReply::Rows(set) => {
                 let user_types =
                     prepared::user_types(&self.server.backend, &set.keyspace, &set.columns).await;
                 let skip_metadata =
                     parameters.skip_metadata && known == Some(set.columns.as_slice());
-                if !is_select {
-                    page.skip(&mut set);
-                }
                 let paging_state = set.next.as_ref().map(Position::encode);
                 Ok(Response::Rows(RowsBody { set, paging_state, skip_metadata, user_types }))
             }

@@ -293,6 +293,7 @@ impl Namespace {
         routes.extend(pods.iter().map(|pod| (pod.pod.clone(), self.route(&pod.pod))));
         let traces = self.traces(&nodes, &network, running).await;
         name_hosts(&mut nodes, &mut remote, &mut routes, &traces);
+        name_former_hosts(&mut nodes, &traces);
 
         let mut obstacles = obstacles(&pods, &nodes, &facts, &kubectl);
         obstacles.extend(refusal::replaced(remedies));
@@ -335,7 +336,9 @@ impl Namespace {
 
         // Without the permission to read these objects, the addresses are left.
         let objects = rollouts::list(&self.client, &self.name).await.unwrap_or_default();
-        let members = objects.iter().flat_map(|it| &it.status).flat_map(|it| &it.members);
+        let statuses = objects.iter().flat_map(|object| &object.status);
+        let members =
+            statuses.flat_map(|status| status.members.iter().chain(&status.former_members));
         for (name, traces) in &mut all {
             let in_pod: Vec<_> =
                 members.clone().filter(|member| member.pod_name.as_ref() == Some(name)).collect();
@@ -482,6 +485,17 @@ fn name_hosts(
                 *pod = Node { name: name.clone(), ..member };
             }
         }
+    }
+}
+
+/// Gives each silent pod that is left the host that has run in it, if that host has left the cluster.
+fn name_former_hosts(nodes: &mut [Node], traces: &BTreeMap<String, Traces>) {
+    let answers = nodes.iter().flat_map(|node| &node.answer);
+    let removed: BTreeSet<_> = answers.flat_map(|facts| facts.removed.iter().copied()).collect();
+
+    for node in nodes.iter_mut().filter(|node| node.host_id.is_none()) {
+        let noted = traces.get(&node.name).and_then(|traces| traces.noted);
+        node.host_id = noted.map(|host| host.0).filter(|host| removed.contains(host));
     }
 }
 

@@ -5,6 +5,7 @@
 
 pub(super) mod abandon;
 pub(super) mod console;
+mod diagnoses;
 pub(super) mod end;
 pub(super) mod inherited;
 pub(super) mod roll;
@@ -24,6 +25,7 @@ use crate::{
     text::outline::Entry,
 };
 use console::Console;
+use diagnoses::Diagnoses;
 use end::STOPPED;
 use std::time::Duration;
 
@@ -86,6 +88,7 @@ async fn repeat<P: Procedure>(
     mut warnings: Warnings,
 ) -> Result<End, Error> {
     let mut locked_out_code = P::LOCKED_OUT;
+    let mut diagnoses = Diagnoses::default();
 
     if let Err(error) = Box::pin(platform.lock()).await {
         return give_up(error, console, locked_out_code);
@@ -113,6 +116,8 @@ async fn repeat<P: Procedure>(
         for line in warnings.unseen(platform.failing_routes().into_iter()) {
             console.events.say(line);
         }
+
+        Box::pin(diagnoses.show(&console.events, &plan, platform)).await;
 
         let until_next = plan.reconcile_at.duration_since(platform.now());
         let pause = Duration::try_from(until_next).unwrap_or(Duration::ZERO);

@@ -173,9 +173,6 @@ pub struct RecoverArguments {
     /// Remove the lost nodes, and keep their PVCs. This works before 2025.2, and while the topology is on gossip.
     #[arg(long)]
     pub(super) shrink: bool,
-    /// Replace the lost nodes, which is the default. Scripts for release 0.5 pass it.
-    #[arg(long, hide = true, conflicts_with = "shrink")]
-    pub(super) add_nodes: bool,
     /// Only show the plan, or what forbids it. This stores nothing, and needs no operator.
     #[arg(long)]
     pub(super) dry_run: bool,

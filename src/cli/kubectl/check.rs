@@ -3,10 +3,10 @@
 //! does the same as `group0-operator check`.
 
 use super::{
-    advice,
     args::Target,
     change::{self, command},
     place::Cluster,
+    view,
 };
 use crate::{
     cli::{
@@ -17,10 +17,10 @@ use crate::{
     client::scylla::ask::Access,
     crd::{Group0Upgrade, Phase, ScyllaAccess},
     error::Error,
+    group0_node::guard,
     kubernetes::api::{credentials::Stored, node_credentials},
     reconcile::database::profile,
 };
-use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use std::{fmt::Write as _, time::Duration};
 
@@ -31,7 +31,7 @@ const ANSWER_MAX: Duration = Duration::from_secs(5);
 pub async fn run(cluster: &Cluster, target: &Target) -> Result<u8, Error> {
     match object(cluster, target).await? {
         Some(object) if profile(object.spec.cluster_ref.dialect).has_guards => {
-            let (code, text) = of_guards(&object, Timestamp::now(), text_width());
+            let (code, text) = of_guards(&object, text_width());
             terminal::write(&text);
             if let Some(doubt) = super::presence::doubt(cluster, &object).await {
                 eprintln!("warning: {doubt}");
@@ -103,9 +103,9 @@ pub(super) fn plain_access() -> Access {
 }
 
 /// Returns the exit code, and the result of each guard as far as the operator has published it.
-pub fn of_guards(object: &Group0Upgrade, now: Timestamp, width: usize) -> (u8, String) {
+pub fn of_guards(object: &Group0Upgrade, width: usize) -> (u8, String) {
     let status = object.status.clone().unwrap_or_default();
-    let is_refused = change::refusing(&status.blocked_by).is_some();
+    let is_refused = guard::refusing(&status.blocked_by).is_some();
     let has_passed = status.preflight_passed_at.is_some() || status.point_of_no_return_at.is_some();
     let (code, verdict) = match status.phase {
         _ if status.observed_generation < 1 => {
@@ -131,7 +131,7 @@ pub fn of_guards(object: &Group0Upgrade, now: Timestamp, width: usize) -> (u8, S
         text += "\n";
         text.extend(status.plan.iter().map(|line| wrapped(line, "- ", "  ", width)));
     }
-    for advice in advice::of(object, now).into_iter().filter(|_| code > 0) {
+    for advice in view::advice(object).into_iter().filter(|_| code > 0) {
         let command = advice.command.map_or_else(String::new, |command| format!(":\n  {command}"));
         let _ = writeln!(text, "\nto do: {}{command}", advice.text);
     }

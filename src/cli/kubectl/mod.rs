@@ -1,11 +1,10 @@
 //! `kubectl group0`, the plugin for monitoring and controlling upgrades. kubectl finds the program
 //! by the name `kubectl-group0`. The plugin can also be run as `group0-operator kubectl`.
 //!
-//! Four modules do no I/O. [`change`] checks a command and computes its change to `spec`. [`view`]
-//! summarizes an upgrade, [`advice`] suggests next steps, and [`screen`] formats both as text. The
+//! Three modules do no I/O. [`change`] checks a command and computes its change to `spec`. [`view`]
+//! summarizes an upgrade, and [`screen`] formats both as text. The
 //! other modules talk to the API server ([`place`]) and run the commands.
 
-pub mod advice;
 pub mod args;
 pub mod change;
 pub mod check;
@@ -163,7 +162,7 @@ pub fn explain(ExplainArguments { topic, dialect }: &ExplainArguments) -> Result
 
 async fn plan(cluster: &Cluster, target: &Target) -> Result<u8, Error> {
     let object = cluster.find(target).await?;
-    terminal::write(&screen::plan(&object, Timestamp::now(), Layout::of_stdout()));
+    terminal::write(&screen::plan(&object, Layout::of_stdout()));
     Ok(0)
 }
 

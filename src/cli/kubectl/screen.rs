@@ -3,15 +3,14 @@
 pub use crate::text::span;
 
 use super::{
-    advice::{self, Advice},
     change::declarations,
     rollout::Rollout,
     status_plan::{self, sentences},
-    view::{NodesDone, View, Wait},
+    view::{self, NodesDone, View, Wait},
 };
 use crate::{
     cli::terminal::{self, Layout, Style, wrapped},
-    crd::{Group0Upgrade, Phase},
+    crd::{Diagnostic, Group0Upgrade, NextStep, Phase},
     reconcile::database::profile,
     text::{aligned, outline::Line, printable},
 };
@@ -38,6 +37,10 @@ pub fn text(view: &View, now: Timestamp, layout: Layout) -> String {
         layout.colours.paint(Style::Bad, &format!("{}, NO OPERATOR SEEN", view.phase))
     } else if view.lacks_quorum {
         layout.colours.paint(Style::Bad, &format!("NO QUORUM in phase {}", view.phase))
+    } else if let Some(health) = view.health.as_ref().filter(|health| *health != "Healthy") {
+        layout
+            .colours
+            .paint(Style::Bad, &format!("{} in phase {}", health.to_uppercase(), view.phase))
     } else {
         layout.colours.paint(style(view.phase), &view.phase.to_string())
     };
@@ -82,8 +85,14 @@ pub fn text(view: &View, now: Timestamp, layout: Layout) -> String {
         text += &field("result", result, layout);
     }
     for node in view.nodes.iter().filter(|node| !node.diagnostics.is_empty()).take(DIAGNOSED_MAX) {
-        text += &field("seen", &format!("{} does not serve:", node.pod), layout);
-        text += &terminal::diagnostics(node.diagnostics.iter(), &" ".repeat(LABEL), layout.width);
+        let is_new = |line: &&Diagnostic| {
+            !view.waits_for.as_ref().is_some_and(|wait| wait.message.contains(&line.message))
+        };
+        if node.diagnostics.iter().any(|line| is_new(&line)) {
+            let lines = node.diagnostics.iter().filter(is_new);
+            text += &field("seen", &format!("{} does not serve:", node.pod), layout);
+            text += &terminal::diagnostics(lines, &" ".repeat(LABEL), layout.width);
+        }
     }
     for (number, advice) in view.advice.iter().enumerate() {
         let label = if number == 0 { "to do" } else { "" };
@@ -120,7 +129,7 @@ fn pod_rows(rollout: &Rollout, view: &View, now: Timestamp) -> Vec<Vec<String>> 
 }
 
 /// The steps to come, and the plan of the present or the last recovery.
-pub fn plan(object: &Group0Upgrade, now: Timestamp, layout: Layout) -> String {
+pub fn plan(object: &Group0Upgrade, layout: Layout) -> String {
     let status = object.status.clone().unwrap_or_default();
     let items = |lines: &[Line]| terminal::plan(lines, "", layout.width);
     let title = |text: String| layout.colours.paint(Style::Strong, &printable(&text)) + "\n";
@@ -148,7 +157,7 @@ pub fn plan(object: &Group0Upgrade, now: Timestamp, layout: Layout) -> String {
             let _ = write!(text, "\nit is refused:\n{}", items(&sentences(&recovery.blocked_by)));
         }
     }
-    for advice in advice::of(object, now) {
+    for advice in view::advice(object) {
         if let Some(command) = &advice.command {
             let _ = write!(text, "\n{}:\n  {command}\n", advice.text);
         }
@@ -158,12 +167,13 @@ pub fn plan(object: &Group0Upgrade, now: Timestamp, layout: Layout) -> String {
 
 /// A table of upgrades, one a line.
 pub fn table(views: &[View], now: Timestamp) -> String {
-    let heading = ["NAMESPACE", "NAME", "PHASE", "PROGRESS", "FOR", "WAITS FOR"];
+    let heading = ["NAMESPACE", "NAME", "HEALTH", "PHASE", "PROGRESS", "FOR", "WAITS FOR"];
     let row = |view: &View| {
         let or_dash = |text: Option<String>| text.unwrap_or_else(|| "-".into());
         vec![
             view.namespace.clone(),
             view.name.clone(),
+            or_dash(view.health.clone()),
             view.phase.to_string() + if view.lacks_operator { " (no operator seen)" } else { "" },
             or_dash(view.progress.as_ref().map(|it| format!("{}/{}", it.done, it.total))),
             or_dash(view.since.map(|since| span(since, now))),
@@ -194,7 +204,7 @@ fn field(label: &str, text: &str, layout: Layout) -> String {
 
 /// Formats one piece of advice, with its command on the same line if there is room. The command is
 /// never wrapped, because people copy it.
-fn offered(label: &str, advice: &Advice, layout: Layout) -> String {
+fn offered(label: &str, advice: &NextStep, layout: Layout) -> String {
     let Some(command) = &advice.command else { return field(label, &advice.text, layout) };
     let text = field(label, &format!("{}:", advice.text), layout);
     let last = text.lines().last().unwrap_or_default().chars().count();

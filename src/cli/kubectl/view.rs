@@ -1,15 +1,11 @@
 //! Summarizes an upgrade for a person: the present action, the state of each node, the reason for a
 //! wait, and advice. [`super::screen`] shows it as text, and programs read it as JSON or YAML.
 
-use super::{
-    advice::{self, Advice},
-    change::lacks_quorum,
-    rollout::Rollout,
-};
+use super::{change::lacks_quorum, explain, rollout::Rollout};
 use crate::{
     crd::{
-        Diagnostic, Dialect, FindingStatus, Group0Upgrade, Group0UpgradeStatus, NodeRaft,
-        NodeStatus, PROTECTION_OVERRIDDEN, Phase, Protection,
+        Diagnostic, Dialect, FindingStatus, Group0Upgrade, Group0UpgradeStatus, NextStep, NodeRaft,
+        NodeStatus, PROTECTION_OVERRIDDEN, Phase, Protection, RemedyKind,
     },
     reconcile::{database::profile, status::waiting_for},
     text::kubectl,
@@ -30,6 +26,8 @@ pub struct View {
     pub dialect: Dialect,
     /// The StatefulSets of the cluster.
     pub stateful_sets: Vec<String>,
+    /// Whether the cluster is healthy, as one word.
+    pub health: Option<String>,
     /// The phase.
     pub phase: Phase,
     /// Since when nothing has changed.
@@ -56,7 +54,7 @@ pub struct View {
     /// The result, if there is nothing left to do.
     pub result: Option<String>,
     /// Advice for the person, the most important first.
-    pub advice: Vec<Advice>,
+    pub advice: Vec<NextStep>,
     /// Why this status may be out of date.
     pub doubts: Vec<String>,
     /// Whether no operator is known to run, so that all of this may be out of date.
@@ -134,6 +132,7 @@ impl View {
             name: object.name_any(),
             dialect: cluster.dialect,
             stateful_sets: cluster.stateful_sets.clone(),
+            health: status.verdict.clone(),
             phase: status.phase,
             since: since(&status),
             progress: progress(&status, cluster.dialect),
@@ -151,7 +150,7 @@ impl View {
             evidence: status.stall.as_ref().map(|stall| stall.evidence.clone()),
             stalls_at: stalls_at(&status).filter(|at| *at > now),
             result,
-            advice: advice::of(object, now),
+            advice: advice(object),
             lacks_operator: false,
             doubts: doubts(object, &status),
             nodes: status.nodes.iter().map(node).collect(),
@@ -159,6 +158,33 @@ impl View {
             rollout: Rollout::of(&status),
         }
     }
+}
+
+/// Returns the next steps that the operator has stored, and then the page of the manual.
+pub(super) fn advice(object: &Group0Upgrade) -> Vec<NextStep> {
+    let Some(status) = &object.status else { return Vec::new() };
+    let step =
+        |kind, text: &str, command| NextStep { kind, text: text.into(), command, until: None };
+
+    let mut steps = status.next_steps.clone();
+    if !steps.is_empty() && Some(status.observed_generation) < object.metadata.generation {
+        let text = "wait until the operator has reconciled the last change of spec";
+        steps = vec![step(RemedyKind::Wait, text, None)];
+    }
+
+    // A finding says more than the class of the stall that it causes.
+    let stall = status.stall.as_ref().filter(|_| status.blocking_finding().is_none());
+    let topic = stall.map_or(status.reason(), |stall| &stall.class);
+    if !topic.is_empty() {
+        let command = explain::command(topic, object.spec.cluster_ref.dialect);
+        steps.push(step(RemedyKind::Look, "see the manual", Some(command)));
+    }
+
+    for step in &mut steps {
+        step.text = kubectl::completed(&step.text);
+        step.command = step.command.as_deref().map(kubectl::completed);
+    }
+    steps
 }
 
 /// A halt counts as a stall at once.

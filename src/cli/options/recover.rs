@@ -4,10 +4,7 @@ use super::{on_servers, values::command};
 use crate::{
     cli::connection::args::CheckArguments, servers::host::hooks::Hooks, stored::request::Target,
 };
-use clap::{
-    Args,
-    builder::{PossibleValue, PossibleValuesParser},
-};
+use clap::{Args, builder::PossibleValuesParser};
 use std::{collections::BTreeSet, path::PathBuf, str::FromStr};
 use uuid::Uuid;
 
@@ -52,9 +49,6 @@ pub struct RecoverArguments {
     /// if a keyspace needs it.
     #[arg(long)]
     pub(crate) shrink: bool,
-    /// Has no effect, because it is the default. Scripts for release 0.5 pass it.
-    #[arg(long, hide = true, conflicts_with = "shrink")]
-    add_nodes: bool,
     /// A lost host that gets a new node in spite of --shrink.
     #[arg(long, value_name = "HOST_ID", value_delimiter = ',')]
     pub(crate) replace_host: Vec<Uuid>,
@@ -109,13 +103,15 @@ impl RecoverArguments {
     }
 }
 
-/// Returns the values of `--accept`. Scripts for release 0.5 pass `living-majority`, which has no effect.
+/// Returns the values of `--accept`.
 pub(in crate::cli) fn risks() -> PossibleValuesParser {
-    let shown = [LITTLE_SPACE, NEWER_RELEASE, NO_SNAPSHOT, UNDOCUMENTED, UNTESTED_FEATURES]
-        .map(PossibleValue::new);
-    PossibleValuesParser::new(
-        shown.into_iter().chain([PossibleValue::new("living-majority").hide(true)]),
-    )
+    PossibleValuesParser::new([
+        LITTLE_SPACE,
+        NEWER_RELEASE,
+        NO_SNAPSHOT,
+        UNDOCUMENTED,
+        UNTESTED_FEATURES,
+    ])
 }
 
 /// The nodes that a person has declared lost. Can be empty.

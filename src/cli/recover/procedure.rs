@@ -97,7 +97,7 @@ impl Procedure for Recovery {
                 }
                 Ok(end)
             }
-            Some(Blocker::RecoveryByHand { why }) if state.is_none() => {
+            Some(Blocker::RecoveryByHand { why, .. }) if state.is_none() => {
                 events.show(sections.to_vec());
                 Err(Error::mistake(format!("{why}. You can follow this plan by hand")))
             }

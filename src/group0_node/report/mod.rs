@@ -4,6 +4,7 @@ mod eta;
 mod recovery;
 
 use super::{
+    guard,
     node::{NodeView, Observation, ObservedNode},
     quorum::{self, Voters},
 };
@@ -12,6 +13,7 @@ use crate::{
     observation::{NodeName, Part, Pod, Procedure, UpgradeState},
     plan::{
         Plan,
+        remedy::Remedy,
         report::{ClusterReport, NodeAnswer, NodeReport},
     },
     text::shortened,
@@ -59,7 +61,18 @@ pub(crate) fn report(plan: &Plan, observed: &Observation, now: Timestamp) -> Clu
         page: plan.runbook().or_else(how_to),
         recovery: recovery::report(plan, observed),
         preparation: None,
+        remedies: Vec::from_iter(overriding(plan)),
     }
+}
+
+/// Offers the override of the guard that refuses, if it has one.
+fn overriding(plan: &Plan) -> Option<Remedy> {
+    let guard = guard::refusing(plan.report.blockers.first()?.code())?;
+    let text = "if you cannot remove the cause, override the preflight check for a limited time";
+
+    guard::overridable().contains(&guard).then(|| {
+        Remedy::change(text).plugin_with(format!("override {guard}"), " --for 1h --reason \"…\"")
+    })
 }
 
 /// Returns the release of the nodes, or all their releases.

@@ -109,6 +109,9 @@ pub(crate) async fn report_unreadable(
         })
     };
     status["conditions"] = json!([condition("Ready", "False"), condition("Stalled", "True")]);
+    status["verdict"] = json!("Unknown");
+    status["activity"] = json!(UNREADABLE);
+    status["nextSteps"] = json!([]);
     status["blockedBy"] = json!(UNREADABLE);
     status["message"] = json!(message);
     status["observedGeneration"] = generation;

@@ -1,9 +1,6 @@
 //! Stores the journal in the status of the `Group0Upgrade`. The field `status.journal` contains the
 //! whole journal. Values that people and scripts read are also copied into separate fields of the
 //! status.
-//!
-//! If the operator is downgraded to release 0.1.0, it can finish the run from these separate fields
-//! alone.
 
 use super::{bounded, bounded_hosts, release_0_1};
 use crate::{

@@ -60,8 +60,8 @@ pub(super) fn add(
     let is_effect = |why: &Blocker| {
         matches!(why, Blocker::ForeignMembers { .. }) || (!why.needs_human() && !why.is_intended())
     };
-    let is_cause =
-        plan.report.health.is_none() && plan.report.blockers.first().is_none_or(is_effect);
+    let is_cause = plan.awaits_scale_down()
+        || (plan.report.health.is_none() && plan.report.blockers.first().is_none_or(is_effect));
     if let Some(fault) = fault.as_ref().filter(|_| is_cause) {
         status.message = bounded(&fault.message);
 

@@ -6,10 +6,12 @@ pub(super) mod faults;
 mod journal;
 mod members;
 mod message;
+mod next_steps;
 mod nodes;
 mod outage;
 mod recovery;
 mod release_0_1;
+mod summary;
 
 pub(crate) use journal::stored as stored_journal;
 pub use journal::{journal, write as write_journal};
@@ -18,12 +20,13 @@ use super::database::Database;
 use crate::{
     crd::{FindingStatus, Group0UpgradeStatus, Phase, Protection, Run, Stall},
     members::Census,
-    observation::Object,
+    observation::{NodeName, Object},
     plan::{Plan, blocker::Blocker, report::ClusterReport},
     stored::journal::{Action, Work},
 };
 use conditions::Facts;
 use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
+use next_steps::Causes;
 
 /// The maximum number of characters of a message. The CRD allows slightly more.
 const MAX_MESSAGE_CHARS: usize = 1000;
@@ -67,7 +70,19 @@ pub fn render(
     let facts = Facts { plan, cluster, message: &status.message, approval: approval.as_deref() };
     status.conditions = conditions::all(facts, before, observed.object.generation, now);
 
-    if let Some(census) = Census::of(observed, cluster, &plan.journal.own_hosts, now) {
+    let census = Census::of(observed, cluster, &plan.journal.own_hosts, now);
+    let expected_end = status.recovery.as_ref().and_then(|it| Some(it.expected_end.as_ref()?.0));
+    let causes = Causes {
+        facts,
+        observed,
+        census: census.as_ref(),
+        nodes: &status.nodes,
+        expected_end,
+        now,
+    };
+    status.next_steps = causes.next_steps();
+
+    if let Some(census) = census {
         members::add(&census, plan, &mut status, before, now);
     } else {
         // The record of the volumes is the proof of a later loss.
@@ -83,6 +98,28 @@ pub fn render(
     status
 }
 
+/// Returns the pod whose node was decommissioned, if it is the only pod that does not serve.
+pub(super) fn departed_pod(
+    plan: &Plan,
+    database: &impl Database,
+    now: Timestamp,
+) -> Option<NodeName> {
+    let observed = database.observation();
+    if plan.report.blockers.is_empty() && observed.answers().count() == observed.nodes.len() {
+        return None;
+    }
+
+    let cluster = database.report(plan, now);
+    let census = Census::of(observed, &cluster, &plan.journal.own_hosts, now)?;
+    let (host, pod) = census.departed()?;
+
+    // The pod of a lost host needs a new node instead.
+    let journal = &plan.journal;
+    let was_lost = journal.declarations.iter().any(|declaration| declaration.host == host)
+        || journal.recovery.iter().any(|recovery| recovery.plan.excluded.contains(&host));
+    (!was_lost).then(|| pod.clone())
+}
+
 fn of_report(
     plan: &Plan,
     cluster: &ClusterReport,
@@ -96,6 +133,8 @@ fn of_report(
     let is_upgraded = plan.report.phase == Phase::Stalled && plan.journal.completed_at.is_some();
 
     let mut status = Group0UpgradeStatus {
+        verdict: Some(summary::verdict(plan, cluster).into()),
+        activity: Some(summary::activity(plan).into()),
         phase: plan.report.phase,
         alarm: (is_upgraded && cluster.has_quorum == Some(false)).then(|| "NoQuorum".into()),
         schema_outage,

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     crd::Diagnostic,
-    observation::{Diagnostics, HostId},
+    observation::{Diagnostics, HostId, diagnostics::shows_empty_disk},
     scylla::release::{Release, catalog},
     stored::open_run::{OpenRun, RunCommand},
 };
@@ -373,6 +373,13 @@ pub(crate) struct Signs {
 impl ClusterFacts {
     pub(crate) fn crash(&self, pod: &str) -> Option<&String> {
         self.pods.get(pod)?.crash.as_ref()
+    }
+
+    /// Whether the last start of this node has shown that its data is gone.
+    pub(crate) fn has_empty_disk(&self, node: &str) -> bool {
+        let lines = self.diagnostics.get(node).into_iter().flat_map(Diagnostics::lines);
+        let mut texts = lines.map(|line| &line.message).chain(self.crash(node));
+        texts.any(|text| shows_empty_disk(text))
     }
 
     /// Returns why this node cannot run now, according to its platform.

@@ -2,10 +2,10 @@
 
 use super::{
     Cluster, evidence,
-    finding::{Finding, Fix, Grade, Remedy},
+    finding::{Finding, Fix, Grade, NodeTask},
 };
 use crate::{
-    plan::finding::Code,
+    plan::{finding::Code, remedy::Evidence},
     scylla::cluster::members::Member,
     text::{listed, span},
 };
@@ -56,9 +56,9 @@ impl Cluster<'_> {
 
         let (of_node, of_cluster) = self.repairs_of_node().split_first()?;
         let mut finding =
-            finding.shown_by(evidence).remedy(remedy).on_each(&Remedy::Nodetool(of_node));
+            finding.shown_by(evidence).remedy(remedy).on_each(&NodeTask::Nodetool(of_node));
         for arguments in of_cluster {
-            finding = finding.on(&members[..1], &Remedy::Nodetool(arguments));
+            finding = finding.on(&members[..1], &NodeTask::Nodetool(arguments));
         }
         Some(finding)
     }
@@ -72,7 +72,7 @@ impl Cluster<'_> {
              treat it as lost, and {}",
             self.if_lost(&members, self.is_recovering())
         );
-        Some(finding.remedy(remedy).fixed_by(Fix::Stop))
+        Some(finding.remedy(remedy).lost(Evidence::ExpiredTombstones).fixed_by(Fix::Stop))
     }
 
     fn late_return(&self) -> Option<Finding> {
@@ -125,7 +125,8 @@ impl Cluster<'_> {
 
             finding.remedy = format!("{warning} {}", finding.remedy).trim().into();
             finding.operations.retain(|(node, remedy)| {
-                let is_start = matches!(remedy, Remedy::Start | Remedy::Restart | Remedy::Kill);
+                let is_start =
+                    matches!(remedy, NodeTask::Start | NodeTask::Restart | NodeTask::Kill);
                 !(is_start && is_unsafe(node))
             });
         }

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster,
-    finding::{Finding, Fix, Grade, Remedy},
+    finding::{Finding, Fix, Grade, NodeTask},
 };
 use crate::{
     plan::finding::Code,
@@ -38,7 +38,7 @@ pub(super) fn unanswered(cluster_facts: &ClusterFacts, view: Option<&View<'_>>) 
     }
 
     let with_commands = |finding: Finding| match finding.fix {
-        Fix::Stop => finding.on_each(&Remedy::Stop),
+        Fix::Stop => finding.on_each(&NodeTask::Stop),
         _ => finding,
     };
     by_message.into_values().map(with_commands).collect()
@@ -96,6 +96,17 @@ fn unread_node(
             Finding::doubt(Code::OtherHost, unread + remedy)
         }
 
+        (ReadFailure::Other(_), Some((view, host)))
+            if view.is_removed(host)
+                && cluster_facts.pods.contains_key(&node.name)
+                && !view.facts().any(|facts| facts.has_member(host)) =>
+        {
+            let message = format!("Its host {host} has left the cluster, and cannot return.");
+            Finding::new(Code::NodeLeft, message).remedy(
+                "If this is the last pod, lower replicas. Otherwise give it an empty volume: \
+                 `kubectl group0 status` has the command.",
+            )
+        }
         (ReadFailure::Other(_), Some((view, host))) if view.is_removed(host) => {
             let message = format!(
                 "Host {host} was removed from the cluster, but a node still lists it as a member. Do \
@@ -168,7 +179,7 @@ impl Cluster<'_> {
         let message =
             format!("A request has failed, so this is not covered: {}.", listed(&subjects));
         let finding = Finding::new(Code::NotCovered, message);
-        Some(finding.shown_by(errors.join(". ")).remedy("Try again."))
+        Some(finding.shown_by(errors.join(". ")).wait("Try again."))
     }
 
     /// Returns a note about each row of `system.peers` that describes no present member.

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster,
-    finding::{Finding, Fix, Grade, Remedy},
+    finding::{Finding, Fix, Grade, NodeTask},
 };
 use crate::{
     plan::finding::Code,
@@ -36,7 +36,7 @@ impl Cluster<'_> {
             deadline(self.audit_writes_end(&holders))
         );
         let finding = Finding::of_members(Code::AuditWritesPending, &holders, message)?;
-        Some(finding.remedy(
+        Some(finding.wait(
             "Wait, or leave them to `recover`. A restart of this node ends them, and `recover` \
              restarts it only if group 0 and every keyspace keep their quorum meanwhile.",
         ))
@@ -94,7 +94,7 @@ impl Cluster<'_> {
         let finding = Finding::of_members(Code::BarrierStuck, &awaited, message)?;
 
         if !self.living_joiners().is_empty() {
-            return Some(finding.remedy(
+            return Some(finding.wait(
                 "Wait. A restart of this node ends them sooner, but can roll the new node back.",
             ));
         }
@@ -105,7 +105,7 @@ impl Cluster<'_> {
         } else {
             "Wait. To continue sooner, kill and start each of these nodes, one after the other."
         };
-        Some(finding.remedy(remedy).on_each(&Remedy::AnnouncedKill).fixed_by(Fix::Interrupt))
+        Some(finding.remedy(remedy).on_each(&NodeTask::AnnouncedKill).fixed_by(Fix::Interrupt))
     }
 
     /// Says how certain it is that audit writes hold these members up. `None` if nothing hints at it.

@@ -3,7 +3,7 @@
 
 use super::{
     Cluster,
-    finding::{Finding, Fix, Grade, Remedy},
+    finding::{Finding, Fix, Grade, NodeTask},
 };
 use crate::{
     plan::finding::Code,
@@ -20,9 +20,10 @@ use k8s_openapi::jiff::{SignedDuration, Timestamp};
 /// ScyllaDB itself first warns of a barrier after this time.
 const BARRIER_MAX: SignedDuration = SignedDuration::from_mins(5);
 
-const LIST_REPAIRS: Remedy = Remedy::Rest("GET", "/storage_service/active_repair/");
-const END_REPAIRS: Remedy = Remedy::Rest("POST", "/storage_service/force_terminate_repair");
-const SHOW_COMMAND: Remedy = Remedy::Rest("GET", "/storage_service/raft_topology/cmd_rpc_status");
+const LIST_REPAIRS: NodeTask = NodeTask::Rest("GET", "/storage_service/active_repair/");
+const END_REPAIRS: NodeTask = NodeTask::Rest("POST", "/storage_service/force_terminate_repair");
+const SHOW_COMMAND: NodeTask =
+    NodeTask::Rest("GET", "/storage_service/raft_topology/cmd_rpc_status");
 
 impl Cluster<'_> {
     pub(super) fn waiting_barrier(&self, operations: &[Operation]) -> Option<Finding> {
@@ -84,24 +85,24 @@ impl Cluster<'_> {
         }
         if !has_lasted {
             let remedy = "Wait. A long request or a repair can hold a barrier for minutes.";
-            return Some(finding.remedy(remedy));
+            return Some(finding.wait(remedy));
         }
 
-        let finding = finding.on_each(&Remedy::Log);
+        let finding = finding.on_each(&NodeTask::Log);
         if awaited.iter().any(|member| member.state != State::Up) {
-            return Some(finding.remedy("Read its log. Do not stop a node that joins or leaves."));
+            return Some(finding.look("Read its log. Do not stop a node that joins or leaves."));
         }
         if awaited.iter().any(|member| self.runs_repair(member).is_none()) {
             let remedy = "A repair can be the cause, but the node's repairs were not read. List \
                           them, or add --ssh.";
-            return Some(finding.remedy(remedy).on_each(&LIST_REPAIRS));
+            return Some(finding.look(remedy).on_each(&LIST_REPAIRS));
         }
 
         let remedy = format!(
             "No repair is running. If its log shows no other long work, kill and start it. {}",
             cost_of_kill(operations)
         );
-        Some(finding.remedy(remedy).on_each(&Remedy::Kill).fixed_by(Fix::Interrupt))
+        Some(finding.remedy(remedy).on_each(&NodeTask::Kill).fixed_by(Fix::Interrupt))
     }
 
     /// Returns the finding for a cluster whose leader has not said what it waits for.
@@ -122,7 +123,7 @@ impl Cluster<'_> {
         let possible_leaders = self.those(|member| member.voter && member.leader != Some(false));
 
         let finding = Finding::new(Code::BarrierStuck, message).shown_by(evidence);
-        Some(finding.remedy(remedy).on(&possible_leaders, &SHOW_COMMAND))
+        Some(finding.look(remedy).on(&possible_leaders, &SHOW_COMMAND))
     }
 }
 

@@ -2,10 +2,12 @@
 
 use super::{
     Cluster, evidence,
-    finding::{Finding, Fix, Remedy},
+    finding::{Finding, Fix, NodeTask},
 };
 use crate::{
-    plan::finding::Code,
+    crd::RemedyKind,
+    observation::Diagnostics,
+    plan::{finding::Code, remedy::Evidence},
     scylla::{
         cluster::{
             liveness::Liveness,
@@ -31,6 +33,8 @@ enum Cause {
     Crashed,
     /// Its pod has a PVC that is newer than its last sign of life.
     NewPvc,
+    /// Its server has started without its data.
+    EmptyDisk,
     WithoutPod,
     Draining,
     /// A start could run it between two packages, or bring a lost host back.
@@ -82,6 +86,7 @@ impl Cluster<'_> {
         match member.mode {
             Some(Mode::Maintenance) => Cause::Maintenance,
             _ if !self.pods_with_new_pvc(&[member]).is_empty() => Cause::NewPvc,
+            _ if self.cluster_facts.has_empty_disk(&member.node) => Cause::EmptyDisk,
             _ if self.cluster_facts.is_held(member.host_id) => Cause::HeldByRun,
             _ if self.cluster_facts.crash(&member.node).is_some() => Cause::Crashed,
 
@@ -130,6 +135,19 @@ impl Cluster<'_> {
         let if_lost = self.if_lost(members, is_recovering);
         let is_in_pods = !self.cluster_facts.pods.is_empty();
 
+        // While the server of a node answers, a restart is still open, and nothing hints at a loss.
+        let may_be_lost = members.iter().any(|member| {
+            self.cluster_facts
+                .diagnostics
+                .get(&member.node)
+                .is_none_or(Diagnostics::may_lack_server)
+        });
+        let otherwise = if may_be_lost {
+            format!(" If it is permanently lost, {if_lost}")
+        } else {
+            String::new()
+        };
+
         let (message, remedy): (&str, &str) = match cause {
             Cause::Off | Cause::Failed if is_recovering => (
                 "The node is down.",
@@ -138,26 +156,21 @@ impl Cluster<'_> {
             Cause::Blocked => (
                 "The node is down, and a fault keeps it from running.",
                 &format!(
-                    "Remove that fault{}. If the node is permanently lost, {if_lost}",
+                    "Remove that fault{}.{otherwise}",
                     if is_in_pods { "" } else { ", and then start the node" }
                 ),
             ),
             // Kubernetes starts a pod by itself, so a person cannot.
             Cause::Off if is_in_pods => (
                 "The node is down.",
-                &format!(
-                    "The cause is unknown: read its log and its events. If it is permanently \
-                     lost, {if_lost}"
-                ),
+                &format!("The cause is unknown: read its log and its events.{otherwise}"),
             ),
-            Cause::Off => {
-                ("The node is down.", &format!("Start it. If it is permanently lost, {if_lost}"))
-            }
+            Cause::Off => ("The node is down.", &format!("Start it.{otherwise}")),
             Cause::Failed => (
                 "The node is down.",
                 &format!(
                     "It has announced no stop, so read its log, which also shows a failed start. \
-                     Then start it. If it is permanently lost, {if_lost}"
+                     Then start it.{otherwise}"
                 ),
             ),
             // `TombstonesExpired` has the remedy.
@@ -172,10 +185,7 @@ impl Cluster<'_> {
             ),
             Cause::Crashed => (
                 "The node's process has crashed.",
-                &format!(
-                    "The cause is unknown, unless its log shows one. If it is permanently lost, \
-                     {if_lost}"
-                ),
+                &format!("The cause is unknown, unless its log shows one.{otherwise}"),
             ),
             Cause::NewPvc => (
                 &format!(
@@ -184,6 +194,14 @@ impl Cluster<'_> {
                 ),
                 &format!(
                     "If its former volume is retained, give it back to the pod. If its data is \
+                     lost, {if_lost}"
+                ),
+            ),
+            Cause::EmptyDisk => (
+                "The node is down, because it has started with an empty disk. A further start \
+                 fails in the same way.",
+                &format!(
+                    "If the disk with its data is only not mounted, mount it. If that data is \
                      lost, {if_lost}"
                 ),
             ),
@@ -225,23 +243,47 @@ impl Cluster<'_> {
                 ),
             ),
         };
+        let kind = match cause {
+            Cause::Off | Cause::Starting | Cause::Blocked if is_in_pods => RemedyKind::Look,
+            Cause::Failed | Cause::Crashed | Cause::Isolated | Cause::LeftBehind => {
+                RemedyKind::Look
+            }
+            Cause::Starting
+            | Cause::Draining
+            | Cause::HeldByRun
+            | Cause::Replaced
+            | Cause::Outdated => RemedyKind::Wait,
+            Cause::Off | Cause::Blocked | Cause::WithoutPod | Cause::Maintenance => {
+                RemedyKind::Change
+            }
+            Cause::NewPvc | Cause::EmptyDisk | Cause::Excluded => RemedyKind::Irreversible,
+        };
+        let loss = match cause {
+            Cause::NewPvc => Some(Evidence::LostVolume),
+            Cause::EmptyDisk => Some(Evidence::EmptyDisk),
+            Cause::Excluded => Some(Evidence::Excluded),
+            _ => None,
+        };
+
         if is_given_up || cause == Cause::Replaced {
-            return Some(Finding::of_members(Code::Excluded, members, message)?.remedy(remedy));
+            let finding = Finding::of_members(Code::Excluded, members, message)?;
+            return Some(Finding { loss, ..finding.remedy_of(kind, remedy) });
         }
 
-        let finding = self.node_down(members, message, remedy)?;
+        let finding =
+            Finding { loss, remedy_kind: kind, ..self.node_down(members, message, remedy)? };
         Some(match cause {
             Cause::Off | Cause::Blocked if is_in_pods && !is_recovering => {
-                finding.on_each(&Remedy::Start).on_each(&Remedy::Log)
+                finding.on_each(&NodeTask::Start).on_each(&NodeTask::Log)
             }
-            Cause::Off if !is_recovering => finding.on_each(&Remedy::Start),
+            Cause::Off if !is_recovering => finding.on_each(&NodeTask::Start),
             Cause::Failed | Cause::Blocked if !is_recovering => {
-                finding.on_each(&Remedy::Log).on_each(&Remedy::Start)
+                finding.on_each(&NodeTask::Log).on_each(&NodeTask::Start)
             }
             Cause::Isolated => {
-                finding.on_each(&Remedy::Log).on_each(&Remedy::Restart).fixed_by(Fix::Interrupt)
+                finding.on_each(&NodeTask::Log).on_each(&NodeTask::Restart).fixed_by(Fix::Interrupt)
             }
-            _ => finding.on_each(&Remedy::Log),
+            _ => finding.on_each(&NodeTask::Log),
         })
     }
 

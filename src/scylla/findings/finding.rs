@@ -2,8 +2,11 @@
 
 use super::table::{Ban, policy};
 use crate::{
-    crd::{Diagnostic, Level},
-    plan::finding::{Code, Severity},
+    crd::{Diagnostic, Level, RemedyKind},
+    plan::{
+        finding::{Code, Severity},
+        remedy::{Evidence, Remedy},
+    },
     scylla::cluster::members::Member,
     text::listed,
 };
@@ -29,9 +32,13 @@ pub(crate) struct Finding {
     pub diagnostics: Vec<NodeDiagnostic>,
     /// The next step, and its cost.
     pub remedy: String,
+    pub remedy_kind: RemedyKind,
+    /// What shows that its hosts are permanently lost, if anything does.
+    #[serde(skip)]
+    pub loss: Option<Evidence>,
     /// The operations that carry the remedy out, each with the name of its node.
     #[serde(skip)]
-    pub operations: Vec<(String, Remedy)>,
+    pub operations: Vec<(String, NodeTask)>,
     /// The finding that explains this one.
     pub caused_by: Option<Code>,
     #[serde(skip)]
@@ -83,7 +90,7 @@ pub(crate) enum Fix {
 
 /// An operation on one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Remedy {
+pub(crate) enum NodeTask {
     Start,
     Stop,
     Restart,
@@ -120,6 +127,8 @@ impl Finding {
             evidence: String::new(),
             diagnostics: Vec::new(),
             remedy: String::new(),
+            remedy_kind: RemedyKind::Unknown,
+            loss: None,
             operations: Vec::new(),
             caused_by: None,
             grade: Grade::Certain,
@@ -175,18 +184,63 @@ impl Finding {
         Self { evidence: evidence.into(), ..self }
     }
 
+    /// Sets a remedy that can be undone.
     pub(super) fn remedy(self, remedy: impl Into<String>) -> Self {
-        Self { remedy: remedy.into(), ..self }
+        self.remedy_of(RemedyKind::Change, remedy)
+    }
+
+    pub(super) fn look(self, remedy: impl Into<String>) -> Self {
+        self.remedy_of(RemedyKind::Look, remedy)
+    }
+
+    pub(super) fn wait(self, remedy: impl Into<String>) -> Self {
+        self.remedy_of(RemedyKind::Wait, remedy)
+    }
+
+    pub(super) fn remedy_of(self, remedy_kind: RemedyKind, remedy: impl Into<String>) -> Self {
+        Self { remedy: remedy.into(), remedy_kind, ..self }
+    }
+
+    /// Records the evidence that lets the remedy give its hosts up.
+    pub(super) fn lost(self, evidence: Evidence) -> Self {
+        Self { loss: Some(evidence), remedy_kind: RemedyKind::Irreversible, ..self }
+    }
+
+    /// Returns the remedy for the status of a `Group0Upgrade`. A node that is down has its
+    /// remedy there from [`Self::loss`], or from the diagnostics of its pod.
+    pub fn next_step(&self) -> Option<Remedy> {
+        if self.loss.is_some() || self.caused_by.is_some() {
+            return None;
+        }
+        if self.code == Code::NodeDown
+            && matches!(self.remedy_kind, RemedyKind::Look | RemedyKind::Unknown)
+        {
+            return self.nodes.first().map(|node| Remedy::examine(node));
+        }
+
+        // Some messages end with their remedy.
+        let (kind, text) = match self.remedy.as_str() {
+            "" => (RemedyKind::Look, self.message.as_str()),
+            remedy => (self.remedy_kind, remedy),
+        };
+        let subject = format!("{} {}", self.code, listed(&self.nodes));
+        let text = format!("{}: {}", subject.trim_end(), text.trim_end_matches('.'));
+
+        Some(if self.operations.is_empty() {
+            Remedy::new(kind, text)
+        } else {
+            Remedy::new(kind, text + ". To see the commands").plugin("health")
+        })
     }
 
     /// Adds this operation on each node that the finding names.
-    pub(super) fn on_each(mut self, operation: &Remedy) -> Self {
+    pub(super) fn on_each(mut self, operation: &NodeTask) -> Self {
         self.operations.extend(self.nodes.iter().map(|node| (node.clone(), operation.clone())));
         self
     }
 
     /// Adds this operation on each of these members.
-    pub(super) fn on(mut self, members: &[&Member], operation: &Remedy) -> Self {
+    pub(super) fn on(mut self, members: &[&Member], operation: &NodeTask) -> Self {
         for member in members {
             self.operations.push((member.node.clone(), operation.clone()));
         }

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster,
-    finding::{Finding, Remedy},
+    finding::{Finding, NodeTask},
 };
 use crate::{plan::finding::Code, text::listed};
 use std::{collections::BTreeSet, net::IpAddr};
@@ -39,7 +39,7 @@ impl Cluster<'_> {
         );
         for member in &self.members {
             for address in &addresses {
-                finding.operations.push((member.node.clone(), Remedy::Forget(*address)));
+                finding.operations.push((member.node.clone(), NodeTask::Forget(*address)));
             }
         }
         Some(finding)
@@ -82,7 +82,7 @@ mod tests {
 
         assert!(finding.forbids_upgrade());
         assert_eq!(finding.operations.len(), recorded("a-legacy-healthy").len());
-        assert!(finding.operations.iter().all(|(_, remedy)| *remedy == Remedy::Forget(address)));
+        assert!(finding.operations.iter().all(|(_, remedy)| *remedy == NodeTask::Forget(address)));
     }
 
     #[test]

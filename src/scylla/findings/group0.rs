@@ -2,7 +2,7 @@
 
 use super::{
     Cluster,
-    finding::{Finding, Fix, Grade, Remedy},
+    finding::{Finding, Fix, Grade, NodeTask},
 };
 use crate::{
     plan::finding::Code,
@@ -82,13 +82,13 @@ impl Cluster<'_> {
         if !interrupted.all(|node| node.has_caught_up(self.facts())) {
             let remedy = "It must first catch up with its group. Check again in a minute. If this \
                           lasts, read its log, and check its network.";
-            return Some(finding.remedy(remedy).on_each(&Remedy::Log));
+            return Some(finding.look(remedy).on_each(&NodeTask::Log));
         }
 
         let remedy = "Store the final state as a superuser, and restart the node. Then continue \
                       the recovery, if one is under way.";
         let finding = finding.remedy(remedy).fixed_by(Fix::Stop);
-        Some(finding.on_each(&Remedy::Cql(FINISH_JOIN)).on_each(&Remedy::Restart))
+        Some(finding.on_each(&NodeTask::Cql(FINISH_JOIN)).on_each(&NodeTask::Restart))
     }
 
     fn fatal_recovery_state(&self) -> Option<Finding> {
@@ -145,7 +145,7 @@ impl Cluster<'_> {
             return Some(finding.graded(Grade::Early));
         }
 
-        Some(finding.on_each(&Remedy::Stop))
+        Some(finding.on_each(&NodeTask::Stop))
     }
 
     fn unfinished_recovery(&self) -> Option<Finding> {
@@ -267,7 +267,7 @@ impl Cluster<'_> {
         }
 
         if *topology == Migration::NotYet {
-            finding = finding.on(self.first_up().as_slice(), &Remedy::Remove(host));
+            finding = finding.on(self.first_up().as_slice(), &NodeTask::Remove(host));
             finding.fix = Fix::Change;
         }
         finding.remedy(format!(

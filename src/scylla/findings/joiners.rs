@@ -3,7 +3,7 @@
 
 use super::{
     Cluster, evidence,
-    finding::{Finding, Grade, Remedy},
+    finding::{Finding, Grade, NodeTask},
 };
 use crate::{
     plan::finding::Code,
@@ -20,7 +20,7 @@ use uuid::Uuid;
 /// Every new node gossips before it asks to join. It does so within this time after its start.
 const ASKS_TO_JOIN_WITHIN: SignedDuration = SignedDuration::from_secs(15);
 
-const SHOW_GOSSIP: Remedy = Remedy::Rest("GET", "/failure_detector/endpoints/");
+const SHOW_GOSSIP: NodeTask = NodeTask::Rest("GET", "/failure_detector/endpoints/");
 
 fn addresses(hosts: &BTreeMap<Uuid, &Member>) -> Vec<String> {
     hosts.values().map(|entry| entry.peer.to_string()).collect()
@@ -103,7 +103,7 @@ impl Cluster<'_> {
             Finding::of_nodes(Code::WouldBeJoiner, addresses(&up), message)
                 .shown_by("gossip has it in both samples, the topology not")
                 .remedy("Stop that host, and read its log. It has no data yet.")
-                .on_each(&Remedy::Stop)
+                .on_each(&NodeTask::Stop)
         } else {
             let message =
                 "A host gossips with the cluster before it joins, as every new node does.";

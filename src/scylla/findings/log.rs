@@ -2,7 +2,7 @@
 
 use super::{
     Cluster, evidence,
-    finding::{Finding, Fix, Grade, Remedy},
+    finding::{Finding, Fix, Grade, NodeTask},
 };
 use crate::{
     plan::finding::Code,
@@ -20,7 +20,7 @@ use uuid::Uuid;
 const RECONNECTS_WITHIN: SignedDuration = SignedDuration::from_mins(5);
 
 /// The request that tells a halted node from a slow one.
-const READ_BARRIER: Remedy = Remedy::Rest("POST", "/raft/read_barrier?timeout=5");
+const READ_BARRIER: NodeTask = NodeTask::Rest("POST", "/raft/read_barrier?timeout=5");
 
 impl Cluster<'_> {
     pub(super) fn of_logs(&self) -> impl Iterator<Item = Finding> {
@@ -44,7 +44,7 @@ impl Cluster<'_> {
         let remedy = "Look for that error in its log, and restart it.";
 
         let finding = finding.shown_by(evidence).remedy(remedy);
-        Some(finding.on_each(&Remedy::Restart).fixed_by(Fix::Interrupt))
+        Some(finding.on_each(&NodeTask::Restart).fixed_by(Fix::Interrupt))
     }
 
     fn behind(&self) -> Option<Finding> {
@@ -60,7 +60,7 @@ impl Cluster<'_> {
             return Some(finding.remedy(remedy));
         }
         if behind.iter().any(|member| self.has_just_started(member)) {
-            return Some(finding.remedy(
+            return Some(finding.wait(
                 "It has just started, so wait some minutes, unless its log shows a cause. If it has \
                  a new address, its peers still try the former one, and a further restart would \
                  renew that.",
@@ -71,12 +71,12 @@ impl Cluster<'_> {
                           on its server: after stopped_error, ask `ok-to-stop` and restart the \
                           node. After a time-out, check its network to the leader, its disk and \
                           its load.";
-            return Some(finding.remedy(remedy).on_each(&READ_BARRIER));
+            return Some(finding.look(remedy).on_each(&READ_BARRIER));
         }
 
         let remedy = "The cause is unknown, unless its log shows one. Check its network to the \
                       leader, its disk and its load. If they are fine, restart it.";
-        Some(finding.remedy(remedy).on_each(&Remedy::Restart))
+        Some(finding.remedy(remedy).on_each(&NodeTask::Restart))
     }
 
     fn lag_text(&self, member: &Member) -> String {
@@ -143,7 +143,7 @@ impl Cluster<'_> {
 
         let evidence = evidence::of_each(&unread, |member| error(member).unwrap_or_default());
         let remedy = "Try again, and then read the node's log.";
-        Some(finding.shown_by(evidence).remedy(remedy).graded(Grade::Doubt))
+        Some(finding.shown_by(evidence).look(remedy).graded(Grade::Doubt))
     }
 
     fn without_rest(&self) -> Option<Finding> {

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster, evidence,
-    finding::{Finding, Fix, Grade, Remedy},
+    finding::{Finding, Fix, Grade, NodeTask},
 };
 use crate::{
     observation::Diagnostics,
@@ -49,7 +49,7 @@ impl Cluster<'_> {
         let finding = Finding::of_members(Code::CqlClosed, &self.in_state(State::Closed), message)?;
 
         let remedy = "Switch CQL on, unless somebody wants it off.";
-        Some(finding.remedy(remedy).on_each(&Remedy::Nodetool("enablebinary")))
+        Some(finding.remedy(remedy).on_each(&NodeTask::Nodetool("enablebinary")))
     }
 
     /// This program also reaches such a node, through ssh or a port-forward. If no node has another
@@ -84,7 +84,7 @@ impl Cluster<'_> {
 
         let remedy =
             "Delete snapshots that you do not need, enlarge the disk, or add a node to its rack.";
-        Some(finding.remedy(remedy).on_each(&Remedy::Nodetool("listsnapshots")))
+        Some(finding.remedy(remedy).on_each(&NodeTask::Nodetool("listsnapshots")))
     }
 
     fn frozen(&self) -> Option<Finding> {
@@ -94,14 +94,14 @@ impl Cluster<'_> {
             .shown_by(self.silence_of(&frozen));
 
         if frozen.iter().any(|member| self.cluster_facts.is_held(member.host_id)) {
-            return Some(finding.remedy(
+            return Some(finding.wait(
                 "It belongs to an unfinished run. Leave it to that run, or to its rollback.",
             ));
         }
 
         let remedy = "Check whether its process is paused, and its disk and its memory. Or kill \
                       and start the node, which then replays its commit log.";
-        Some(finding.remedy(remedy).on_each(&Remedy::Kill).fixed_by(Fix::Interrupt))
+        Some(finding.remedy(remedy).on_each(&NodeTask::Kill).fixed_by(Fix::Interrupt))
     }
 
     fn unreachable(&self) -> Option<Finding> {
@@ -113,7 +113,7 @@ impl Cluster<'_> {
         let remedy = "If it has just died, the others notice within half a minute. Otherwise open \
                       its CQL port, add --ssh, or give an address at which it answers.";
         let finding = Finding::of_members(Code::NoAnswer, &unread, message)?;
-        Some(finding.shown_by(self.silence_of(&unread)).remedy(remedy).graded(Grade::Doubt))
+        Some(finding.shown_by(self.silence_of(&unread)).look(remedy).graded(Grade::Doubt))
     }
 
     fn unknown(&self) -> Option<Finding> {
@@ -124,7 +124,7 @@ impl Cluster<'_> {
 
         let remedy =
             "Add --ssh, or run `nodetool status` on a node. Stop and replace nothing before that.";
-        Some(finding.shown_by(self.silence_of(&unknown)).remedy(remedy).graded(Grade::Doubt))
+        Some(finding.shown_by(self.silence_of(&unknown)).look(remedy).graded(Grade::Doubt))
     }
 
     /// Returns a finding about nodes that answer, but that other nodes see down in both samples.
@@ -146,7 +146,7 @@ impl Cluster<'_> {
         let remedy = "The cause is unknown, unless its log shows one. Check the network between these \
              nodes, their certificates, their clocks, and `nodetool statusgossip`.";
         let finding = Finding::of_members(Code::NotSeenUp, &unseen, message)?;
-        Some(finding.shown_by(evidence).remedy(remedy))
+        Some(finding.shown_by(evidence).look(remedy))
     }
 
     /// Returns a note about nodes that have just started, and that most others still see down.

@@ -2,7 +2,7 @@
 
 use super::{
     Cluster, STUCK_AFTER,
-    finding::{Finding, Fix, Grade, Remedy},
+    finding::{Finding, Fix, Grade, NodeTask},
 };
 use crate::{
     plan::{finding::Code, quorum::Quorum},
@@ -77,7 +77,7 @@ impl Cluster<'_> {
         if can_exclude && let Some(coordinator) = self.first_up() {
             let remedy = "It goes on when the node is back. Only if the node is permanently lost, \
                           exclude it: it can then never start again.";
-            return Some(finding.remedy(remedy).on(&[coordinator], &Remedy::Exclude(dead)));
+            return Some(finding.remedy(remedy).on(&[coordinator], &NodeTask::Exclude(dead)));
         }
 
         Some(finding)
@@ -126,10 +126,8 @@ impl Cluster<'_> {
         let message = "A tablet does not arrive at this node, and other operations wait for it.";
         let mut finding = Finding::of_members(Code::TabletMoveSlow, &targets, message)?
             .shown_by(evidence)
-            .remedy(
-                "Look for streaming errors in the node's log, and for a limit on the throughput.",
-            )
-            .on_each(&Remedy::Log);
+            .look("Look for streaming errors in the node's log, and for a limit on the throughput.")
+            .on_each(&NodeTask::Log);
 
         // A replacement that is killed never starts again.
         let is_new = targets.iter().any(|member| member.state != State::Up)
@@ -141,7 +139,7 @@ impl Cluster<'_> {
 
         finding.remedy +=
             " If nothing arrives, kill and start the node: the migration then begins again.";
-        Some(finding.on_each(&Remedy::Kill).fixed_by(Fix::Interrupt))
+        Some(finding.on_each(&NodeTask::Kill).fixed_by(Fix::Interrupt))
     }
 
     /// Returns a finding about old operations that show no step. Streaming of vnodes shows none
@@ -171,11 +169,11 @@ impl Cluster<'_> {
         let remedy = "If data still flows, wait, and raise --stuck-after. Otherwise read the logs \
                       of its node and of the leader.";
         let finding = Finding::of_nodes(Code::OperationSlow, nodes, message).shown_by(evidence);
-        Some(finding.remedy(remedy).on_each(&Remedy::Nodetool("netstats")))
+        Some(finding.look(remedy).on_each(&NodeTask::Nodetool("netstats")))
     }
 
     fn failure(&self, request: &TopologyRequest) -> Option<Finding> {
-        let error = request.error.as_ref()?;
+        let error = request.error.as_ref().filter(|_| !self.is_superseded(request))?;
         let evidence = format!("{} ago: {error}", self.ago(request.ended?));
         let message = format!(
             "An operation ({}) has failed, and is over. It blocks nothing.",
@@ -187,10 +185,25 @@ impl Cluster<'_> {
             finding.hosts.push(host);
             finding.nodes.push(self.name(host));
             if self.reference.removed.contains(&host) {
-                finding.remedy = "To try again, wipe the new node first.".into();
+                finding = finding.remedy(format!(
+                    "The host {host} can never join. To try again on its server, first wipe the \
+                     data of that host."
+                ));
             }
         }
         Some(finding)
+    }
+
+    /// Whether a later request has done what this one has failed to do.
+    fn is_superseded(&self, failed: &TopologyRequest) -> bool {
+        let adds_node = |request: &TopologyRequest| ["join", "replace"].contains(&&*request.kind);
+
+        self.requests().any(|later| {
+            let has_succeeded = later.ended.is_some() && later.error.is_none();
+            let is_alike = (adds_node(later) && adds_node(failed))
+                || (later.kind == failed.kind && later.host == failed.host);
+            has_succeeded && later.began > failed.began && is_alike
+        })
     }
 
     fn abandoned(&self) -> Option<Finding> {

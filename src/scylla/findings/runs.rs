@@ -58,7 +58,7 @@ mod tests {
         scylla::{
             cluster::view::View,
             facts::cluster::{ClusterFacts, Probe},
-            findings::{self, STUCK_AFTER, finding::Remedy},
+            findings::{self, STUCK_AFTER, finding::NodeTask},
             readiness,
         },
         stored::open_run::RunCommand,
@@ -90,7 +90,7 @@ mod tests {
         let starts = |cluster_facts: &ClusterFacts| {
             let mut operations =
                 findings(cluster_facts).into_iter().flat_map(|finding| finding.operations);
-            operations.any(|(_, remedy)| matches!(remedy, Remedy::Start | Remedy::Restart))
+            operations.any(|(_, remedy)| matches!(remedy, NodeTask::Start | NodeTask::Restart))
         };
         assert!(starts(&cluster_facts()));
 

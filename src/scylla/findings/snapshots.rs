@@ -1,6 +1,6 @@
 //! Lists the snapshots that this program has taken, and the rows that only these have.
 
-use super::finding::{Finding, Remedy};
+use super::finding::{Finding, NodeTask};
 use crate::{
     plan::finding::Code,
     scylla::facts::cluster::{ClusterFacts, Unloaded},
@@ -33,7 +33,7 @@ pub(super) fn unloaded(cluster_facts: &ClusterFacts) -> Vec<Finding> {
             "Finish the recovery, which loads them. Let no other tool repair these tables before \
              that."
         } else {
-            let load = Remedy::Load { snapshot: snapshot.clone(), tables };
+            let load = NodeTask::Load { snapshot: snapshot.clone(), tables };
             finding.operations.extend(nodes.first().map(|node| (node.clone(), load)));
 
             "Load them before any repair of these tables. The command refuses a table whose \

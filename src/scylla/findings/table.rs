@@ -112,7 +112,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::RunOpen                                     => (Note,    Both,             No,      No,      No,      None),
         C::NotCovered | C::SingleNode                  => (Note,    Health,           No,      No,      No,      None),
         C::RowsOnlyInSnapshot                          => (Problem, Health,           No,      No,      No,      None),
-        C::SnapshotKept                                => (Note,    Health,           No,      No,      No,      None),
+        C::SnapshotKept | C::NodeLeft                  => (Note,    Health,           No,      No,      No,      None),
         C::NoRecovery                                  => (Risk,    Health,           No,      No,      No,      Some(R::Tablets)),
         C::TabletsMoving | C::NonVoters | C::NoRestApi => (Note,    Health,           No,      No,      No,      None),
         C::UntestedRelease | C::UnusedAddress          => (Note,    Both,             No,      No,      No,      None),

@@ -14,7 +14,7 @@ use crate::{
     observation::HostId,
     scylla::{
         facts::answer::Node,
-        findings::finding::Remedy,
+        findings::finding::NodeTask,
         instance::command_settings::{CommandSettings, CqlOptions, Role, Shell},
     },
     stored::{journal::DatabaseTask, table_name::TableName},
@@ -207,53 +207,58 @@ impl Commands {
     }
 
     /// Returns the lines that apply a remedy to a node.
-    pub fn remedy(&self, node: &str, remedy: &Remedy) -> Vec<String> {
+    pub fn remedy(&self, node: &str, remedy: &NodeTask) -> Vec<String> {
         let (target, pod, unit) = (self.target(node), shell_word(node), self.unit());
         let line = match (remedy, &target.pod) {
-            (Remedy::Restart | Remedy::Log | Remedy::Start | Remedy::Stop | Remedy::Kill, None)
-                if let Shell::Pod { namespace, options, .. } = &self.0.shell =>
-            {
+            (
+                NodeTask::Restart
+                | NodeTask::Log
+                | NodeTask::Start
+                | NodeTask::Stop
+                | NodeTask::Kill,
+                None,
+            ) if let Shell::Pod { namespace, options, .. } = &self.0.shell => {
                 // Its pod is unknown.
                 format!("kubectl{options} get pods -n {} -o wide", shell_word(namespace))
             }
-            (Remedy::AnnouncedKill, _) => {
-                let both = [Remedy::Nodetool("disablegossip"), Remedy::Kill];
+            (NodeTask::AnnouncedKill, _) => {
+                let both = [NodeTask::Nodetool("disablegossip"), NodeTask::Kill];
                 both.map(|remedy| self.remedy(node, &remedy).concat()).join("; ")
             }
-            (Remedy::Restart, _) => return self.restart(&target, None),
-            (Remedy::Nodetool(arguments), _) => target.inside("", &target.nodetool(arguments)),
-            (Remedy::Cql(statement), _) => {
+            (NodeTask::Restart, _) => return self.restart(&target, None),
+            (NodeTask::Nodetool(arguments), _) => target.inside("", &target.nodetool(arguments)),
+            (NodeTask::Cql(statement), _) => {
                 cqlsh::command(&self.0.cql, &target, &[(*statement).into()])
             }
-            (Remedy::Remove(host), _) => {
+            (NodeTask::Remove(host), _) => {
                 target.inside("", &target.nodetool(&format!("removenode {host}")))
             }
-            (Remedy::Exclude(hosts), _) => {
+            (NodeTask::Exclude(hosts), _) => {
                 let ids: Vec<_> = hosts.iter().map(ToString::to_string).collect();
                 target.inside("", &target.nodetool(&format!("excludenode {}", ids.join(" "))))
             }
-            (Remedy::Log, None) => format!("sudo journalctl -u {unit} -n 100 --no-pager"),
-            (Remedy::Log, Some((kubectl, namespace, container))) => {
+            (NodeTask::Log, None) => format!("sudo journalctl -u {unit} -n 100 --no-pager"),
+            (NodeTask::Log, Some((kubectl, namespace, container))) => {
                 format!("{kubectl} logs -n {namespace} {pod} -c {container} --tail=100")
             }
-            (Remedy::Forget(address), _) => {
+            (NodeTask::Forget(address), _) => {
                 target.rest("POST", &format!("/gossiper/force_remove_endpoint/{address}"))
             }
-            (Remedy::Load { snapshot, tables }, _) => return self.load(node, snapshot, tables),
-            (Remedy::Rest(method, path), _) => target.rest(method, path),
-            (Remedy::Start, None) => format!("sudo systemctl start {unit}"),
-            (Remedy::Stop, None) => format!("sudo systemctl stop {unit}"),
-            (Remedy::Kill, None) => {
+            (NodeTask::Load { snapshot, tables }, _) => return self.load(node, snapshot, tables),
+            (NodeTask::Rest(method, path), _) => target.rest(method, path),
+            (NodeTask::Start, None) => format!("sudo systemctl start {unit}"),
+            (NodeTask::Stop, None) => format!("sudo systemctl stop {unit}"),
+            (NodeTask::Kill, None) => {
                 format!("sudo systemctl kill -s KILL {unit}; sudo systemctl restart {unit}")
             }
             // Kubernetes starts a pod by itself, unless something keeps it from that.
-            (Remedy::Start, Some((kubectl, namespace, _))) => {
+            (NodeTask::Start, Some((kubectl, namespace, _))) => {
                 format!("{kubectl} describe pod -n {namespace} {pod}")
             }
-            (Remedy::Stop, Some((kubectl, namespace, _))) => {
+            (NodeTask::Stop, Some((kubectl, namespace, _))) => {
                 pods::isolation_by(kubectl, namespace, node, &[])
             }
-            (Remedy::Kill, Some((kubectl, namespace, _))) => {
+            (NodeTask::Kill, Some((kubectl, namespace, _))) => {
                 format!("{kubectl} delete pod -n {namespace} {pod} --grace-period=1")
             }
         };

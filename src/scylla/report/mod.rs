@@ -2,6 +2,7 @@
 //! settings, and the [`ignored_fields`] of its spec.
 
 pub(crate) mod ignored_fields;
+pub(super) mod remedies;
 pub(super) mod stall;
 pub(super) mod writers;
 
@@ -86,6 +87,7 @@ pub(crate) fn report(plan: &Plan, pods: &Pods) -> ClusterReport {
         page: page(plan).map(str::to_owned),
         recovery: recovery(plan),
         preparation: Some(preparation(plan, observed)),
+        remedies: plan.report.status.finding_remedies.clone(),
     }
 }
 

@@ -13,7 +13,7 @@ use crate::{
         cluster::{members::Member, view::View},
         findings::{
             self,
-            finding::{Finding, Fix, Remedy},
+            finding::{Finding, Fix, NodeTask},
             table::{Ban, policy},
         },
     },
@@ -49,26 +49,26 @@ pub(crate) fn needs_placement(view: &View<'_>, stuck_after: SignedDuration) -> b
     let findings = findings::of(view, stuck_after);
 
     findings.iter().flat_map(|finding| &finding.operations).any(|(node, remedy)| {
-        matches!(remedy, Remedy::Exclude(_))
+        matches!(remedy, NodeTask::Exclude(_))
             || stopped(view, node, remedy).is_some_and(|member| !member.state.is_dead())
     })
 }
 
 /// Returns the member that an operation takes down.
-fn stopped<'a>(view: &'a View<'_>, node: &str, remedy: &Remedy) -> Option<&'a Member> {
+fn stopped<'a>(view: &'a View<'_>, node: &str, remedy: &NodeTask) -> Option<&'a Member> {
     match remedy {
-        Remedy::Stop | Remedy::Restart | Remedy::Kill | Remedy::AnnouncedKill => {
+        NodeTask::Stop | NodeTask::Restart | NodeTask::Kill | NodeTask::AnnouncedKill => {
             view.member_named(node)
         }
-        Remedy::Start
-        | Remedy::Remove(_)
-        | Remedy::Exclude(_)
-        | Remedy::Forget(_)
-        | Remedy::Nodetool(_)
-        | Remedy::Cql(_)
-        | Remedy::Log
-        | Remedy::Load { .. }
-        | Remedy::Rest(..) => None,
+        NodeTask::Start
+        | NodeTask::Remove(_)
+        | NodeTask::Exclude(_)
+        | NodeTask::Forget(_)
+        | NodeTask::Nodetool(_)
+        | NodeTask::Cql(_)
+        | NodeTask::Log
+        | NodeTask::Load { .. }
+        | NodeTask::Rest(..) => None,
     }
 }
 
@@ -167,13 +167,13 @@ impl StopCheck<'_> {
                 }
             }
 
-            if let Remedy::Remove(host) = remedy
+            if let NodeTask::Remove(host) = remedy
                 && let Some(cost) = costs(&self.removal(host))
             {
                 sentences.insert(0, format!("Not yet, because `ok-to-remove` says no: {cost}"));
                 continue;
             }
-            if let Remedy::Exclude(hosts) = &remedy {
+            if let NodeTask::Exclude(hosts) = &remedy {
                 sentences.extend(self.loss(hosts));
             }
 

@@ -4,7 +4,7 @@ use super::{Stop, Supervisor, Wording};
 use crate::{
     observation::NodeName,
     scylla::{
-        findings::finding::Remedy, input::PlanInput, observation, procedure::writes::LEADER_KEY,
+        findings::finding::NodeTask, input::PlanInput, observation, procedure::writes::LEADER_KEY,
     },
     stored::journal::{Mark, RecoveryState, change_key},
     text::outline::Section,
@@ -66,7 +66,7 @@ fn install_failure(input: &PlanInput<'_>, node: &NodeName) -> Option<String> {
 }
 
 fn start_advice(input: &PlanInput<'_>, node: &NodeName) -> String {
-    let command = observation::commands(input).remedy(&node.name, &Remedy::Start).concat();
+    let command = observation::commands(input).remedy(&node.name, &NodeTask::Start).concat();
     format!("and start it: {command}.")
 }
 

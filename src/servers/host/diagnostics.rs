@@ -66,7 +66,8 @@ fn parse(output: &str, unit: &str, folder: &str) -> Vec<Diagnostic> {
     let (head, log) = output.split_once("\n\n").unwrap_or((output, ""));
     let properties = Properties(head.lines().filter_map(|line| line.split_once('=')).collect());
 
-    let mut lines = Vec::from_iter(properties.disk(folder));
+    // Without its mount, the folder is on another disk than the data.
+    let mut lines = Vec::from_iter(properties.dependency(unit).or_else(|| properties.disk(folder)));
     if properties.get("ActiveState") == "activating" {
         lines.extend(crash_loop(log));
     }
@@ -150,6 +151,16 @@ impl Properties<'_> {
             _ if result != "success" || restarts.is_some() => line(Level::Error, text),
             _ => line(Level::Info, text),
         }
+    }
+
+    /// Returns the failed unit without which systemd does not start this one.
+    fn dependency(&self, unit: &str) -> Option<Diagnostic> {
+        let mut text =
+            format!("{unit} needs {}, which has failed", self.0.get("FailedDependency")?);
+        if !self.get("DependencyError").is_empty() {
+            text = format!("{text}: {}", self.get("DependencyError"));
+        }
+        Some(Diagnostic::new(Level::Fault, "unit", &text))
     }
 
     fn disk(&self, folder: &str) -> Option<Diagnostic> {

@@ -242,6 +242,13 @@ diagnose)
   # Prints properties of the unit, the free KiB and inodes in $folder, an empty line, and the end of the log.
   systemctl show -p LoadState -p ActiveState -p SubState -p Result -p ExecMainCode -p ExecMainStatus -p NRestarts -p StatusText -p MainPID -- "$unit"
   awk '$1 == "State:" { print "ProcessState=" $2 }' "/proc/$(property MainPID)/status" 2>/dev/null || true
+  for needed in $(property Requires) $(property Requisite); do
+    if systemctl is-failed --quiet -- "$needed"; then
+      echo "FailedDependency=$needed"
+      echo "DependencyError=$(journalctl -q -u "$needed" -n 20 -o cat 2>/dev/null | grep -v -e '^Mounting ' -e '^Starting ' | head -n 1 | cut -c-300)"
+      break
+    fi
+  done
   # df hangs on a disk that hangs.
   timeout 3 df -Pk -- "$folder" 2>/dev/null | awk 'NR == 2 { print "SizeKiB=" $2; print "FreeKiB=" $4 }'
   timeout 3 df -Pi -- "$folder" 2>/dev/null | awk 'NR == 2 && $2 > 0 { print "FreeInodes=" $4 }'

@@ -66,8 +66,6 @@ pub(crate) struct Canary {
     /// The last rise of wrong statements on untouched nodes. It stands in for them once none is
     /// left.
     pub drift: u64,
-    /// Only a former release reads this.
-    pub is_proven: bool,
     /// A new run measures again.
     #[serde(skip)]
     pub bake_time: Option<BakeTime>,

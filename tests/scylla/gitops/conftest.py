@@ -12,7 +12,7 @@ PLANE = pytest.StashKey[Plane]()
 # A test needs the most processor time for its setup.
 SECONDS_BETWEEN_STARTS = 4
 # The files with the longest tests come first, so that all processes end at about the same time.
-ORDER = ["rollouts", "manual", "histories", "outages", "interruptions", "recoveries", "automatic", "moves", "helm", "diagnostics", "layouts", "evictions", "protection"]
+ORDER = ["rollouts", "manual", "histories", "next_steps", "outages", "interruptions", "recoveries", "automatic", "moves", "helm", "diagnostics", "layouts", "evictions", "protection"]
 
 
 def pytest_configure_node(node):

@@ -4,6 +4,7 @@ import time
 from scylla.gitops.git import FLUX, KUBECTL
 from scylla.gitops.local_disks import WorldOnLocalDisks
 from scylla.gitops.world import condition, expect
+from support.kube.status import journal_of
 
 DEAD_AFTER = 4
 SPEC = {"recovery": {"mode": "Automatic", "deadAfter": f"{DEAD_AFTER}s"}}
@@ -31,7 +32,7 @@ def expect_no_recovery(world):
 
     before = claims()
     time.sleep(4 * DEAD_AFTER)
-    assert "databaseRecovery" not in world.object["status"]["journal"], world.line
+    assert "databaseRecovery" not in journal_of(world.object["status"]), world.line
     assert claims() == before and len(before) == 3 and world.file() == world.git.file()
 
 

@@ -12,6 +12,7 @@ from scylla.gitops.recovering import lose_majority
 from scylla.gitops.test_decommission import finish_join, start_fourth_pod
 from scylla.gitops.test_protection import dry_run
 from support.kube.plane import TIED
+from support.kube.status import journal_of
 
 SIGNALS = signal.SIGINT, signal.SIGKILL
 QUESTION = "To confirm, type"
@@ -75,7 +76,7 @@ def test_interrupted_recover(box):
     interrupt_twice("the question", lambda screen: QUESTION in screen)
 
     for number in SIGNALS:
-        interrupt(world, number, "the approval", lambda screen: screen and "databaseRecovery" in world.object["status"]["journal"], *command, "--yes")
+        interrupt(world, number, "the approval", lambda screen: screen and "databaseRecovery" in journal_of(world.object["status"]), *command, "--yes")
         assert not released(box, ["db-2"])
 
 

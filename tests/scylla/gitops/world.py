@@ -64,6 +64,7 @@ class World:
     def notice(self, _: str, found: Json) -> None:
         self.object, status = found, found.get("status", {})
         line = f"status: {status.get('phase')} {status.get('blockedBy')} stalled={condition(status, 'Stalled')} {findings(status)} {status.get('message')}"
+        line += "".join(f" | to do: {step['kind']}: {step['text']}" for step in status.get("nextSteps", []))
         if line != self.line:
             self.line = line
             self.box.say(line)

@@ -9,6 +9,7 @@ from dataclasses import replace
 from scylla.histories.history import RACK, Git, number_of, parts
 from scylla.histories.members import Members
 from scylla.histories.referee import Referee
+from support.kube.status import journal_of
 
 LABELS = {"app": "db"}
 # A pause ends early once the operator has stood still at one of these for so many seconds.
@@ -87,7 +88,7 @@ class Player:
         if self.start.get("starved") is not None:
             self.happen("Starve", self.start["starved"])
         self.create_object()
-        self.until("the first reading", lambda: self.status().get("journal", {}).get("rollout", {}).get("wanted"))
+        self.until("the first reading", lambda: journal_of(self.status()).get("rollout", {}).get("wanted"))
 
     def set_policy(self, policy):
         self.policy = policy

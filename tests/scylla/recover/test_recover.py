@@ -171,11 +171,9 @@ def test_a_run_without_journal_and_ssh_names_the_loss_and_the_repair(outage):
 @pytest.mark.parametrize("survivors", [3])
 def test_a_lost_minority_is_replaced_unless_the_user_shrinks(outage):
     """One lost host is replaced, and the other one is removed."""
-    # Scripts for release 0.5 pass these options.
-    for options in [], ["--add-nodes", "--accept", "living-majority"]:
-        code, events = outage.recover(*options, "--dry-run")
-        assert code == 0 and "Group 0 has its majority, and stays" in str(events) and "is removed" not in str(events)
-        assert not outage.actions
+    code, events = outage.recover("--dry-run")
+    assert code == 0 and "Group 0 has its majority, and stays" in str(events) and "is removed" not in str(events)
+    assert not outage.actions
 
     code, events = outage.recover("--shrink", "--dry-run")
     assert code == 0 and "is removed" in str(events) and not outage.actions

@@ -5,11 +5,10 @@
 //! that key. So no row is skipped or sent twice, even if other rows are added or removed between
 //! two pages. The node stores nothing between pages.
 
-use super::{reply::ResultSet, select::Row};
+use super::select::Row;
 use serde::{Deserialize, Serialize};
 
-/// The first byte of each paging state that contains the key of a row. The paging states of release
-/// 0.1.0 contain a row count instead, and begin with 0.
+/// The first byte of each paging state, which names its format.
 const BY_KEY: u8 = 1;
 
 /// The page that a client asks for.
@@ -30,27 +29,11 @@ pub struct Position {
     pub after: Option<Row>,
 }
 
-impl Page {
-    /// Removes the rows that the client has already received, and keeps all others.
-    ///
-    /// This method is for results whose rows have no key, such as those of `DESCRIBE`. Usually it
-    /// removes nothing: like ScyllaDB, this node sends such a result as a single page, because
-    /// without a key it cannot tell exactly where a second page begins. The exception is a client
-    /// that got its first page from a node of release 0.1.0, which does split such results.
-    pub fn skip(&self, set: &mut ResultSet) {
-        set.rows.drain(..self.start.rows.min(set.rows.len()));
-    }
-}
-
 impl Position {
     /// Returns the position that a paging state describes, or `None` if the paging state is
     /// invalid.
     pub fn decode(state: &[u8]) -> Option<Self> {
-        if let [BY_KEY, rest @ ..] = state {
-            return postcard::from_bytes(rest).ok();
-        }
-        let rows = u64::from_be_bytes(state.try_into().ok()?);
-        Some(Self { rows: usize::try_from(rows).ok()?, after: None })
+        postcard::from_bytes(state.strip_prefix(&[BY_KEY])?).ok()
     }
 
     /// Returns the paging state that describes this position.

@@ -51,12 +51,6 @@ pub struct Purge {
     confirmed: Vec<(RowKey, Micros)>,
     /// Before the upgrade: a cutoff, and the digest of the deletions before it. May be outdated.
     expired: Option<(Micros, u128)>,
-    /// The cutoff time of the last purge: deletions older than this were purged. Used only before
-    /// the upgrade, to limit the node to one purge per cutoff (the cutoff advances daily).
-    ///
-    /// The limit is needed because nodes of release 0.1.0 never purge. This node pulls the purged
-    /// deletions back from them, and without the limit it would purge them again and again.
-    last_cutoff: Option<Micros>,
 }
 
 /// An earlier schema of this node, whose deletions it purges once all members have reached it.
@@ -76,7 +70,7 @@ impl Node {
     pub(super) fn check_purge(&mut self) {
         if self.upgrade_state() == UpgradeState::PostRaft {
             self.purge_applied();
-        } else if self.purge.last_cutoff != Some(self.cutoff()) {
+        } else {
             self.purge_expired();
         }
         let is_purging =
@@ -194,7 +188,6 @@ impl Node {
         let horizon = self.schema.newest().map(|newest| newest.min(cutoff));
         self.local.raise_purge_horizon(&mut self.effects.persist, horizon);
         if !expired.is_empty() {
-            self.purge.last_cutoff = Some(cutoff);
             self.purge_deletions(expired.deletions);
             for host in self.cluster.hosts().clone() {
                 self.compare_later(host);

@@ -3,7 +3,7 @@
 use super::{Change, ChangeRefusal, Upgrade, command, guards, meant};
 use crate::{
     crd::GuardOverride,
-    group0_node::guard::{DONOR_BEHIND, Guard},
+    group0_node::guard::{DONOR_BEHIND, Guard, refusing},
     reconcile::database::profile,
 };
 use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
@@ -73,14 +73,6 @@ pub(super) fn set_aside(
         patches: vec![json!({"overrides": overrides})],
         asks: false,
     })
-}
-
-/// Returns the guard that refuses for this reason, if there is one.
-pub fn refusing(reason: &str) -> Option<String> {
-    if reason == DONOR_BEHIND {
-        return Some(reason.into());
-    }
-    Guard::refusing_with(reason).map(Guard::name)
 }
 
 /// The name of the guard that a person means. Upper and lower case do not matter.

@@ -9,7 +9,6 @@ mod run;
 pub(super) mod source;
 
 pub use crate::group0_node::guard::overridable as guards;
-pub use guard::refusing;
 
 pub use crate::text::meant;
 

@@ -193,7 +193,7 @@ fn a_host_is_not_declared_lost_during_its_restart() {
 }
 
 #[test]
-fn a_mistaken_declaration_is_shown_and_withdrawn() {
+fn a_mistaken_declaration_is_withdrawn() {
     let other = json!({"hostID": "other", "reason": "x"});
     let declared = |answers: bool| {
         upgrade(
@@ -204,12 +204,7 @@ fn a_mistaken_declaration_is_shown_and_withdrawn() {
             }),
         )
     };
-    assert_eq!(crate::cli::kubectl::advice::of(&declared(false), now()), []);
-
     let object = declared(true);
-    let advice = crate::cli::kubectl::advice::of(&object, now());
-    let commands: Vec<_> = advice.into_iter().filter_map(|advice| advice.command).collect();
-    assert_eq!(commands, ["kubectl group0 confirm-alive db-1 -n db demo"]);
     let alive = |host: &str| Request::ConfirmAlive { host: host.into() };
     for name in ["db-1", HOST] {
         assert_eq!(patches(&object, &alive(name)), [json!({"recovery": {"confirmDead": [other]}})]);

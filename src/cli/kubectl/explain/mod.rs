@@ -104,7 +104,6 @@ fn explain_on(
     dialect: Option<Dialect>,
     layout: Layout,
 ) -> Result<String, String> {
-    let topic = pages::present_name(topic);
     let named = topics().into_iter().find(|name| name.eq_ignore_ascii_case(topic));
     let section = || page(topic).map(|_| topic.to_owned());
     let of_command = [NAME, OPERATOR].into_iter().find_map(|it| pages::of_command(it, topic));
@@ -234,7 +233,7 @@ fn reason(name: &str) -> Option<String> {
 
 /// Whether the operator merely repeats its attempt, while the cause may well need a person. This
 /// divides the reasons of [`Ends::ByItself`].
-pub(super) fn may_need_person(reason: &str) -> bool {
+fn may_need_person(reason: &str) -> bool {
     matches!(
         BlockerKind::of(reason),
         Some(

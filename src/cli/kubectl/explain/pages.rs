@@ -82,35 +82,12 @@ pages! {
     "operator/upgrade",
 }
 
-/// The pages of release 0.5.0 that are gone, each with the page that has its subject now.
-const RENAMED: [(&str, &str); 13] = [
-    ("node/clients", "node/cql"),
-    ("node/members", "tasks/add-or-remove-node"),
-    ("node/recover", "tasks/recover-lost-majority"),
-    ("node/replace-a-node", "tasks/replace-node"),
-    ("node/tour", "tasks/try-it"),
-    ("node/use-schema-copies", "node/recover-by-hand#read-a-schema-backup"),
-    ("scylladb/clients", "scylladb/safety-checks#canary-analysis"),
-    ("scylladb/concepts", "concepts"),
-    ("scylladb/leave", "operator/uninstall"),
-    ("scylladb/members", "tasks/add-or-remove-node"),
-    ("scylladb/recover-kubernetes", "tasks/recover-lost-majority"),
-    ("scylladb/route", "scylladb/releases#upgrade-paths"),
-    ("scylladb/upgrade-kubernetes", "tasks/upgrade-to-raft"),
-];
-
-/// Returns the present name of a page that release 0.5.0 had, and any other topic unchanged.
-pub(super) fn present_name(topic: &str) -> &str {
-    let path = topic.split_once('#').map_or(topic, |(path, _)| path);
-    RENAMED.iter().find(|(former, _)| *former == path).map_or(topic, |(_, present)| present)
-}
-
 /// Returns the section that explains a term to an administrator of ScyllaDB.
 pub(super) fn of_term(term: &str) -> Option<&'static str> {
     Some(match term.to_lowercase().replace([' ', '-'], "").trim_end_matches('s') {
         "group0" | "raft" | "gossip" | "leader" => "concepts#group-0",
         "voter" | "nonvoter" | "majority" | "quorum" => "concepts#voter-and-majority",
-        "move" | "jump" | "rollback" | "pointofnoreturn" => "concepts#the-upgrade-to-raft",
+        "rollback" | "pointofnoreturn" => "concepts#the-upgrade-to-raft",
         "recovery" => "concepts#recovery",
         _ => return None,
     })
@@ -191,13 +168,6 @@ mod tests {
     fn every_page_of_the_manual_is_here() {
         for link in include_str!("../../../../docs/SUMMARY.md").split("](").skip(1) {
             assert!(page(link.split_once(".md").unwrap().0).is_some(), "{link}");
-        }
-    }
-
-    #[test]
-    fn a_former_name_leads_to_a_page() {
-        for (former, _) in RENAMED {
-            assert!(page(former).is_none() && page(present_name(former)).is_some(), "{former}");
         }
     }
 

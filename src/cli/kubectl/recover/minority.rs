@@ -5,11 +5,11 @@ use super::{
     next::{self, Next},
 };
 use crate::{
-    cli::kubectl::{
-        advice,
-        change::{command, is_declared},
-    },
+    cli::kubectl::change::{command, is_declared},
     crd::{Group0Upgrade, Group0UpgradeStatus},
+    plan::finding::{Code, Severity},
+    scylla::cluster::absence,
+    text::listed,
 };
 
 /// Returns `None` if there is nothing to replace. A pod is down during each restart, so only `named`
@@ -63,9 +63,21 @@ pub(super) fn offer(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Str
     let words = format!("recover --lost {}", names.join(","));
     format!(
         " Start the nodes that are down.{} Only if their data is permanently lost, replace them:\n    {}",
-        advice::start_warning(status),
+        start_warning(status),
         command(object, &words)
     )
+}
+
+/// Returns a further sentence if the start of a node that is down can bring deleted rows back.
+fn start_warning(status: &Group0UpgradeStatus) -> String {
+    let findings = status.health.iter().flat_map(|health| &health.findings);
+    let expired = findings.filter(|finding| {
+        finding.code == Code::TombstonesExpired.name()
+            && finding.severity == Severity::Problem.name()
+    });
+
+    let hosts: Vec<_> = expired.flat_map(|finding| &finding.hosts).collect();
+    if hosts.is_empty() { String::new() } else { absence::start_warning(&listed(&hosts)) }
 }
 
 #[cfg(test)]

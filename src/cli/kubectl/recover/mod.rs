@@ -29,7 +29,10 @@ use crate::{
         recover::dialogue::{self, Answer, Terms},
         terminal::{self, text_width},
     },
-    crd::{Dialect, DueCommand, DueKind, Group0Upgrade, Group0UpgradeStatus},
+    crd::{
+        Dialect, DueCommand, DueKind, Group0Upgrade, Group0UpgradeStatus, Level, NextStep,
+        RemedyKind,
+    },
     error::Error,
     kubernetes::controller::{embedded::Embedded, preview::Preview},
     plan::blocker::BlockerKind,
@@ -123,7 +126,7 @@ impl RecoverArguments {
 
     /// Returns `None` if the object decides.
     fn wants_new_nodes(&self) -> Option<bool> {
-        (self.shrink || self.add_nodes).then_some(self.add_nodes)
+        self.shrink.then_some(false)
     }
 }
 
@@ -256,7 +259,8 @@ impl Run<'_> {
                 // The new nodes of `group0-node` join after the last step of a plan.
                 let has_step = !recovery.step.is_empty() && recovery.step != Step::Done.name();
                 let step = if has_step { recovery.step } else { Step::Replace.name() };
-                self.say(&format!("{step}: {work}{}", end.unwrap_or_default()));
+                let trouble = trouble(&self.object);
+                self.say(&format!("{step}: {work}{}{trouble}", end.unwrap_or_default()));
             }
             Next::Restart(due) if due.kind == DueKind::LoadSnapshot => {
                 self.say(&format!("{}: {}", recovery.step, due.text()));
@@ -411,6 +415,25 @@ impl Run<'_> {
         self.say(text);
         Some(code)
     }
+}
+
+/// Returns further lines if the operator asks for more than a wait, with the errors of the survivors.
+fn trouble(object: &Group0Upgrade) -> String {
+    let Some(status) = &object.status else { return String::new() };
+    let is_look = |step: &&NextStep| matches!(step.kind, RemedyKind::Look | RemedyKind::Unknown);
+    let Some(step) = status.next_steps.iter().find(is_look) else { return String::new() };
+
+    let mut text = String::new();
+    for node in &status.nodes {
+        let is_lost = node.host_id.as_ref().is_some_and(|host| status.declared_lost.contains(host));
+        for line in node.diagnostics.iter().filter(|line| !is_lost && line.level != Level::Info) {
+            text.extend(["\n  > ", &node.pod_name, ", ", &line.to_string()]);
+        }
+    }
+
+    text.extend(["\nTo do: ", &step.text]);
+    text.extend(step.command.iter().flat_map(|command| [":\n    ", command]));
+    text
 }
 
 fn listed_commands(due: &[DueCommand]) -> String {

@@ -4,6 +4,7 @@
 mod scylla_pods;
 
 use crate::{
+    crd,
     crd::{ClusterRef, Dialect, Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
     error::api_error_text,
     kubernetes::{
@@ -45,6 +46,7 @@ use kube::{
     api::{ListParams, PostParams},
     runtime::events::Recorder,
 };
+use serde_json::json;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -269,8 +271,11 @@ impl KubernetesPlatform {
         dry_run: bool,
     ) -> Result<Group0Upgrade, Failure> {
         let parameters = PostParams { dry_run, ..PostParams::default() };
+        let mut stored = json!(object);
+        crd::pack(&mut stored);
+
         self.upgrades()
-            .replace_status(&self.name, &parameters, object)
+            .replace_subresource("status", &self.name, &parameters, &stored)
             .await
             .map_err(|error| errors::failure(&error))
     }
@@ -366,7 +371,7 @@ impl Platform for KubernetesPlatform {
         status: &Group0UpgradeStatus,
     ) -> Result<String, Failure> {
         let has_newest = |object: &Group0Upgrade| {
-            object.status.as_ref().is_some_and(|status| status.admission.is_some())
+            object.status.as_ref().is_some_and(|status| status.verdict.is_some())
         };
         let stored = self
             .object
@@ -388,6 +393,7 @@ impl Platform for KubernetesPlatform {
             operator_lease: Some(self.lease.clone()),
             // Until the first plan, nothing is released.
             admission: Some(status.admission.clone().unwrap_or_default()),
+            verdict: status.verdict.clone().or(Some("Unknown".into())),
             ..status.clone()
         });
 

@@ -3,6 +3,7 @@
 use crate::{
     crd::{Diagnostic, Level},
     kubernetes::observe::pod::{condition, start_failure, unschedulable},
+    observation::diagnostics::KUBERNETES_NODE,
 };
 use k8s_openapi::{
     api::core::v1::{ContainerStateTerminated, ContainerStatus, Node, Pod},
@@ -93,7 +94,7 @@ fn termination(end: &ContainerStateTerminated) -> String {
 
 /// `node` is `None` if it is known not to exist. A pod may run on without its Node, so that is no fault.
 pub(super) fn of_kubernetes_node(name: &str, node: Option<&Node>) -> Vec<Diagnostic> {
-    let line = |text: String| Diagnostic::new(Level::Error, "Kubernetes node", &text);
+    let line = |text: String| Diagnostic::new(Level::Error, KUBERNETES_NODE, &text);
     let Some(node) = node else { return vec![line(format!("{name} does not exist"))] };
 
     // Each condition but `Ready` names a problem. A silent kubelet makes all of them unknown.

@@ -6,7 +6,7 @@ use crate::{
     observation::{NodeName, PodState},
     plan::blocker::Blocker,
     scylla::{
-        findings::finding::Remedy,
+        findings::finding::NodeTask,
         input::{Draft, PlanInput},
         observation,
         procedure::{
@@ -102,7 +102,7 @@ pub(super) fn await_start(context: Context<'_>, last: &LastTask) -> Draft {
             } else {
                 why
             };
-            let log = observation::commands(input).remedy(&node.name, &Remedy::Log).concat();
+            let log = observation::commands(input).remedy(&node.name, &NodeTask::Log).concat();
             format!("{node} does not run yet ({why}). If that lasts, read its log: {log}")
         }
         Some(PodState::Ending) if input.now.duration_since(last.at) > SLOW_STOP => {
@@ -126,7 +126,7 @@ fn slow_stop(input: &PlanInput<'_>, node: &NodeName) -> String {
     });
     let commands = observation::commands(input);
     let kill = if is_first_process {
-        commands.remedy(&node.name, &Remedy::Kill).concat()
+        commands.remedy(&node.name, &NodeTask::Kill).concat()
     } else {
         commands.as_owner(&node.name, "pkill -KILL -x scylla")
     };

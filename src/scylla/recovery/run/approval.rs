@@ -166,6 +166,8 @@ pub(super) fn follow(
         Outcome::without_recovery(input.state.clone(), vec![blocker], Some(report))
     };
 
+    let by_hand = |why| Blocker::RecoveryByHand { why, keeps_group: plan.keeps_group() };
+
     let verdict = automatic::judge(input, plan, &proposal.lost, proposal.begun(), (&report, &room));
     let mut planned = match proposal.standing(&verdict) {
         Standing::Finished(state) => {
@@ -177,18 +179,18 @@ pub(super) fn follow(
             return leave(Blocker::RecoveryDisabled, Report { hash: None, ..report });
         }
         Standing::OnlyByHand(why) => {
-            return leave(Blocker::RecoveryByHand { why }, Report { hash: None, ..report });
+            return leave(by_hand(why), Report { hash: None, ..report });
         }
         Standing::ByHand(_) if plan.keeps_group() => {
             let (code, why) = (RefusalCode::UnknownState, UNLISTED_MEMBER.into());
             return leave(Blocker::RecoveryRefused { code, nodes: Vec::new(), why }, report);
         }
-        Standing::ByHand(why) => return leave(Blocker::RecoveryByHand { why }, report),
+        Standing::ByHand(why) => return leave(by_hand(why), report),
         Standing::NotOrdered if plan.keeps_group() => {
             let (code, why) = (RefusalCode::WriteRefused, MINORITY_NOT_ORDERED.into());
             return leave(Blocker::RecoveryRefused { code, nodes: Vec::new(), why }, report);
         }
-        Standing::NotOrdered => return leave(Blocker::RecoveryByHand { why: NOT_ORDERED }, report),
+        Standing::NotOrdered => return leave(by_hand(NOT_ORDERED), report),
         Standing::Returned(hosts) => {
             report.hash = None;
             input.wait(Phase::Recovering, Vec::from_iter(after_return(&hosts)))

@@ -64,7 +64,8 @@ pub(crate) fn is_emptied(context: Context<'_>, name: &NodeName) -> bool {
 
     view.members.iter().any(|member| {
         let is_wiped = places.is_some_and(|places| places.wiped.contains(&HostId(member.host_id)));
-        (is_wiped && member.node == name.name)
+        let is_empty = is_wiped || view.cluster_facts.has_empty_disk(&name.name);
+        (is_empty && member.node == name.name)
             || view.cluster_facts.emptied_pods(&member.node, member.heard).contains(&&name.name)
     })
 }

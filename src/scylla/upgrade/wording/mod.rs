@@ -11,6 +11,7 @@ pub(super) mod machine_plan;
 pub(super) mod package_plan;
 mod pending_reason;
 mod pod_reason;
+mod remedy;
 pub(super) mod roll_plan;
 mod server_reason;
 mod setting_reason;

@@ -1,7 +1,8 @@
 //! Words each reason as a blocker in the status of a `Group0Upgrade`.
 
 use super::{
-    audience::Audience, check_reason, client_plan, pending_reason, pod_reason, worded::Worded,
+    audience::Audience, check_reason, client_plan, pending_reason, pod_reason, remedy,
+    worded::Worded,
 };
 use crate::{
     plan::{
@@ -31,8 +32,10 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
     let audience = Audience::Status { run_id: &input.state.known.run_id };
     let has_rollout = input.enabled_rollout().is_some();
     let mut blockers = Vec::new();
+    let mut remedies = Vec::new();
     let mut remark = if wait.reasons.iter().any(needs_nodes) { unborn_pod(input) } else { None };
     for reason in wait.reasons {
+        let remedy = remedy::of(&reason, |risk| consent(input, risk));
         let blocker = match reason {
             Reason::Blocker(blocker) => blocker,
             Reason::UnnamedRelease { target, former } => {
@@ -46,7 +49,9 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
                 if let PendingReason::FailingClients(_) = event {
                     remark = Some(urgent_way(input, audience));
                 }
-                blockers.extend(of_pending(&event, has_rollout));
+                let waits = of_pending(&event, has_rollout);
+                remedies.extend(waits.first().cloned().zip(remedy));
+                blockers.extend(waits);
                 continue;
             }
             Reason::StopCheck { reason, is_lasting: true } => {
@@ -66,6 +71,7 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
             Reason::Halted(failure) if has_rollout => Blocker::RolloutHalted {
                 why: check_reason::of_failure(&failure),
                 way: audience.after_halt(&failure),
+                remedy: remedy::of_halt(&failure).into(),
                 pod: failure.node,
             },
             Reason::Halted(failure) => {
@@ -82,6 +88,7 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
                 of: Approval::Run { run_id: input.state.known.run_id.clone() },
             },
         };
+        remedies.extend(remedy.map(|remedy| (blocker.clone(), remedy)));
         blockers.push(blocker);
     }
 
@@ -89,6 +96,7 @@ pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> Worded {
         blockers,
         notice: None,
         remark,
+        remedies,
         needs: wait.needs,
         pause: wait.pause.unwrap_or(RECONCILE_EVERY),
     }
@@ -134,6 +142,11 @@ fn way_without_clients(input: &PlanInput<'_>, audience: Audience<'_>) -> String 
 }
 
 fn way_to_accept(input: &PlanInput<'_>, audience: Audience<'_>, risk: Risk) -> String {
+    consent(input, risk).map_or_else(|| audience.accept(risk), |command| format!("run: {command}"))
+}
+
+/// Returns the command that accepts this risk for the present run.
+fn consent(input: &PlanInput<'_>, risk: Risk) -> Option<String> {
     // The list has a limit, and the entries of earlier runs have no effect.
     let of_this_run = format!("@{}", input.state.known.run_id);
     let entries = input.request.restarts.rollout.accept.iter();
@@ -142,10 +155,7 @@ fn way_to_accept(input: &PlanInput<'_>, audience: Audience<'_>, risk: Risk) -> S
     accepted.push(format!("{}{of_this_run}", risk.name()));
 
     let spec = json!({"rollout": {"accept": accepted}});
-    match input.inventory.pods().and_then(|pods| patch::command(&pods.observed, &spec)) {
-        Some(command) => format!("run: {command}"),
-        None => audience.accept(risk),
-    }
+    patch::command(&input.inventory.pods()?.observed, &spec)
 }
 
 /// `RollWaits` can become a stall. `RolloutWaits` is intended, or ends in a halt.

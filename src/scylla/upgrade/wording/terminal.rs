@@ -72,6 +72,7 @@ pub(crate) fn word(wait: Wait, waits: bool) -> Worded {
         blockers,
         notice,
         remark: None,
+        remedies: Vec::new(),
         needs: wait.needs,
         pause: wait.pause.unwrap_or(usual_pause),
     }

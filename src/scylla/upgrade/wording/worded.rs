@@ -5,6 +5,7 @@ use crate::{
     plan::{
         blocker::Blocker,
         details::{Needs, Notice},
+        remedy::Remedy,
     },
     scylla::input::{Draft, PlanInput},
     stored::journal::Action,
@@ -15,6 +16,7 @@ pub(crate) struct Worded {
     pub blockers: Vec<Blocker>,
     pub notice: Option<Notice>,
     pub remark: Option<String>,
+    pub remedies: Vec<(Blocker, Remedy)>,
     pub needs: Box<Needs>,
     pub pause: SignedDuration,
 }
@@ -22,11 +24,12 @@ pub(crate) struct Worded {
 pub(crate) fn plan(input: &PlanInput<'_>, phase: Phase, next: Result<Action, Worded>) -> Draft {
     match next {
         Ok(action) => Draft { actions: vec![action], ..input.wait(phase, Vec::new()) },
-        Err(Worded { blockers, notice, remark, needs, pause }) => {
+        Err(Worded { blockers, notice, remark, remedies, needs, pause }) => {
             let mut plan = Draft { reconcile_at: input.now + pause, ..input.wait(phase, blockers) };
             plan.report.needs = *needs;
             plan.report.terminal.notice = notice;
             plan.report.status.remark = remark;
+            plan.report.status.remedies = remedies;
             plan
         }
     }

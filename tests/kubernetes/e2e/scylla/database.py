@@ -9,6 +9,7 @@ from scylla.real.harness.cluster import SALTED, SUPERUSER, until
 from scylla.real.harness.loss import ROWS, await_rest, exposure, read, write
 from scylla.real.harness.settings import SMALL, WITHOUT_RAFT, changed
 from scylla.scenes import record
+from support.kube.status import journal_of
 
 SETTINGS = SMALL | {"authenticator": "PasswordAuthenticator", "authorizer": "CassandraAuthorizer",
                     "auth_superuser_name": SUPERUSER[0], "auth_superuser_salted_password": SALTED}
@@ -163,7 +164,7 @@ class Database:
         status = self.get("g0u/db")["status"]
         with self.client() as client:
             for table, before in self.tokens.items():
-                doomed = {key for key, token in before.items() if exposure(status["journal"]["databaseRecovery"]["loss"], table, token) == "LOST"}
+                doomed = {key for key, token in before.items() if exposure(journal_of(status)["databaseRecovery"]["loss"], table, token) == "LOST"}
                 assert before.keys() - read(client, table).keys() == doomed, table
                 say(f"{table}: of {len(before)} rows, the {len(doomed)} predicted are missing")
         assert "single.rows" in status["recovery"]["toRestore"] and "RestoreNeeded" in self.kubectl("get", "events")

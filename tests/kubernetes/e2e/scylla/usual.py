@@ -10,6 +10,7 @@ from kubernetes.e2e.scylla.database import OPTIONS, SPREAD
 from scylla.real.harness.cluster import until
 from scylla.real.harness.loss import ROWS, exposure
 from scylla.real.harness.settings import changed
+from support.kube.status import journal_of
 from support.paths import ROOT
 
 # The place in the image of each file under dist/ in ScyllaDB's source. Housekeeping is left out, because it calls home.
@@ -147,7 +148,7 @@ def await_peers(client, tables):
 def verify(database):
     database.ready()
     say(until("a healthy cluster", lambda: ": healthy" in (it := health(database)) and it, 180))
-    loss, groups = database.get("g0u/db")["status"]["journal"]["databaseRecovery"]["loss"], set()
+    loss, groups = journal_of(database.get("g0u/db")["status"])["databaseRecovery"]["loss"], set()
     for pod in database.pods:
         with database.client(pod) as client:
             await_peers(client, database.tokens)

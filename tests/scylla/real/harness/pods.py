@@ -10,6 +10,7 @@ from scylla.real.harness.cluster import Node, until
 from scylla.real.harness.kubernetes import CLAIM, Kubernetes, data_mount
 from scylla.real.harness.loss import Loss, verify
 from scylla.real.harness.user import User
+from support.kube.status import journal_of
 from support.paths import TOOLS
 
 MAP = "scylla-config"
@@ -148,7 +149,7 @@ class OperatedCluster:
         def is_done() -> dict[str, Any] | None:
             assert starter.is_alive(), "a node has failed to start"
             status = self.status()
-            journal = status["journal"].get("databaseRecovery", {})
+            journal = journal_of(status).get("databaseRecovery", {})
             kind = re.sub(r"[0-9a-f-]{36}", "", json.dumps(journal.get("last", {}).get("task")))
             if kind not in seen:
                 seen.add(kind)

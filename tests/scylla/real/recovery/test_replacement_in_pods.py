@@ -14,6 +14,7 @@ from scylla.real.harness import pods
 from scylla.real.harness.cluster import Ended, Node, until
 from scylla.real.harness.loss import lose, verify
 from scylla.real.harness.replacement import PATIENCE, REPORTED_WITHIN, build, kill_during_join, pending_writes, throttle, with_filling
+from support.kube.status import journal_of
 from support.paths import TOOLS
 
 
@@ -81,7 +82,7 @@ class PodReplacement(pods.OperatedCluster):
         ended_at = time.monotonic()
         self.kubelet.is_running = False
         assert self.api.get(self.user.name, "configmap", pods.MAP)["data"]["scylla.yaml"] == pods.SETTINGS
-        verify(self.user, loss, status["journal"]["databaseRecovery"]["loss"])
+        verify(self.user, loss, journal_of(status)["databaseRecovery"]["loss"])
         self.operator.terminate()
         return ended_at
 

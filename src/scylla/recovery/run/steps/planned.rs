@@ -6,7 +6,7 @@ use crate::{
     observation::{HostId, NodeName},
     plan::{blocker::Blocker, step_failure::StepFailure},
     scylla::{
-        findings::finding::Remedy,
+        findings::finding::NodeTask,
         inventory::Copied,
         observation,
         procedure::{
@@ -63,7 +63,7 @@ impl Step<RecoveryState> for Planned<'_> {
             if order.request == Request::Restart {
                 // A login waits for a new node that has failed, and keeps the server from stopping in order.
                 let has_failed = context.state.retries > 0 || context.state.replacing().is_some();
-                let remedy = if has_failed { Remedy::AnnouncedKill } else { Remedy::Restart };
+                let remedy = if has_failed { NodeTask::AnnouncedKill } else { NodeTask::Restart };
 
                 let commands = observation::commands(context.input);
                 let restart = commands.remedy(&order.node, &remedy).join("; ");

@@ -1,0 +1,53 @@
+//! Chooses the findings whose remedies a person needs now.
+
+use crate::{
+    crd::Phase,
+    plan::{
+        Report,
+        blocker::Blocker,
+        finding::{Code, FindingSummary, Severity},
+        remedy::Remedy,
+    },
+    scylla::findings::finding::Finding,
+};
+
+/// The findings that can delay a recovery. The others are the loss itself.
+const DELAYING_A_RECOVERY: [Code; 4] =
+    [Code::BarrierStuck, Code::TabletMoveSlow, Code::OperationSlow, Code::DiskFull];
+
+pub(in crate::scylla) fn add(findings: &[Finding], report: &mut Report) {
+    for finding in findings {
+        let evidence = finding.hosts.iter().filter_map(|host| Some((*host, finding.loss?)));
+        report.status.losses.extend(evidence);
+    }
+
+    let blocking = match report.blockers.first() {
+        Some(Blocker::ClusterNotReady { finding }) => Some(finding),
+        _ => None,
+    };
+    let matters = |finding: &&Finding| {
+        if report.phase == Phase::Recovering {
+            return finding.severity != Severity::Note
+                && DELAYING_A_RECOVERY.contains(&finding.code);
+        }
+        finding.severity == Severity::Problem
+            || finding.code == Code::AccessRefused
+            || blocking.is_some_and(|blocking| blocking.code == finding.code)
+    };
+
+    let mut remedies: Vec<_> =
+        findings.iter().filter(matters).filter_map(Finding::next_step).collect();
+    if remedies.is_empty() {
+        remedies.extend(blocking.map(of_summary));
+    }
+    report.status.finding_remedies = remedies;
+}
+
+/// Returns the remedy of a finding that only the check for the upgrade to Raft has.
+fn of_summary(finding: &FindingSummary) -> Remedy {
+    if finding.code.is_transient() || matches!(finding.code, Code::NoAnswer | Code::NotSeenUp) {
+        Remedy::wait("nothing: this wait usually ends by itself")
+    } else {
+        Remedy::look("do what the reason says. To see more").plugin("check")
+    }
+}
