@@ -15,7 +15,9 @@ const ROLLOUT_DEFAULT: &str = "rolloutDefault";
 pub(crate) fn pack(object: &mut Value) {
     let Some(journal) = object.pointer_mut("/status/journal") else { return };
 
-    let mut packed = json!({PACKED: journal.to_string()});
+    // An earlier release expects a number as the epoch. So it reports the object as unreadable, and
+    // does not take the journal for an empty one.
+    let mut packed = json!({PACKED: journal.to_string(), "epoch": "see packed"});
     if let Some(default) = journal.get(ROLLOUT_DEFAULT) {
         packed[ROLLOUT_DEFAULT] = default.clone();
     }
@@ -42,4 +44,5 @@ fn a_journal_is_the_same_whether_it_is_packed_or_not() {
     assert!(object["status"]["journal"][PACKED].is_string());
     assert_eq!(read(&object["status"]["journal"]).unwrap(), unpacked);
     assert_eq!(unpacked.as_deref(), Some(&journal));
+    assert!(Journal::deserialize(&object["status"]["journal"]).is_err());
 }

@@ -72,6 +72,8 @@ impl Remedy {
     }
 
     pub(crate) fn wait_until(until: Timestamp) -> Self {
+        // The API server keeps whole seconds.
+        let until = Timestamp::from_second(until.as_second()).unwrap_or(until);
         Self { until: Some(until), ..Self::wait(format!("wait until {until:.0}")) }
     }
 
@@ -166,7 +168,7 @@ impl Remedy {
 /// the remedy of a cause before those of its effects.
 ///
 /// No node is given up while a revert is open. A wait, or a remedy that is unknown, stays only if
-/// there is nothing better to do.
+/// there is nothing better to do, and then only the first.
 pub(crate) fn ordered(candidates: impl IntoIterator<Item = Remedy>) -> Vec<Remedy> {
     let mut remedies: Vec<Remedy> = Vec::new();
     for candidate in candidates {
@@ -187,7 +189,7 @@ pub(crate) fn ordered(candidates: impl IntoIterator<Item = Remedy>) -> Vec<Remed
 
     let best = remedies.first().map(rank);
     remedies.retain(|remedy| rank(remedy) <= Rank::Look || Some(rank(remedy)) == best);
-    if best == Some(Rank::Wait) {
+    if best > Some(Rank::Look) {
         remedies.truncate(1);
     }
     remedies

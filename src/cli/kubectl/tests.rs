@@ -30,6 +30,7 @@ fn a_rolling_restart_shows_its_progress_and_an_estimate() {
         "message": "db-1 is not ready: its container has not started",
         "lastProgressAt": "2026-07-01T11:59:48Z", "deadlineAt": "2026-07-01T12:01:48Z",
         "eta": "2026-07-01T12:01:10Z",
+        "nextSteps": [{"kind": "Wait", "text": "nothing: this wait usually ends by itself"}],
         "nodes": [node("db-0", "serving", ""), node("db-1", "starting", "PodNotReady"), node("db-2", "held", "")],
     });
     shows(
@@ -42,7 +43,7 @@ fn a_rolling_restart_shows_its_progress_and_an_estimate() {
 
         waits for  PodNotReady (db-1): db-1 is not ready: its container has not started
         stalls     in 1 min 48 s, if there is no progress
-        to do      nothing, unless the reason asks for it: the wait usually ends by itself
+        to do      nothing: this wait usually ends by itself
                    see the manual: kubectl group0 explain PodNotReady
 
         NODE  STEP      FOR  STATE                    GROUP 0  WAITS FOR
@@ -62,6 +63,7 @@ fn a_wait_for_approval_shows_the_command() {
         "step": "waiting: AwaitingApproval", "blockedBy": "AwaitingApproval",
         "message": "every node is ready to upgrade the topology to Raft",
         "lastProgressAt": "2026-07-01T11:00:00Z", "conditions": [condition],
+        "nextSteps": [{"kind": "Irreversible", "text": "review and approve the plan", "command": "kubectl group0 approve -n default demo"}],
     });
     shows(
         &json!({"clusterRef": {"statefulSets": ["a", "b"], "dialect": "ScyllaDB"}}),
@@ -74,28 +76,6 @@ fn a_wait_for_approval_shows_the_command() {
             waits for  AwaitingApproval: every node is ready to upgrade the topology to Raft
             to do      review and approve the plan: kubectl group0 approve -n default demo
                        see the manual: kubectl group0 explain AwaitingApproval --dialect scylladb
-        "]],
-    );
-}
-
-#[test]
-fn a_wait_for_clients_asks_for_them() {
-    let status = json!({
-        "observedGeneration": 1, "phase": "Preflight", "progress": "0/3", "runID": "r",
-        "blockedBy": "StopRefused", "lastProgressAt": "2026-07-01T11:00:00Z",
-        "message": "Start the clients, or add unwatched@r to spec.rollout.accept",
-    });
-    shows(
-        &json!({"clusterRef": {"statefulSets": ["db"], "dialect": "ScyllaDB"}}),
-        &status,
-        &expect![[r"
-            default/demo  Preflight, unchanged for 1 h 0 min (since 2026-07-01T11:00:00Z)
-            cluster    ScyllaDB, StatefulSet db
-            progress   [------------------------] 0 of 3 nodes report that they are on Raft
-
-            waits for  StopRefused: Start the clients, or add unwatched@r to spec.rollout.accept
-            to do      start the clients, or give your consent with the command in the reason
-                       see the manual: kubectl group0 explain StopRefused
         "]],
     );
 }

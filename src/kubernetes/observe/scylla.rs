@@ -175,7 +175,7 @@ impl Nodes {
         self.followed.first_answers(limit).await;
 
         if is_direct && let Ok(shared) = &shared {
-            self.follow_remote(shared, object.hosts_in_pods(), own_addresses);
+            self.follow_remote(shared, &object.hosts_in_pods(), own_addresses);
         }
 
         let views = self.followed.views(cached);
@@ -189,7 +189,7 @@ impl Nodes {
     fn follow_remote(
         &mut self,
         shared: &Shared,
-        local: BTreeSet<uuid::Uuid>,
+        local: &BTreeSet<uuid::Uuid>,
         mut owned: BTreeSet<IpAddr>,
     ) {
         let mut in_pods = BTreeSet::new();
@@ -198,7 +198,7 @@ impl Nodes {
             let Part::Known { value: node, age } = follower.follow.last() else { continue };
             in_pods.insert(node.facts.host_id);
             if age < WITNESS_MAX {
-                owned.extend(in_use([&node.facts], &local));
+                owned.extend(in_use([&node.facts], local));
             }
 
             for (host, addresses) in addresses(&node.facts) {

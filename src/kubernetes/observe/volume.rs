@@ -43,9 +43,9 @@ pub(super) fn homes(volume: &PersistentVolume) -> Vec<Home<'_>> {
 
     for term in terms(volume) {
         let mut requirements = term.match_expressions.iter().flatten();
-        let named = requirements.find(|rule| names_machine(&rule.key) && rule.operator == "In");
+        let pinning = requirements.find(|rule| names_machine(&rule.key) && rule.operator == "In");
         let Some((rule, names @ [_, ..])) =
-            named.and_then(|rule| Some((rule, rule.values.as_deref()?)))
+            pinning.and_then(|rule| Some((rule, rule.values.as_deref()?)))
         else {
             return Vec::new();
         };

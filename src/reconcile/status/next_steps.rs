@@ -11,11 +11,13 @@ use crate::{
         remedy::{self, Evidence, Remedy},
     },
     stored::journal::{DeclarationState, Loss},
+    text::printable,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 
-/// The limit of the CRD.
+/// The limits of the CRD.
 const STEPS_MAX: usize = 4;
+const COMMAND_BYTES_MAX: usize = 8192;
 
 /// A wait without a stated end needs a look after this time without progress.
 const IDLE_MAX: SignedDuration = SignedDuration::from_mins(5);
@@ -55,8 +57,8 @@ impl<N: NodeFacts> Causes<'_, N> {
 
         let namespace = self.observed.object.namespace.as_str();
         let object = environment.places.as_ref().map(|places| (namespace, places.object.as_str()));
-        let steps = remedy::ordered(candidates).into_iter().map(|remedy| remedy.shown(object));
-        steps.take(STEPS_MAX).map(|step| NextStep { text: bounded(&step.text), ..step }).collect()
+        let remedies = remedy::ordered(candidates).into_iter().take(STEPS_MAX);
+        remedies.map(|remedy| fitted(remedy.shown(object))).collect()
     }
 
     fn lacks_quorum(&self) -> bool {
@@ -88,7 +90,11 @@ impl<N: NodeFacts> Causes<'_, N> {
 
         // Each node that returns may restore the majority, which is better than any recovery.
         match (self.lacks_quorum(), &lost[..]) {
-            (true, _) if may_return => Vec::new(),
+            (true, _) if may_return => {
+                let text = "bring the nodes that are down back, which restores the majority. To see \
+                            why they are down, and what to do if they are permanently lost";
+                vec![Remedy::look(text).plugin("health")]
+            }
             (_, []) => Vec::new(),
             (false, [(node, evidence)]) => vec![Remedy::replace(node, *evidence)],
             _ => vec![Remedy::recover(&lost)],
@@ -153,6 +159,14 @@ impl<N: NodeFacts> Causes<'_, N> {
         let remedy = Remedy::new(RemedyKind::Unknown, text).plugin("health");
         (is_idle || plan.report.stall.is_some()).then_some(remedy)
     }
+}
+
+/// A part of a command could do something else, so one that is too long is left out.
+fn fitted(step: NextStep) -> NextStep {
+    let command = step.command.as_deref().map(printable);
+    let command = command.filter(|command| command.len() <= COMMAND_BYTES_MAX);
+
+    NextStep { text: bounded(&step.text), command, ..step }
 }
 
 /// Returns the commands that a recovery leaves to a person. `recover` runs some of them itself.

@@ -48,6 +48,30 @@ enum Cause {
     LeftBehind,
 }
 
+impl Cause {
+    /// Kubernetes starts a pod by itself, so there a person can only look for the cause.
+    const fn remedy_kind(self, is_in_pods: bool) -> RemedyKind {
+        match self {
+            Self::Off | Self::Starting | Self::Blocked if is_in_pods => RemedyKind::Look,
+            Self::Failed | Self::Crashed | Self::Isolated | Self::LeftBehind => RemedyKind::Look,
+            Self::Starting | Self::Draining | Self::HeldByRun | Self::Replaced | Self::Outdated => {
+                RemedyKind::Wait
+            }
+            Self::Off | Self::Blocked | Self::WithoutPod | Self::Maintenance => RemedyKind::Change,
+            Self::NewPvc | Self::EmptyDisk | Self::Excluded => RemedyKind::Irreversible,
+        }
+    }
+
+    const fn loss(self) -> Option<Evidence> {
+        match self {
+            Self::NewPvc => Some(Evidence::LostVolume),
+            Self::EmptyDisk => Some(Evidence::EmptyDisk),
+            Self::Excluded => Some(Evidence::Excluded),
+            _ => None,
+        }
+    }
+}
+
 impl Cluster<'_> {
     /// Returns one finding for each cause.
     pub(super) fn of_down_members(&self) -> impl Iterator<Item = Finding> {
@@ -127,6 +151,12 @@ impl Cluster<'_> {
         !pods.is_empty() && !pods.contains_key(&member.node) && pods.keys().all(is_taken)
     }
 
+    /// While the server of a node answers, a restart is still open, and nothing hints at a loss.
+    fn may_be_lost(&self, members: &[&Member]) -> bool {
+        let diagnostics = |member: &&Member| self.cluster_facts.diagnostics.get(&member.node);
+        members.iter().any(|member| diagnostics(member).is_none_or(Diagnostics::may_lack_server))
+    }
+
     fn of_cause(&self, cause: Cause, members: &[&Member]) -> Option<Finding> {
         // While a run replaces or removes the lost hosts, no node shows the recovery any more.
         let is_given_up = matches!(cause, Cause::Excluded | Cause::LeftBehind);
@@ -135,14 +165,7 @@ impl Cluster<'_> {
         let if_lost = self.if_lost(members, is_recovering);
         let is_in_pods = !self.cluster_facts.pods.is_empty();
 
-        // While the server of a node answers, a restart is still open, and nothing hints at a loss.
-        let may_be_lost = members.iter().any(|member| {
-            self.cluster_facts
-                .diagnostics
-                .get(&member.node)
-                .is_none_or(Diagnostics::may_lack_server)
-        });
-        let otherwise = if may_be_lost {
+        let otherwise = if self.may_be_lost(members) {
             format!(" If it is permanently lost, {if_lost}")
         } else {
             String::new()
@@ -243,27 +266,7 @@ impl Cluster<'_> {
                 ),
             ),
         };
-        let kind = match cause {
-            Cause::Off | Cause::Starting | Cause::Blocked if is_in_pods => RemedyKind::Look,
-            Cause::Failed | Cause::Crashed | Cause::Isolated | Cause::LeftBehind => {
-                RemedyKind::Look
-            }
-            Cause::Starting
-            | Cause::Draining
-            | Cause::HeldByRun
-            | Cause::Replaced
-            | Cause::Outdated => RemedyKind::Wait,
-            Cause::Off | Cause::Blocked | Cause::WithoutPod | Cause::Maintenance => {
-                RemedyKind::Change
-            }
-            Cause::NewPvc | Cause::EmptyDisk | Cause::Excluded => RemedyKind::Irreversible,
-        };
-        let loss = match cause {
-            Cause::NewPvc => Some(Evidence::LostVolume),
-            Cause::EmptyDisk => Some(Evidence::EmptyDisk),
-            Cause::Excluded => Some(Evidence::Excluded),
-            _ => None,
-        };
+        let (kind, loss) = (cause.remedy_kind(is_in_pods), cause.loss());
 
         if is_given_up || cause == Cause::Replaced {
             let finding = Finding::of_members(Code::Excluded, members, message)?;

@@ -215,7 +215,11 @@ impl Finding {
         if self.code == Code::NodeDown
             && matches!(self.remedy_kind, RemedyKind::Look | RemedyKind::Unknown)
         {
-            return self.nodes.first().map(|node| Remedy::examine(node));
+            let text = format!(
+                "no remedy is known for {}, which is down. To see the evidence",
+                self.nodes.first()?
+            );
+            return Some(Remedy::new(RemedyKind::Unknown, text).plugin("health"));
         }
 
         // Some messages end with their remedy.
