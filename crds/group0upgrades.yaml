@@ -16,17 +16,17 @@ spec:
   scope: Namespaced
   versions:
   - additionalPrinterColumns:
+    - jsonPath: .status.verdict
+      name: HEALTH
+      type: string
+    - jsonPath: .status.activity
+      name: ACTIVITY
+      type: string
     - jsonPath: .status.phase
       name: PHASE
       type: string
     - jsonPath: .status.progress
       name: PROGRESS
-      type: string
-    - jsonPath: .status.conditions[?(@.type=="QuorumHealthy")].status
-      name: QUORUM
-      type: string
-    - jsonPath: .status.blockedBy
-      name: BLOCKED-BY
       type: string
     - jsonPath: .status.conditions[?(@.type=="Stalled")].status
       name: STALLED
@@ -36,6 +36,14 @@ spec:
       type: date
     - jsonPath: .status.release
       name: RELEASE
+      type: string
+    - jsonPath: .status.conditions[?(@.type=="QuorumHealthy")].status
+      name: QUORUM
+      priority: 1
+      type: string
+    - jsonPath: .status.blockedBy
+      name: BLOCKED-BY
+      priority: 1
       type: string
     - jsonPath: .status.step
       name: STEP
@@ -57,8 +65,8 @@ spec:
       name: FINDING
       priority: 1
       type: string
-    - jsonPath: .status.health.status
-      name: HEALTH
+    - jsonPath: .status.nextSteps[0].text
+      name: TO-DO
       priority: 1
       type: string
     name: v1alpha1
@@ -623,6 +631,13 @@ spec:
               indexes, are updated with a delay.
             nullable: true
             properties:
+              activity:
+                description: |-
+                  What is happening, as one word: Idle, Watching, Checking, UpgradingToRaft, RollingOut,
+                  Recovering, or the reason of a wait.
+                maxLength: 64
+                nullable: true
+                type: string
               admission:
                 description: |-
                   The pods and volumes that no member needs. The API server refuses to remove any others, also
@@ -1237,6 +1252,40 @@ spec:
                   the current action.
                 maxLength: 1024
                 type: string
+              nextSteps:
+                description: What a person should do, the most important step first.
+                items:
+                  description: One thing that a person should do.
+                  properties:
+                    command:
+                      description: The command that takes the step, if there is one.
+                      maxLength: 8192
+                      nullable: true
+                      type: string
+                    kind:
+                      description: What the step does to the cluster.
+                      enum:
+                      - Wait
+                      - Look
+                      - Change
+                      - Irreversible
+                      - Unknown
+                      type: string
+                    text:
+                      description: The step, as a sentence.
+                      maxLength: 1024
+                      type: string
+                    until:
+                      description: When a wait ends, if that is known.
+                      format: date-time
+                      nullable: true
+                      type: string
+                  required:
+                  - kind
+                  - text
+                  type: object
+                maxItems: 4
+                type: array
               nodes:
                 default: []
                 description: The state of each node.
@@ -2018,6 +2067,13 @@ spec:
               unwatched:
                 description: "With spec.rollout: why no client tests the present change, once a pod has passed with it."
                 maxLength: 1024
+                nullable: true
+                type: string
+              verdict:
+                description: |-
+                  Healthy; Degraded if a node does not serve; NoQuorum if group 0 has no majority; Unhealthy
+                  for any other problem; or Unknown if facts are missing.
+                maxLength: 16
                 nullable: true
                 type: string
             type: object
