@@ -66,8 +66,12 @@ impl Diagnostics {
 
     /// Whether the server of the node, or the Kubernetes node that its pod needs, may be gone.
     pub(crate) fn may_lack_server(&self) -> bool {
-        let sources = [KUBERNETES_NODE, "scheduler", "ssh"];
-        self.0.iter().any(|line| sources.contains(&line.source.as_str()))
+        let hints_at_loss = |line: &Diagnostic| match line.source.as_str() {
+            KUBERNETES_NODE | "scheduler" | "ssh" => true,
+            "volume" => line.is_fault(),
+            _ => false,
+        };
+        self.0.iter().any(hints_at_loss)
     }
 
     /// Returns the worst line, unless all are plain facts.

@@ -208,6 +208,13 @@ mod tests {
     }
 
     #[test]
+    fn a_failed_mount_is_a_fault_and_hides_the_space_of_the_root_disk() {
+        let output = "ActiveState=inactive\nResult=success\nFreeKiB=0\nFailedDependency=data.mount\nDependencyError=no device";
+        let text = "unit: scylla-server needs data.mount, which has failed: no device";
+        assert_eq!(worst(output), Some((Level::Fault, text.into())));
+    }
+
+    #[test]
     fn starts_that_keep_failing_are_a_fault_until_one_succeeds() {
         let failure = "db.service: Main process exited, code=killed, status=6/ABRT\nFailed to start db.service.\n";
         let starting =

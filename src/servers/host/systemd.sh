@@ -245,7 +245,7 @@ diagnose)
   for needed in $(property Requires) $(property Requisite); do
     if systemctl is-failed --quiet -- "$needed"; then
       echo "FailedDependency=$needed"
-      echo "DependencyError=$(journalctl -q -u "$needed" -n 20 -o cat 2>/dev/null | grep -v -e '^Mounting ' -e '^Starting ' | head -n 1 | cut -c-300)"
+      echo "DependencyError=$(journalctl -q -u "$needed" -n 20 -o cat 2>/dev/null | grep -i -e '^mount:' -e error -e fail -e exited | head -n 1 | cut -c-300)"
       break
     fi
   done

@@ -66,6 +66,8 @@ pub(crate) struct Canary {
     /// The last rise of wrong statements on untouched nodes. It stands in for them once none is
     /// left.
     pub drift: u64,
+    /// Nothing reads this any more. Released journals have it, and must open whole.
+    pub is_proven: bool,
     /// A new run measures again.
     #[serde(skip)]
     pub bake_time: Option<BakeTime>,

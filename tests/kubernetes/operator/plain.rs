@@ -23,9 +23,10 @@ fn assert_own_messages(status: &Group0UpgradeStatus) {
     assert_eq!(messages.len(), status.conditions.len(), "{:#?}", status.conditions);
 }
 
-async fn phase_column(scene: &Scene) -> String {
+/// Returns the columns HEALTH, ACTIVITY and PHASE.
+async fn first_columns(scene: &Scene) -> Vec<String> {
     let row = kubectl(scene, &["get", "g0u", "--no-headers"]).await.unwrap();
-    row.split_whitespace().nth(1).unwrap().into()
+    row.split_whitespace().skip(1).take(3).map(Into::into).collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -36,11 +37,12 @@ async fn an_upgrade_and_a_recovery_need_no_plugin() {
 
     approve_as_printed(&scene).await;
     assert_own_messages(&scene.complete().await);
-    assert_eq!(phase_column(&scene).await, "Complete");
+    assert_eq!(first_columns(&scene).await, ["Healthy", "Idle", "Complete"]);
 
     lose_a_majority(&scene).await;
     assert_own_messages(&scene.until("no quorum", |status| status.alarm.is_some()).await);
-    assert_eq!(phase_column(&scene).await, "Stalled");
+    let columns = first_columns(&scene).await;
+    assert_eq!([&columns[0], &columns[2]], ["NoQuorum", "Stalled"]);
 
     scene.edit(json!({"recovery": {"deadAfter": "1s", "replaceLostNodes": true}})).await;
     let stalled = scene.until("a plan", |status| is_true(status, "AwaitingApproval")).await;

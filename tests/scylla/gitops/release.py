@@ -6,6 +6,7 @@ import json
 import subprocess
 from contextlib import closing
 from dataclasses import dataclass
+from pathlib import Path
 from urllib.parse import urlsplit
 
 from support.kube.plane import CHART, Json
@@ -80,14 +81,17 @@ class Release:
         box.until("a ready operator", lambda: replica.get("/ready")[0] == 200)
         return replica
 
-    def restart_in_future(self, offset: str) -> None:
-        """Replaces the only replica with one whose clock is ahead, for example by +15m."""
+    def restart_with_clock(self, offset: str) -> Path:
+        """Replaces the only replica with one whose clock is ahead, for example by +15m. Write another offset into the returned file to move it."""
         process = self.replicas.pop().process
         process.kill()
         process.wait()
 
+        clock = self.kubeconfig.with_suffix(".clock")
+        clock.write_text(offset)
         [library] = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
-        self.start(LD_PRELOAD=library, FAKETIME=offset, FAKETIME_DONT_FAKE_MONOTONIC="1")
+        self.start(LD_PRELOAD=library, FAKETIME_TIMESTAMP_FILE=str(clock), FAKETIME_CACHE_DURATION="1", FAKETIME_DONT_FAKE_MONOTONIC="1")
+        return clock
 
     def route_to_second_replica(self, pod: str) -> None:
         """A Service would choose a replica by chance."""

@@ -88,7 +88,7 @@ def test_automatic_needs_proof_and_silence(box):
 
     box.say("the clock of the operator is a day ahead")
     epoch = world.object["status"]["epoch"]
-    world.release.restart_in_future("+1d")
+    world.release.restart_with_clock("+1d")
     world.until("the new operator", lambda it: it["epoch"] > epoch)
     expect_no_recovery(world)
 

@@ -77,7 +77,7 @@ def test_each_screen_quotes_the_log_and_the_volume_without_secrets(box, monkeypa
     context = box.plane.run("kubectl", "config", "current-context").strip()
     screen = world.plugin("health", "--context", context, code=1)
     expect(screen, "log: ERROR init - Startup failed: malformed_sstable_exception, password=(left out)")
-    expect(screen, f"`kubectl group0 recover --context={context} -n {box.name} --lost db-2`")
+    assert "--lost" not in screen
 
     world.kubelet.start = lambda *_: None
     world.kubelet.api.nodes.discard(node)
@@ -85,4 +85,4 @@ def test_each_screen_quotes_the_log_and_the_volume_without_secrets(box, monkeypa
     box.call("DELETE", "pods/db-2", {"gracePeriodSeconds": 0})
     gone = f"is on the Kubernetes node {node}, which does not exist"
     await_message(world, gone)
-    expect(world.plugin("health", code=1), gone)
+    expect(world.plugin("health", "--context", context, code=1), gone, f"`kubectl group0 recover --context={context} -n {box.name} --lost db-2`")

@@ -201,6 +201,7 @@ def test_scylla_operator_may_evict_the_pod_that_it_replaces(box):
 def test_a_rollout_that_waits_for_long_lets_drains_pass(box):
     world = World(box, {"rollout": {"enabled": True, "watchSeconds": 0, "requireClients": True}, "pacing": {"bakeSeconds": 1}})
     world.servers.clients.switch(False)
+    clock = world.release.restart_with_clock("+0")
     world.healthy()
     world.git.container = {"env": [{"name": "A", "value": "1"}]}
     world.git.sync()
@@ -208,5 +209,5 @@ def test_a_rollout_that_waits_for_long_lets_drains_pass(box):
     waiting = min({"db-0", "db-1", "db-2"} - set(world.kubelet.starts))
     expect_no(world, waiting, "before its turn", DRY_RUN)
 
-    world.release.restart_in_future("+15m")
+    clock.write_text("+15m")
     await_yes(world, waiting)

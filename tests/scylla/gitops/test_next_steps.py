@@ -16,6 +16,7 @@ from support.kube.kubelet_api import now
 
 SPEC = {"rollout": {"enabled": True, "watchSeconds": 0}, "pacing": {"bakeSeconds": 1}, "deadlines": {"noProgress": "20s", "podReady": "15s"}}
 REFUSED_JOIN = "ERROR init - Startup failed: std::runtime_error (A node with address {} already exists, cancelling join.)"
+EXITED = "WARN exited: scylla (exit status 1; not expected)"
 STEPS_MAX = 4
 
 
@@ -33,7 +34,8 @@ class WipingKubelet(LocalDiskKubelet):
     def log(self, pod):
         address = self.address(pod)
         is_refused = not self.servers.is_ready(address) and any(address in error for error in self.servers.cluster.failed_starts[-1:])
-        return f"{now()} {REFUSED_JOIN.format(address)}\n" if is_refused and self.wiped else ""
+        lines = [REFUSED_JOIN.format(address), EXITED] if is_refused and self.wiped else []
+        return "".join(f"{now()} {line}\n" for line in lines)
 
 
 class Site(WorldOnLocalDisks):
@@ -89,7 +91,7 @@ def expect_agreement(world):
     status = world.until("the verdict", lambda it: (it["verdict"] == "Healthy") != bool(down) and ("NodeDown" in findings(it)) == bool(down), 180)["status"]
 
     assert box.plane.run("kubectl", "get", "g0u", "-n", box.name, "--no-headers").split()[1] == status["verdict"]
-    [report] = json.loads(world.plugin("health", "-o", "json", code=int(bool(down))))["clusters"]
+    report = json.loads(world.plugin("health", "-o", "json", code=int(bool(down))))
     assert ("NodeDown" in [it["code"] for it in report["findings"]]) == bool(down)
 
     if down:

@@ -3,6 +3,8 @@ import json
 import re
 import shlex
 import subprocess
+import threading
+from itertools import takewhile
 
 import pytest
 
@@ -107,3 +109,15 @@ def test_a_survivor_whose_key_is_removed_during_its_stop_is_started_again(cluste
         server.run("echo 'ExecStopPost=-+mv /etc/scylla/source /etc/scylla/scylla.yaml' >>/run/units/scylla-server.service; systemctl daemon-reload")
     cluster.spawn(*recover, "--yes", *cluster.ssh)
     until(lambda: any(re.search("ID is not present.*Started scylla-server", it.log(), re.S) for it in cluster.servers))
+
+
+def test_a_wait_for_a_survivor_shows_its_crash_loop(cluster, recover):
+    cluster.write("hook.py", 'if "recovery_leader" in settings: time.sleep(1), crash()')
+    process = cluster.spawn(*recover, "--yes", *cluster.ssh)
+    deadline = threading.Timer(120, process.kill)
+    deadline.start()
+
+    screen = "".join(takewhile(lambda line: "This command keeps waiting" not in line, process.stdout))
+    deadline.cancel()
+    assert process.poll() is None, screen
+    assert "starts in a row have failed" in screen and "Segmentation fault" in screen, screen
