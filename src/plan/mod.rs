@@ -3,6 +3,7 @@
 pub mod act;
 pub(crate) mod approval;
 pub mod blocker;
+mod blocker_row;
 pub(crate) mod details;
 pub mod effects;
 pub mod finding;

@@ -96,9 +96,16 @@ impl Remedy {
 
     /// Returns the replacement of a node, which is named by its pod or its host id.
     pub(crate) fn replace(node: &str, evidence: Evidence) -> Self {
+        let step = match evidence {
+            Evidence::Excluded => "Replace it",
+            Evidence::ExpiredTombstones => {
+                "Unless no client has deleted rows since its stop, replace it"
+            }
+            _ => "Unless you can bring its data back, replace it",
+        };
+
         let text = format!(
-            "{node} {}. Unless you can bring its data back, replace it. The command shows its \
-             plan, and asks first",
+            "{node} {}. {step}. The command shows its plan, and asks first",
             evidence.text()
         );
         let remedy = Self::irreversible(text).plugin(format!("recover --lost {node}"));

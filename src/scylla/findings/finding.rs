@@ -197,6 +197,10 @@ impl Finding {
         self.remedy_of(RemedyKind::Wait, remedy)
     }
 
+    pub(super) fn irreversibly(self, remedy: impl Into<String>) -> Self {
+        self.remedy_of(RemedyKind::Irreversible, remedy)
+    }
+
     pub(super) fn remedy_of(self, remedy_kind: RemedyKind, remedy: impl Into<String>) -> Self {
         Self { remedy: remedy.into(), remedy_kind, ..self }
     }
@@ -225,6 +229,10 @@ impl Finding {
         // Some messages end with their remedy.
         let (kind, text) = match self.remedy.as_str() {
             "" => (RemedyKind::Look, self.message.as_str()),
+            // The further sentences are for a permanent loss, of which there is no evidence.
+            remedy if self.code == Code::NodeDown => {
+                (self.remedy_kind, remedy.split_once(". ").map_or(remedy, |(first, _)| first))
+            }
             remedy => (self.remedy_kind, remedy),
         };
         let subject = format!("{} {}", self.code, listed(&self.nodes));

@@ -259,7 +259,7 @@ impl Cluster<'_> {
             return finding.remedy(remedy).graded(Grade::certain_if(has_lasted));
         }
         if let Migration::Moving(_) = topology {
-            return finding.remedy(format!(
+            return finding.irreversibly(format!(
                 "The upgrade of the topology to Raft waits for it, and ScyllaDB refuses to remove \
                  it during the upgrade. If the host is permanently gone, only a recovery helps: \
                  `group0-operator recovery-plan --lost {host}` prints it."
@@ -270,7 +270,7 @@ impl Cluster<'_> {
             finding = finding.on(self.first_up().as_slice(), &NodeTask::Remove(host));
             finding.fix = Fix::Change;
         }
-        finding.remedy(format!(
+        finding.irreversibly(format!(
             "An upgrade of the topology to Raft would wait for it and never end. Make sure that no \
              node is joining, then run on a node: nodetool removenode {host}"
         ))

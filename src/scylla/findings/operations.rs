@@ -77,7 +77,7 @@ impl Cluster<'_> {
         if can_exclude && let Some(coordinator) = self.first_up() {
             let remedy = "It goes on when the node is back. Only if the node is permanently lost, \
                           exclude it: it can then never start again.";
-            return Some(finding.remedy(remedy).on(&[coordinator], &NodeTask::Exclude(dead)));
+            return Some(finding.irreversibly(remedy).on(&[coordinator], &NodeTask::Exclude(dead)));
         }
 
         Some(finding)
@@ -185,7 +185,7 @@ impl Cluster<'_> {
             finding.hosts.push(host);
             finding.nodes.push(self.name(host));
             if self.reference.removed.contains(&host) {
-                finding = finding.remedy(format!(
+                finding = finding.irreversibly(format!(
                     "The host {host} can never join. To try again on its server, first wipe the \
                      data of that host."
                 ));

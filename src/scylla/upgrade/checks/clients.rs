@@ -266,7 +266,7 @@ pub(crate) fn require_metrics(active: ActiveRoll<'_>) -> Result<(), Wait> {
     let context = active.context;
 
     // A command that continues a roll needs no second consent. Its plan names the gap.
-    let is_continued = context.input.request.command.is_some() && active.roll.is_touched();
+    let is_continued = context.approval.shows_gaps() && active.roll.is_touched();
     if are_wanted(context)
         && !is_continued
         && !context.accepts(Risk::Unwatched)

@@ -25,6 +25,11 @@ pub(crate) trait ApprovalPolicy {
 
     fn may_restart(&self, context: Context<'_>) -> bool;
 
+    /// Whether each continuation of the run shows a person its plan, with the checks that it lacks.
+    fn shows_gaps(&self) -> bool {
+        false
+    }
+
     /// Whether a roll with this goal may first give `system_auth` more replicas.
     fn may_replicate_auth(&self, context: Context<'_>, goal: Goal) -> bool;
 

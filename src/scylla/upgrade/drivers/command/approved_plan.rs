@@ -36,6 +36,10 @@ impl ApprovalPolicy for ApprovedPlan {
         Ok(())
     }
 
+    fn shows_gaps(&self) -> bool {
+        true
+    }
+
     fn may_restart(&self, _: Context<'_>) -> bool {
         true
     }
