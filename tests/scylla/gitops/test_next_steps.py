@@ -16,7 +16,7 @@ from support.kube.kubelet_api import now
 
 SPEC = {"rollout": {"enabled": True, "watchSeconds": 0}, "pacing": {"bakeSeconds": 1}, "deadlines": {"noProgress": "20s", "podReady": "15s"}}
 REFUSED_JOIN = "ERROR init - Startup failed: std::runtime_error (A node with address {} already exists, cancelling join.)"
-EXITED = "WARN exited: scylla (exit status 1; not expected)"
+EXITED = "2026-01-01 00:00:07,499 WARN exited: scylla (exit status 1; not expected)"
 STEPS_MAX = 4
 
 
