@@ -105,14 +105,21 @@ def follow(world, step):
         commit(world, release=RELEASE)
     elif " recover " in step["command"]:
         assert any(node.is_lost for node in world.database.members()), f"no node is lost, but: {step}"
-        world.shell(f"{step['command']} --yes")
+        # The command may first ask to isolate the lost pod.
+        first = world.box.plane.attempt("bash", "-c", f"{step['command']} --yes")
+        if first.returncode:
+            [fence] = re.findall(r"(?m)^    (kubectl .*)", first.stdout)
+            world.shell(f"{fence}\n{step['command']} --yes")
     else:
         world.shell(step["command"])
 
 
 def first_step(world):
-    """Returns the first line `to do` of the plugin, once that asks for an action."""
-    world.until("a step", lambda it: any(step["kind"] in ("Change", "Irreversible") for step in it.get("nextSteps", [])[:1]), 180)
+    """Returns the first line `to do` of the plugin, once that asks for more than a look at a pod."""
+    def is_action(step):
+        return step["kind"] in ("Change", "Irreversible") and not (step["command"] or "").startswith("kubectl describe")
+
+    world.until("a step", lambda it: any(map(is_action, it.get("nextSteps", [])[:1])), 180)
     return json.loads(world.plugin("status", "-o", "json"))["advice"][0]
 
 
