@@ -211,7 +211,7 @@ async fn a_person_recovers_a_lost_majority_with_the_plugin() {
     };
     scene.until("unresponsive", is_late).await;
     let text = person.does("status");
-    assert!(text.contains("to do      bring ") && !text.contains("group0 confirm-dead"), "{text}");
+    assert!(text.contains("to do bring ") && !text.contains("group0 confirm-dead"), "{text}");
     assert!(text.contains("NO QUORUM"), "{text}");
     assert!(person.is_refused("confirm-dead db-1 --reason mistaken").contains("--yes"));
     person.does(&format!("confirm-dead db-1 --reason mistaken --confirm {UPGRADE}"));

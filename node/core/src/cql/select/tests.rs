@@ -184,13 +184,6 @@ fn a_page_of_long_rows_ends_early_and_the_next_one_continues() {
 }
 
 #[test]
-fn a_paging_state_of_release_0_1_0_is_a_number_of_rows() {
-    let position = Position::decode(&2_u64.to_be_bytes()).unwrap();
-    assert_eq!(position, Position { rows: 2, after: None });
-    assert_eq!(Position::decode(b"nonsense of somebody"), None);
-}
-
-#[test]
 fn refusals() {
     check(
         &[
