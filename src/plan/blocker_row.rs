@@ -63,7 +63,7 @@ impl<'a> Row<'a> {
         self
     }
 
-    /// Sets the page of the manual that says how to end the wait. The reasons of ScyllaDB have a [`Runbook`] instead.
+    /// Sets the page of the manual that says how to end the wait. The reasons of ScyllaDB have a `Runbook` instead.
     pub const fn how_to(mut self, page: &'static str) -> Self {
         self.how_to = Some(page);
         self

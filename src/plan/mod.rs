@@ -129,6 +129,22 @@ impl Report {
         })
     }
 
+    /// Whether a recovery or a removal of lost nodes is planned, refused or under way.
+    pub(crate) fn handles_loss(&self) -> bool {
+        let is_of_loss = |blocker: &Blocker| {
+            matches!(
+                blocker,
+                Blocker::AwaitingApproval {
+                    of: Approval::DatabaseRecovery { .. }
+                        | Approval::Plan { .. }
+                        | Approval::Removal { .. }
+                } | Blocker::RecoveryByHand { .. }
+                    | Blocker::RecoveryRefused { .. }
+            )
+        };
+        self.phase == Phase::Recovering || self.blockers.iter().any(is_of_loss)
+    }
+
     /// A report with a bounded number of blockers.
     pub fn new(phase: Phase, mut blockers: Vec<Blocker>) -> Self {
         blockers.truncate(MAX_BLOCKERS);
@@ -232,22 +248,6 @@ impl Plan {
             own.map(|(_, remedy)| remedy.clone()).or_else(|| blocker.remedy())
         };
         relevant.filter_map(remedy).collect()
-    }
-
-    /// Whether a recovery or a removal of lost nodes is planned, refused or under way.
-    pub(crate) fn handles_loss(&self) -> bool {
-        let is_of_loss = |blocker: &Blocker| {
-            matches!(
-                blocker,
-                Blocker::AwaitingApproval {
-                    of: Approval::DatabaseRecovery { .. }
-                        | Approval::Plan { .. }
-                        | Approval::Removal { .. }
-                } | Blocker::RecoveryByHand { .. }
-                    | Blocker::RecoveryRefused { .. }
-            )
-        };
-        self.report.phase == Phase::Recovering || self.report.blockers.iter().any(is_of_loss)
     }
 
     /// Replaces the reasons that only stand for this pod, whose node has left the cluster. The

@@ -45,7 +45,7 @@ impl<N: NodeFacts> Causes<'_, N> {
         candidates.extend(environment.unusable_secret.iter().map(Remedy::change));
 
         // A recovery has its own plan for the lost nodes.
-        if !plan.handles_loss() {
+        if !plan.report.handles_loss() {
             candidates.extend(self.of_losses());
             candidates.extend(self.census.and_then(|census| census.remedy(self.lacks_quorum())));
         }

@@ -1,7 +1,6 @@
 //! Chooses the findings whose remedies a person needs now.
 
 use crate::{
-    crd::Phase,
     plan::{
         Report,
         blocker::Blocker,
@@ -26,7 +25,8 @@ pub(in crate::scylla) fn add(findings: &[Finding], report: &mut Report) {
         _ => None,
     };
     let matters = |finding: &&Finding| {
-        if report.phase == Phase::Recovering {
+        // Nobody must be told to start a node that is declared lost.
+        if report.handles_loss() {
             return finding.severity != Severity::Note
                 && DELAYING_A_RECOVERY.contains(&finding.code);
         }

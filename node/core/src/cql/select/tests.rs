@@ -52,6 +52,12 @@ fn check(texts: &[&str], expected: &Expect) {
 }
 
 #[test]
+fn a_paging_state_of_another_format_is_invalid() {
+    assert_eq!(Position::decode(&2_u64.to_be_bytes()), None);
+    assert_eq!(Position::decode(b"nonsense of somebody"), None);
+}
+
+#[test]
 fn selects() {
     check(
         &[
