@@ -174,5 +174,6 @@ def recover_beside_bucket(user, program, nodes, endpoint):
     assert "The snapshot leaves out cold" in one_line(text), text
 
     for node in loss.survivors:
-        [taken] = [it for it in node.rest("GET", "/storage_service/snapshots") if it["key"].startswith("group0-before-replacement")]
-        assert {"shop", "system"} <= {it["ks"] for it in taken["value"]}
+        kept = [it for it in node.rest("GET", "/storage_service/snapshots") if it["key"].startswith("group0-before-replacement")]
+        assert len(kept) == ("snapshot delete" in one_line(text))
+        assert all({"shop", "system"} <= {it["ks"] for it in taken["value"]} for taken in kept)

@@ -34,8 +34,7 @@ def test_replacement_during_migration(user, program):
 
     plan = replace_one(user, lose(user, program, [], [lost]))
     assert "the same number of shards, which is 1" in plan and "leave out ring" in plan
-    assert list(converted.folder.glob("data/data/shop/rows-*/snapshots/group0-*"))
-    assert not list(converted.folder.glob("data/data/ring/rows-*/snapshots/group0-*"))
+    assert not list(converted.folder.glob("data/data/*/*/snapshots/group0-*"))
 
     new = user.cluster.nodes[-1]
     for node in new, other:
