@@ -51,6 +51,12 @@ pub struct Purge {
     confirmed: Vec<(RowKey, Micros)>,
     /// Before the upgrade: a cutoff, and the digest of the deletions before it. May be outdated.
     expired: Option<(Micros, u128)>,
+    /// The cutoff time of the last purge: deletions older than this were purged. Used only before
+    /// the upgrade, to limit the node to one purge per cutoff (the cutoff advances daily).
+    ///
+    /// This node pulls the purged deletions back from peers that do not follow. Without the limit, it
+    /// would purge them again and again.
+    last_cutoff: Option<Micros>,
 }
 
 /// An earlier schema of this node, whose deletions it purges once all members have reached it.
@@ -70,7 +76,7 @@ impl Node {
     pub(super) fn check_purge(&mut self) {
         if self.upgrade_state() == UpgradeState::PostRaft {
             self.purge_applied();
-        } else {
+        } else if self.purge.last_cutoff != Some(self.cutoff()) {
             self.purge_expired();
         }
         let is_purging =
@@ -188,6 +194,7 @@ impl Node {
         let horizon = self.schema.newest().map(|newest| newest.min(cutoff));
         self.local.raise_purge_horizon(&mut self.effects.persist, horizon);
         if !expired.is_empty() {
+            self.purge.last_cutoff = Some(cutoff);
             self.purge_deletions(expired.deletions);
             for host in self.cluster.hosts().clone() {
                 self.compare_later(host);
