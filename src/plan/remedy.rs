@@ -1,7 +1,10 @@
 //! What a person can do about a cause. The code that finds a cause chooses its remedy, and
 //! [`ordered`] decides which remedies a person sees, and in which order.
 
-use crate::crd::{NextStep, RemedyKind};
+use crate::{
+    crd::{NextStep, RemedyKind},
+    text::listed,
+};
 use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
 
 /// One thing that a person can do.
@@ -112,18 +115,19 @@ impl Remedy {
         Self { role: Role::GivesUpNode, ..remedy }
     }
 
-    /// Returns the recovery of a lost majority. Each node that is down needs evidence.
-    pub(crate) fn recover(nodes: &[(String, Evidence)]) -> Self {
+    /// Returns the recovery from the loss of several nodes, or of the majority.
+    fn recover(lost: &[(&str, Evidence)]) -> Self {
         let mut sentences: Vec<_> =
-            nodes.iter().map(|(node, evidence)| format!("{node} {}", evidence.text())).collect();
+            lost.iter().map(|(node, evidence)| format!("{node} {}", evidence.text())).collect();
         sentences.push(
-            "Unless you can bring that data back, recover the cluster. The command shows its plan, \
-             and asks first"
+            "If these nodes cannot return safely, recover the cluster without them. The command \
+             shows its plan, and asks first"
                 .into(),
         );
 
-        let remedy = Self::irreversible(sentences.join(". ")).plugin("recover");
-        Self { role: Role::GivesUpNode, ..remedy }
+        let names: Vec<_> = lost.iter().map(|(node, _)| *node).collect();
+        let command = format!("recover --lost {}", names.join(","));
+        Self { role: Role::GivesUpNode, ..Self::irreversible(sentences.join(". ")).plugin(command) }
     }
 
     /// Returns the remedy for a pod that does not serve, although nothing names a cause.
@@ -167,6 +171,30 @@ impl Remedy {
         });
 
         NextStep { kind: self.kind, text: self.text, command, until: self.until.map(Time) }
+    }
+}
+
+/// Returns the remedy for the members that are down. Each comes with the evidence of its loss, if there is any.
+pub(crate) fn of_outage(down: &[(String, Option<Evidence>)], lacks_quorum: bool) -> Option<Remedy> {
+    let lost: Vec<_> =
+        down.iter().filter_map(|(node, evidence)| Some((node.as_str(), (*evidence)?))).collect();
+    let may_return: Vec<_> =
+        down.iter().filter(|(_, evidence)| evidence.is_none()).map(|(node, _)| node).collect();
+
+    // Each node that returns may restore the majority, which is better than any recovery.
+    if lacks_quorum && !may_return.is_empty() {
+        let text = format!(
+            "bring {} back, which may restore the majority. To see the cause of the outage, and \
+             what to do after a permanent loss",
+            listed(&may_return)
+        );
+        return Some(Remedy::look(text).plugin("health"));
+    }
+
+    match lost[..] {
+        [] => None,
+        [(node, evidence)] if !lacks_quorum => Some(Remedy::replace(node, evidence)),
+        _ => Some(Remedy::recover(&lost)),
     }
 }
 
@@ -246,6 +274,24 @@ mod tests {
         assert_eq!(kinds(&all), [RemedyKind::Look]);
         assert_eq!(kinds(&all[..3]), [RemedyKind::Unknown]);
         assert_eq!(kinds(&all[..2]), [RemedyKind::Wait]);
+    }
+
+    #[test]
+    fn only_a_node_that_may_return_safely_is_to_be_brought_back() {
+        let down = [("db-0".into(), Some(Evidence::ExpiredTombstones)), ("db-1".into(), None)];
+        let text = of_outage(&down, true).unwrap().text;
+
+        assert!(text.starts_with("bring db-1 back") && !text.contains("db-0"), "{text}");
+    }
+
+    #[test]
+    fn the_command_names_each_lost_node() {
+        let down = ["db-0", "db-1"].map(|pod| (pod.into(), Some(Evidence::LostVolume)));
+
+        for lacks_quorum in [false, true] {
+            let step = of_outage(&down, lacks_quorum).unwrap().shown(Some(("shop", "db")));
+            assert_eq!(step.command.unwrap(), "kubectl group0 recover --lost db-0,db-1 -n shop db");
+        }
     }
 
     #[test]

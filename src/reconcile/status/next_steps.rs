@@ -37,6 +37,8 @@ impl<N: NodeFacts> Causes<'_, N> {
         let Facts { plan, cluster, .. } = self.facts;
         let environment = &self.observed.environment;
 
+        let down = self.down();
+
         let mut candidates = Vec::new();
         for writer in &plan.report.other_writers {
             candidates.push(Remedy::change(writer.text()).running(writer.command.clone()));
@@ -46,11 +48,11 @@ impl<N: NodeFacts> Causes<'_, N> {
 
         // A recovery has its own plan for the lost nodes.
         if !plan.report.handles_loss() {
-            candidates.extend(self.of_losses());
+            candidates.extend(remedy::of_outage(&down, self.lacks_quorum()));
             candidates.extend(self.census.and_then(|census| census.remedy(self.lacks_quorum())));
         }
         candidates.extend(plan.remedies());
-        candidates.extend(self.of_pods());
+        candidates.extend(self.of_pods(&down));
         candidates.extend(cluster.remedies.iter().cloned());
         candidates.extend(self.of_mistaken_declarations());
         candidates.extend(self.of_standstill());
@@ -65,48 +67,37 @@ impl<N: NodeFacts> Causes<'_, N> {
         self.facts.cluster.has_quorum == Some(false)
     }
 
-    /// Offers to give up the members that their peers see down, if something shows their loss.
-    fn of_losses(&self) -> Vec<Remedy> {
-        let unresponsive = self.facts.plan.journal.unresponsive.iter();
+    /// Returns the members that their peers see down, each with the evidence of its loss, if there is any.
+    fn down(&self) -> Vec<(String, Option<Evidence>)> {
+        let plan = self.facts.plan;
+        let unresponsive = plan.journal.unresponsive.iter();
         let down = unresponsive.filter(|(_, record)| record.since.is_some() && !record.replaced);
 
-        let mut lost = Vec::new();
-        let mut may_return = false;
+        let mut members = Vec::new();
         for (host, record) in down {
             let proof = record.evidence.as_ref().map(|evidence| match evidence.loss {
                 Loss::Volume => Evidence::LostVolume,
                 Loss::Machine | Loss::NodeDeleted => Evidence::LostKubernetesNode,
             });
-            let of_database = || self.facts.plan.report.status.losses.get(&host.0).copied();
+            let of_database = || plan.report.status.losses.get(&host.0).copied();
 
-            match proof.or_else(|| self.census?.evidence(*host)).or_else(of_database) {
-                Some(evidence) => {
-                    let pod = record.pod.as_ref().map(|pod| pod.name.clone());
-                    lost.push((pod.unwrap_or_else(|| host.to_string()), evidence));
-                }
-                None => may_return = true,
-            }
+            let name = record.pod.as_ref().map_or_else(|| host.to_string(), |pod| pod.name.clone());
+            members
+                .push((name, proof.or_else(|| self.census?.evidence(*host)).or_else(of_database)));
         }
-
-        // Each node that returns may restore the majority, which is better than any recovery.
-        match (self.lacks_quorum(), &lost[..]) {
-            (true, _) if may_return => {
-                let text = "bring the nodes that are down back, which restores the majority. To see \
-                            why they are down, and what to do if they are permanently lost";
-                vec![Remedy::look(text).plugin("health")]
-            }
-            (_, []) => Vec::new(),
-            (false, [(node, evidence)]) => vec![Remedy::replace(node, *evidence)],
-            _ => vec![Remedy::recover(&lost)],
-        }
+        members
     }
 
     /// Returns the remedies for the pods whose diagnostics show why they do not serve.
-    fn of_pods(&self) -> impl Iterator<Item = Remedy> {
-        let journal = &self.facts.plan.journal;
+    fn of_pods(&self, down: &[(String, Option<Evidence>)]) -> impl Iterator<Item = Remedy> {
+        // The start of a lost node can do harm, so nobody is told to bring one back.
         let is_given_up = |node: &NodeStatus| {
-            let mut declared = journal.declarations.iter().map(|entry| entry.host.to_string());
-            declared.any(|host| node.host_id.as_ref() == Some(&host))
+            let mut declarations = self.facts.plan.journal.declarations.iter();
+            let is_declared = declarations.any(|entry| {
+                entry.state != DeclarationState::Ended
+                    && node.host_id == Some(entry.host.to_string())
+            });
+            is_declared || down.iter().any(|(name, loss)| *name == node.pod_name && loss.is_some())
         };
 
         self.nodes.iter().filter(move |node| !is_given_up(node)).filter_map(|node| {
@@ -116,7 +107,7 @@ impl<N: NodeFacts> Causes<'_, N> {
             let remedy = if node.diagnostics.iter().any(diagnostics::is_of_kubernetes_node) {
                 Remedy::change(format!(
                     "bring the Kubernetes node of {pod} back. If it can never return, switch it \
-                     off, and give it the taint node.kubernetes.io/out-of-service. To see its state"
+                     off, and give it the taint node.kubernetes.io/out-of-service. To see the events of the pod"
                 ))
             } else if node.fault().is_some() {
                 Remedy::look(format!("find and remove the fault that keeps {pod} from running"))
