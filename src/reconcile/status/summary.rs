@@ -15,8 +15,9 @@ pub(super) fn verdict(plan: &Plan, cluster: &ClusterReport) -> &'static str {
         _ if cluster.has_quorum == Some(false) => "NoQuorum",
         _ if cluster.is_degraded && !plan.awaits_scale_down() => "Degraded",
         Some("unhealthy") => "Unhealthy",
-        Some("unknown") => "Unknown",
-        _ => "Healthy",
+        // `group0-node` has no findings, so its nodes and its quorum decide.
+        Some("healthy") | None => "Healthy",
+        Some(_) => "Unknown",
     }
 }
 
