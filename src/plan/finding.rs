@@ -140,6 +140,10 @@ impl fmt::Display for Code {
 }
 
 impl Code {
+    /// The findings that can delay a recovery. The others are the loss itself.
+    pub(crate) const DELAYING_A_RECOVERY: [Self; 4] =
+        [Self::BarrierStuck, Self::TabletMoveSlow, Self::OperationSlow, Self::DiskFull];
+
     /// Returns the code that also stands for this one in `--allow` and `--ignore`, or else this one.
     /// `BadConfiguration` is only such a group: no finding has it.
     pub(crate) const fn group(self) -> Self {

@@ -74,7 +74,7 @@ pub(crate) struct Source {
     pub sessions: Option<Sessions>,
     /// The hosts that the journal of a `Group0Upgrade` knows to be of the cluster.
     pub own_hosts: BTreeSet<Uuid>,
-    /// What the `Group0Upgrade` says about the needs of the clients.
+    /// The needs of the clients, as the `Group0Upgrade` states them.
     pub client_needs: Option<EvictionSpec>,
     /// See [`Sampler::lost`].
     pub lost: BTreeSet<Uuid>,

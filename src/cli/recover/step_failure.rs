@@ -42,15 +42,13 @@ pub(super) struct Watch {
 impl Watch {
     /// Names each problem that delays a long step, once. The others are the loss itself.
     pub fn name_causes(&mut self, events: &Events, plan: &Plan, begun: &RecoveryState) {
-        const CAUSES: [Code; 4] =
-            [Code::BarrierStuck, Code::TabletMoveSlow, Code::OperationSlow, Code::DiskFull];
         if !begun.moves_data() {
             return;
         }
 
         for finding in plan.report.health.iter().flat_map(|health| &health.findings) {
             if finding.severity != Severity::Note.name()
-                && CAUSES.iter().any(|code| code.name() == finding.code)
+                && Code::DELAYING_A_RECOVERY.iter().any(|code| code.name() == finding.code)
                 && self.causes.insert((finding.code.clone(), finding.hosts.clone()))
             {
                 events.say(format!(

@@ -33,7 +33,7 @@ pub(crate) struct Finding {
     /// The next step, and its cost.
     pub remedy: String,
     pub remedy_kind: RemedyKind,
-    /// What shows that its hosts are permanently lost, if anything does.
+    /// The evidence that its hosts are permanently lost, if there is any.
     #[serde(skip)]
     pub loss: Option<Evidence>,
     /// The operations that carry the remedy out, each with the name of its node.

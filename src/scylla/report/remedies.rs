@@ -10,10 +10,6 @@ use crate::{
     scylla::findings::finding::Finding,
 };
 
-/// The findings that can delay a recovery. The others are the loss itself.
-const DELAYING_A_RECOVERY: [Code; 4] =
-    [Code::BarrierStuck, Code::TabletMoveSlow, Code::OperationSlow, Code::DiskFull];
-
 pub(in crate::scylla) fn add(findings: &[Finding], report: &mut Report) {
     for finding in findings {
         let evidence = finding.hosts.iter().filter_map(|host| Some((*host, finding.loss?)));
@@ -28,7 +24,7 @@ pub(in crate::scylla) fn add(findings: &[Finding], report: &mut Report) {
         // Nobody must be told to start a node that is declared lost.
         if report.handles_loss() {
             return finding.severity != Severity::Note
-                && DELAYING_A_RECOVERY.contains(&finding.code);
+                && Code::DELAYING_A_RECOVERY.contains(&finding.code);
         }
         finding.severity == Severity::Problem
             || finding.code == Code::AccessRefused

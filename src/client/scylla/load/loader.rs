@@ -59,7 +59,7 @@ pub(crate) struct Loader {
     unfinished: Option<Unfinished>,
 }
 
-/// What the load of a table has changed on the nodes, and must take back however it ends.
+/// The temporary changes that the load of a table makes on the nodes. They must be undone, even after a failure.
 struct Unfinished {
     table: Table,
     /// The position of a node, and our files in its folder `upload`.

@@ -35,7 +35,7 @@ const ALTERNATOR: &str = "alternator_";
 /// The most files that one command on a node sends. Their names must fit into its arguments.
 const FILES_PER_COPY: usize = 1_000;
 
-/// What to save.
+/// The nodes and tables to save, and the folder that gets them.
 pub(crate) struct Saving<'a> {
     pub folder: &'a Path,
     /// Each node, with the folder of its keyspaces for the case that its server does not run.
@@ -314,7 +314,7 @@ impl Transfer {
             ));
         }
 
-        // Without a login, nobody may read or create roles.
+        // A cluster that needs no login refuses all statements about roles.
         let has_roles = self.access.login.is_some();
         let is_wanted = |name: &str| !remote.contains(name) && !name.starts_with(ALTERNATOR);
         let mut statements = session.describe(is_wanted, has_roles).await.map_err(failed(route))?;

@@ -28,7 +28,7 @@ impl Token {
     }
 }
 
-/// What a statement does. Tables and types are named as `KEYSPACE.NAME`.
+/// The effect of a statement. Tables and types are named as `KEYSPACE.NAME`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Subject {
     NewTable(String),
